@@ -17,6 +17,7 @@ class ConditionCode(enum.Enum):
     BEFORE_TIMEOUT = "before_timeout"
     PLACEMENT_GROUPS_END = "placement_groups_end"
     EMPTY_GROUPS_FINISH = "empty_groups_finish"
+    POLICY_ADMITS = "policy_admits"
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,6 +8,7 @@ from gangproof.analysis.facts import Facts
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import listed
+from reference.cluster import Caveat
 
 
 class StartDoubts:
@@ -22,9 +23,18 @@ class StartDoubts:
         """Return the doubt about a gang, or the empty string. Raises Exhausted."""
         if doubt := self._support.against_start(name):
             return doubt
-        if self.unsure and name in self._behind_unsure:
+        if self.is_behind_unsure(name):
             return f"{listed(self.unsure)} may never start, and keep what it needs"
         return ""
+
+    def is_behind_unsure(self, name: str) -> bool:
+        """Return whether the gang may wait for one that is in doubt. Raises Exhausted."""
+        return bool(self.unsure) and name in self._behind_unsure
+
+    @cached_property
+    def caveats(self) -> list[Caveat]:
+        """The caveats that may block a waiting gang, one for each text."""
+        return list({caveat.text: caveat for name in self.unsure for caveat in self._support.blocking(name)}.values())
 
     @cached_property
     def _behind_unsure(self) -> set[str]:

@@ -15,6 +15,7 @@ from typing import Final
 
 from gangproof._aliases import ignores_released_argument, renamed_attribute
 from gangproof.analysis.conditions import Condition
+from gangproof.analysis.policies import indirect_doubts, policy_doubts
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
@@ -122,7 +123,32 @@ class Facts:
     @property
     def support(self) -> Support:
         """Whether answers are supported, given the caveats so far."""
-        return Support(self.cluster, (*self.caveats, *self._expected, *(self._contradictions or ())))
+        derived = (*self._expected, *self._behind_policies, *(self._contradictions or ()))
+        return Support(self.cluster, (*self.caveats, *derived))
+
+    @cached_property
+    def _behind_policies(self) -> tuple[Caveat, ...]:
+        if not (caveats := policy_doubts(self.cluster)):
+            return ()
+        gangs = self.model.snapshot.gangs
+        started = {name for name, gang in gangs.items() if gang.has_started}
+        workloads = (part.workloads for part in self.parts(self.model.initial))
+        parts = [{gang for name in names for gang in self.model.workloads[name].gangs} for names in workloads]
+        return tuple(indirect_doubts(caveats, parts, started, self.possible_victims))
+
+    @cached_property
+    def possible_victims(self) -> set[str]:
+        """The gangs that an eviction, or Kueue's timeout, may take pods from."""
+        gangs = self.model.snapshot.gangs
+        names = set(self.preemptible_admissions)
+        if self.model.may_evict:
+            names.update(self.rules.at_risk if self.rules else gangs)
+            names.update(pod.application for pod in self.cluster.running if pod.name in self.evictable)
+        if kueue := self.cluster.settings.kueue:
+            names.update(workload.name for workload in kueue.workloads if workload.is_evicted)
+            if kueue.pods_ready:
+                names.update(name for name, gang in gangs.items() if gang.status.holds_quota and gang.lacks_pods)
+        return names
 
     @cached_property
     def _expected(self) -> tuple[Caveat, ...]:

@@ -15,6 +15,7 @@ from functools import cached_property
 from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
+from gangproof.analysis.policies import policy_doubts
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
@@ -53,6 +54,8 @@ class _Prover:
         question = now.question
         if now.by_design and not (question is Question.DEADLOCK and self._may_be_partial):
             return replace(now, caveats=())
+        if question is Question.NEVER_STARTS and (policies := policy_doubts(self._arrivals.cluster)):
+            return Result(question, Verdict.UNKNOWN, policies[0].text)  # a new gang has yet to make every request
         if not self._arrivals.shapes:
             return Result(question, Verdict.UNKNOWN, "the input has no batch gang whose shape could arrive again")
         if question is Question.QUOTA and self._enforces_maxima():

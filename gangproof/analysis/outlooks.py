@@ -22,8 +22,9 @@ from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.one_order import failing_starts
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
+from gangproof.analysis.policies import POLICY_CODES, admission_conditions
 from gangproof.analysis.samples import PoolSamples, by_pool
-from gangproof.analysis.support import exceeds_limit, is_permanent
+from gangproof.analysis.support import Support, exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import prefixed
@@ -39,6 +40,8 @@ from reference.dynamics.workloads import SPARK
 from reference.errors import sample
 
 _MAX_STATES: Final = 10**9
+_CONDITIONAL: Final = (CaveatCode.LEAKED_GROUP, *POLICY_CODES)
+"""A start that only these caveats put in doubt is proved under a condition."""
 _HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
 
 
@@ -107,6 +110,9 @@ class Outlooks:
             return replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
         if doubt := self._support.against_starting_now(name) or self._starts_without_its_pods(name):
             answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
+            if not (self._support_without_policies.against_starting_now(name) or self._starts_without_its_pods(name)):
+                provided = admission_conditions(self._support.blocking(name, at_once=True))
+                answer = Answer(Outlook.UNKNOWN, "It starts now.", provided=provided)
             return self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer)
         return None
 
@@ -150,7 +156,7 @@ class Outlooks:
             for attempt in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS, Attempt.BRIEF_SEARCH):
                 starts.attempt(attempt, self._budget, lambda: False)
         if names := [name for region in starts.regions for name in starts.open_gangs(region) if name not in starts.bad]:
-            unsure = StartDoubts(analysis, analysis.support.without(CaveatCode.LEAKED_GROUP), self._budget).unsure
+            unsure = StartDoubts(analysis, analysis.support.without(*_CONDITIONAL), self._budget).unsure
             self._conditional = analysis.starts_provided(self._budget, names, unsure)
 
     def _racing(self, names: Sequence[str]) -> set[str]:
@@ -282,14 +288,14 @@ class Outlooks:
         if outlook is Outlook.WAIT and (doubt := self._doubts.against(name)):
             if hold is not None and not self._may_outlast(name, hold):
                 return Answer(Outlook.EXTERNAL, advice.next_step(hold))
-            if (answer.likely and not answer.provided) or self._doubts_without_leaks.against(name):
+            if (answer.likely and not answer.provided) or self._unconditional_doubts.against(name):
                 return Answer(
                     Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}."
                 )
-            text = f"A PodGroup without pods may keep its quota. {advice.AFTER_OTHERS}"
-            answer = Answer(Outlook.UNKNOWN, text, provided=(*answer.provided, *self._no_leaks))
-        elif answer.provided and self._doubts.unsure != self._doubts_without_leaks.unsure:
-            answer = replace(answer, provided=(*answer.provided, *self._no_leaks))  # its proof has assumed that
+            answer = self._conditional_start(name, answer)
+        elif answer.provided and self._doubts.unsure != self._unconditional_doubts.unsure:
+            assumed = (*self._no_leaks, *self._all_admitted)  # by its proof
+            answer = replace(answer, provided=(*answer.provided, *assumed))
         if outlook in (Outlook.NEVER, Outlook.STUCK):
             if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
@@ -302,6 +308,19 @@ class Outlooks:
             if outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
         return answer
+
+    def _conditional_start(self, name: str, answer: Answer) -> Answer:
+        """Add the conditions that lift the doubts about a start."""
+        own = list(self._support.blocking(name))
+        provided = [*answer.provided, *admission_conditions(own)]
+        if self._all_admitted and self._doubts.is_behind_unsure(name):
+            named = {caveat.text for caveat in own}
+            others = (caveat for caveat in self._doubts.caveats if caveat.text not in named)
+            provided += admission_conditions(others, "the other gangs")
+        text = "It starts." if answer.provided or self._starts_now(name) else advice.AFTER_OTHERS
+        if self._no_leaks:
+            text = f"A PodGroup without pods may keep its quota. {advice.AFTER_OTHERS}"
+        return Answer(Outlook.UNKNOWN, text, provided=(*provided, *self._no_leaks))
 
     def _may_outlast(self, name: str, hold: Reason) -> bool:
         """Finished pods leave every ResourceQuota but ``count/pods``. A refused Spark driver does not wait for that."""
@@ -325,11 +344,21 @@ class Outlooks:
 
     @cached_property
     def _no_leaks(self) -> tuple[Condition, ...]:
+        if not any(caveat.code is CaveatCode.LEAKED_GROUP for caveat in self._doubts.caveats):
+            return ()
         return tuple(dict.fromkeys(possible_leaks(self._model).values()))
 
     @cached_property
-    def _doubts_without_leaks(self) -> StartDoubts:
-        return StartDoubts(self._analysis, self._support.without(CaveatCode.LEAKED_GROUP), self._budget)
+    def _all_admitted(self) -> tuple[Condition, ...]:
+        return admission_conditions(self._doubts.caveats, "the other gangs")
+
+    @cached_property
+    def _support_without_policies(self) -> Support:
+        return self._support.without(*POLICY_CODES)
+
+    @cached_property
+    def _unconditional_doubts(self) -> StartDoubts:
+        return StartDoubts(self._analysis, self._support.without(*_CONDITIONAL), self._budget)
 
     def _start(self, name: str, cause: Reason) -> Answer:
         if name in self._sure and not self._timers:

@@ -57,9 +57,10 @@ class Support:
         for each in caveats:
             self._caveats.setdefault(each.gang, []).append(each)
 
-    def without(self, code: CaveatCode) -> Support:
-        """Return the doubts that remain if the caveats with this code do not apply."""
-        return Support(self._cluster, (each for own in self._caveats.values() for each in own if each.code is not code))
+    def without(self, code: CaveatCode, *others: CaveatCode) -> Support:
+        """Return the doubts that remain if the caveats with these codes do not apply."""
+        caveats = (caveat for own in self._caveats.values() for caveat in own)
+        return Support(self._cluster, (caveat for caveat in caveats if caveat.code not in (code, *others)))
 
     def _caveats_of(self, gang: str) -> list[Caveat]:
         return [*self._caveats.get(gang, ()), *self._caveats.get("", ())]
@@ -76,8 +77,12 @@ class Support:
 
     def against_start(self, gang: str, *, at_once: bool = False) -> str:
         """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
+        return next((caveat.text for caveat in self.blocking(gang, at_once=at_once)), "")
+
+    def blocking(self, gang: str, *, at_once: bool = False) -> Iterator[Caveat]:
+        """Yield all the caveats that ``against_start`` could name."""
         ignored = Effect.BLOCKS_LATER if at_once else Effect.NONE
-        return next((each.text for each in self._caveats_of(gang) if self._blocks(each.effects & ~ignored, gang)), "")
+        return (caveat for caveat in self._caveats_of(gang) if self._blocks(caveat.effects & ~ignored, gang))
 
     def may_stay_pending(self, gang: str) -> bool:
         """Return whether something may block the gang without ending it. A terminated Job gives up what it holds."""

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
+from gangproof.analysis.conditions import provided_that
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
@@ -26,6 +27,8 @@ def describe(fix: Fix, *, verbose: bool = True) -> str:
     basis = (
         f"Not proved, but seen in {counted(fix.orders_tried, 'order')} of events" if fix.orders_tried else "Verified"
     )
+    if fix.provided:
+        basis += f", {provided_that(fix.provided)}"
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = [lasting_text(fix.lasting)] if fix.lasting else []

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
+from gangproof.analysis.conditions import Condition
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.editing.steps import Step
 from gangproof.fixes.patches import ObjectPatch
@@ -69,6 +70,8 @@ class Fix:
     """For one of ``Problem.suggestions``: what its effects depend on, and the input does not show."""
     edits_workloads: bool = False
     """Whether it changes workloads. ``lasting`` is then about gangs that have the same change."""
+    provided: tuple[Condition, ...] = ()
+    """The conditions on admission policies under which it has these effects."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:

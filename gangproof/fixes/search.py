@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.policies import policy_doubts, without_policies
 from gangproof.analysis.slots import occupants, room
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, clock, interrupted_at, time_left
@@ -69,6 +70,9 @@ def fixes_of(
     """Like ``find_fixes``, for an input that is read. The caller may have its verdicts and all its diagnoses."""
     if not source.has_settings:
         return Fixes()
+    if policy_doubts(source.cluster):  # the search assumes that they admit all, and each fix says so
+        source = replace(source, cluster=without_policies(source.cluster))
+        known, pending = (), None
     time_limit = min(time_limit, time_left() / (1 + _GRACE))
     deadline, began = clock() + time_limit, clock()
     before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known, pending)

@@ -10,8 +10,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
+from gangproof.analysis.conditions import Condition
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
+from gangproof.analysis.policies import admission_conditions, policy_doubts, without_policies
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime, clock
@@ -27,7 +29,7 @@ from gangproof.remedies.node_pools import is_visible_to_autoscaler
 from gangproof.remedies.scope import Scope, is_small, size_of
 from gangproof.remedies.setting import Change
 from gangproof.systems import default_policy, scheduler_of
-from reference.cluster import Cluster, Reason, ReasonCode, RunningPod
+from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, RunningPod
 from reference.cluster.progress import partly_placed
 from reference.dynamics import Model
 from reference.errors import InputError, sample
@@ -93,6 +95,8 @@ class Trial:
     """The same changes of the affected part alone. Whether they last is a question about that part."""
     plain: Trial | None = field(default=None, kw_only=True)
     """If it has a safeguard against a deadlock that the snapshot does not have: the fix without that."""
+    policies: Sequence[Caveat] = field(default=(), kw_only=True)
+    """The caveats of the admission policies, which ``after`` leaves out."""
     harm: str = ""
     """Why it is no fix, though it meets its goal."""
     race: object = None
@@ -115,6 +119,14 @@ def _not_starting(goal: Goal, after: Forecast, name: str) -> Iterator[Obstacle]:
             orders = after.likely_orders(name) if goal.prospect is Prospect.WAITS or after.starts_first(name) else 0
             text = f"{goal.gang} is not sure to start. Will waiting help? {found.advice}"
             yield Obstacle(text, cause, name in after.timed_out, orders)
+
+
+def _policy_conditions(trial: Trial) -> tuple[Condition, ...]:
+    """A policy that matches only evictions and replacements is harmless if no pod can be lost."""
+    after = trial.after
+    may_lose_pods = trial.policies and (after.may_evict or after.analysis.possible_victims)
+    caveats = (caveat for caveat in trial.policies if may_lose_pods or Effect.BLOCKS in caveat.effects)
+    return admission_conditions(caveats, "the gangs")
 
 
 def _queued(cluster: Cluster) -> set[str]:
@@ -149,6 +161,7 @@ class Trials:
 
     def on(self, source: Source) -> Trials:
         """Return the trials on a part of the input, with the same limit for each."""
+        source = replace(source, cluster=without_policies(source.cluster))
         return Trials(Forecast(source, self._seconds, is_trial=True), self._seconds, has_files=False)
 
     def run(self, changes: Sequence[Change]) -> Trial | str:
@@ -176,7 +189,8 @@ class Trials:
             return "the cluster would refuse it"
         except NotEditable:
             return "the input cannot be changed in this way"
-        source = replace(source, cluster=self._as_changed(source.cluster, plan))
+        policies = policy_doubts(source.cluster)
+        source = replace(source, cluster=self._as_changed(without_policies(source.cluster), plan))
         after = Forecast(before.with_doubts(source), self._seconds, rollout=partial(self._rollout, plan), is_trial=True)
         if harm := self.remedies.side_effect(before.cluster, after.cluster, plan.changes):
             return harm
@@ -191,7 +205,7 @@ class Trials:
         had, has = _queued(before.cluster), _queued(after.cluster)
         if any(name in had and now not in has for name, now in names.items()):
             return "a queue would be lost"
-        return Trial(changes, plan, after, names)
+        return Trial(changes, plan, after, names, policies=policies)
 
     def _autoscaler_sees_pods(self, changes: Sequence[Change]) -> bool:
         """Return False if the changes count on a launch, but no pod asks for one as long as the nodes are missing."""
@@ -409,6 +423,7 @@ class Trials:
             prices=tuple(dict.fromkeys(each.price for each in plan.changes if each.price)),
             assumptions=tuple(c.launch.assumption for c in plan.changes if c.launch and c.launch.assumption),
             edits_workloads=any(each.edits_workloads for each in plan.changes),
+            provided=_policy_conditions(trial),
         )
 
     def _in_resolved_checks(self, trial: Trial) -> set[str]:

@@ -115,7 +115,7 @@ _FIX = View(
     "Fix",
     "A verified fix. name is the stem of its files, verdicts are those that it changes, and steps are its commands.",
     "name fix.changes fix.gains fix.unblocks fix.loses fix.at_risk fix.undecided fix.risk fix.lasts_for",
-    "fix.cautions fix.may_time_out fix.still_pending fix.deleted_pods fix.prices",
+    "fix.cautions fix.may_time_out fix.still_pending fix.deleted_pods fix.prices fix.provided",
     verdicts=_verdicts,
     steps=_steps,
     lasting=At("fix.lasting", _LASTING),

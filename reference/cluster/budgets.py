@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from reference.cluster.neighbours import NAMESPACE, Selector, has_no_labels
+from reference.cluster.neighbours import NAMESPACE, Selector, has_no_labels, matches_all
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class DisruptionBudget:
 
     def selects(self, labels: Mapping[str, str]) -> bool:
         """Return whether the selector matches a pod's labels, which include its namespace."""
-        return all(requirement.matches(labels) for requirement in self.selector)
+        return matches_all(self.selector, labels)
 
     def counts_victim(self, pod: str, labels: Mapping[str, str]) -> bool:
         """Return whether kube-scheduler 1.37 and Volcano charge the preemption of a pod to this budget."""

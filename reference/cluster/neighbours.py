@@ -5,7 +5,7 @@ A domain is the set of nodes with one value of a label. A pod's namespace is sto
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -18,6 +18,11 @@ NAMESPACE: Final = "kubernetes.io/metadata.namespace"
 """The label that holds a pod's namespace."""
 VARIED_LABELS: Final = "gangproof.dev/varied-labels"
 """The label of a task group whose pods have labels, but none in common."""
+
+
+def matches_all(selector: Iterable[Requirement], labels: Mapping[str, str]) -> bool:
+    """Return whether the labels meet every requirement of a selector."""
+    return all(requirement.matches(labels) for requirement in selector)
 
 
 def has_no_labels(labels: Mapping[str, str]) -> bool:

@@ -135,6 +135,9 @@ class Effect(enum.IntFlag):
     STALE = enum.auto()
     """The scheduler may use an older value, which explains a pending gang even without a reported refusal."""
 
+    BLOCKS_REPLACEMENT = enum.auto()
+    """It may keep the gang from replacing a pod, which matters only if the gang can lose one."""
+
 
 class CaveatCode(enum.Enum):
     """The kinds of caveat that some code looks for. Files and JSON output have the value as the ``subject``."""
@@ -153,15 +156,19 @@ class CaveatCode(enum.Enum):
     LEAKED_GROUP = "leaked PodGroup"
     LOST_WORK = "lost work"
     """An eviction ends running work, or takes pods that nothing creates again."""
+    MUTATING_POLICY = "MutatingAdmissionPolicy"
     NODE_AUTOSCALER = "node autoscaler"
     ONLY_PLACEHOLDERS = "only placeholders"
     """No pod of the gang replaces a placeholder, so it can reach its minimum without running anything."""
+    OVERDUE = "overdue"
+    """A timeout or a clean-up should have removed something long ago, so it is not assumed to happen."""
     PARTIAL_LIST = "partial list"
     PARTIAL_RAY_LIST = "ray list"
     POD_LOSS = "pod loss"
     """The gang starts, but may then fail."""
     PREEMPTION_LOOP = "preemption loop"
     RELEASE_BLOCKS = "release blocks"
+    VALIDATING_POLICY = "ValidatingAdmissionPolicy"
     WAITING_RIVAL = "waiting rival"
     """A waiting pod of another scheduler may delay the gang."""
 

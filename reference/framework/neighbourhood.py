@@ -20,7 +20,7 @@ from reference.cluster import (
     RunningPod,
     SpreadConstraint,
 )
-from reference.cluster.neighbours import Selector
+from reference.cluster.neighbours import Selector, matches_all
 
 Domain = tuple[str, str | None]
 """A topology key and its value on a node, None if the node lacks the label."""
@@ -39,8 +39,7 @@ def selects(selector: Selector, pod: InterPodConstraints) -> bool:
 
 def selects_labels(selector: Selector, labels: Labels) -> bool:
     """Return whether ``selector`` matches these labels."""
-    by_key = dict(labels)
-    return all(requirement.matches(by_key) for requirement in selector)
+    return matches_all(selector, dict(labels))
 
 
 def company(pod: InterPodConstraints) -> list[Selector]:

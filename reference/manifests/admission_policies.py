@@ -1,19 +1,18 @@
-"""Admission policies are not evaluated, so each puts in doubt the gangs whose objects it may refuse or change."""
+"""Admission policies are not evaluated, so each puts in doubt the gangs whose future requests it may match."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, Effect, GangState, GangStatus
-from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS
-from reference.manifests.core.index import Index
-from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
+from reference.cluster import Caveat, Cluster, Effect, GangState
+from reference.errors import series
+from reference.manifests.contents import Contents
 from reference.manifests.core.objects import CORE
-from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import section, text_at
-from reference.manifests.workloads import ADAPTERS
+from reference.manifests.future_requests import REFUSED_BINDING, FutureRequests, Request
+from reference.manifests.policy_matching import Match, strings
 from reference.parsing.document import Field, ManifestError
 
 _MUTATING: Final = "MutatingAdmissionPolicy"
@@ -28,141 +27,117 @@ _PLURALS: Final = {
 }
 POLICY_RESOURCES: Final = {f"{name}.{POLICY_GROUP}": kind for kind in POLICY_KINDS for name in (kind, _PLURALS[kind])}
 """Each kind by the names under which a snapshot records that it could not discover or list it."""
-_WORST: Final = Effect.BLOCKS | Effect.EVICTS
-"""One refused binding leaves a gang below its minimum."""
-# Controllers create these kinds for other workloads, so they matter even if the input has none.
-_CREATED: Final = (("batch", "Job"), ("jobset.x-k8s.io", "JobSet"), ("ray.io", "RayCluster"))
-_BETWEEN: Final = {
-    ("apps", "Deployment"): ("apps", "ReplicaSet"),
-    ("leaderworkerset.x-k8s.io", "LeaderWorkerSet"): ("apps", "StatefulSet"),
-    ("batch.volcano.sh", "CronJob"): ("batch.volcano.sh", "Job"),
-    ("ray.io", "RayCronJob"): ("ray.io", "RayJob"),
-    ("sparkoperator.k8s.io", "ScheduledSparkApplication"): ("sparkoperator.k8s.io", "SparkApplication"),
-}
-"""By kind of workload, the kind through which its controller creates the pods."""
-_GROUPS: Final = (
-    ("kueue.x-k8s.io", "workloads"),
-    *((group, "podgroups") for group in ("scheduling.k8s.io", "scheduling.volcano.sh", "scheduling.x-k8s.io")),
-)
+_MAY_APPLY: Final = " may apply to workloads, and "
+_MAX_NAMED: Final = 8
+"""A caveat is one sentence. The warnings name every policy."""
 
 
-@dataclass(frozen=True, slots=True)
-class _Request:
-    """A request to the API server that a gang may depend on, and what follows if it is refused."""
+class _Policy:
+    """A policy applies to the requests that match both its own constraints and those of one of its bindings."""
 
-    operation: str
-    group: str
-    resource: str
-    effects: Effect = Effect.BLOCKS
+    def __init__(self, source: Field, kind: str, bindings: Sequence[Field]) -> None:
+        self.source = source
+        self.kind = kind
+        self.name = text_at(source, "metadata", "name")
+        self.label_keys: set[str] = set()
+        self._is_readable = True
+        try:
+            spec = section(source, "spec")
+            enforcing = (binding for binding in bindings if not _only_reports(binding) or _may_fail_closed(spec))
+            self._bindings = [Match(section(binding, "matchResources")) for binding in enforcing]
+            self._own = Match(section(spec, "matchConstraints"))
+            self.label_keys = {term.key for match in (self._own, *self._bindings) for term in match.object_selector}
+        except ManifestError:  # for example, a template with variables
+            self._is_readable = False
+
+    def effects(self, namespace: str, labels: Mapping[str, str] | None, requests: Iterable[Request]) -> Effect:
+        """Return what follows if it refuses all that it may match of these requests in a namespace."""
+        if not self._is_readable:
+            return REFUSED_BINDING
+        effects = Effect.NONE
+        if self._own.rules and self._own.may_select_namespace(namespace, labels):
+            bindings = [binding for binding in self._bindings if binding.may_select_namespace(namespace, labels)]
+            for request in filter(self._own.may_match, requests) if bindings else ():
+                if any(binding.may_match(request) for binding in bindings):
+                    effects |= request.effects
+        return effects
 
 
-def policy_caveats(
-    objects: Sequence[tuple[Field, str]], cluster: Cluster, members: Mapping[str, Sequence[Pod]], index: Index
-) -> Iterator[tuple[Field, Caveat]]:
-    """Yield the caveats of the policies among ``objects``, each of which comes with its kind."""
-    gangs = [gang for gang in cluster.statuses if gang.state is not GangState.FINISHED] if objects else []
-    alike: dict[tuple[str, tuple[_Request, ...]], list[str]] = {}
+def note_policies(contents: Contents, cluster: Cluster) -> None:
+    """Add the caveats of the policies. Those with the same effects on a gang share one."""
+    _note_unlisted(contents)
+    if not (policies := _bound_policies(contents.admission_policies)):
+        return
+    keys = {key for policy in policies for key in policy.label_keys}
+    gangs = [gang for gang in cluster.statuses if gang.state is not GangState.FINISHED]
+    alike: dict[tuple[str, frozenset[Request]], list[str]] = {}
     for gang in gangs:
-        requests = tuple(_requests(gang, members.get(gang.name, ()), cluster.system, index))
+        requests = frozenset(FutureRequests(gang, cluster, contents, keys))
         alike.setdefault((gang.definition.namespace, requests), []).append(gang.name)
-    for policy, kind in objects:
+    affected: dict[tuple[tuple[_Policy, ...], Effect], list[str]] = {}
+    for (namespace, requests), names in alike.items():
+        known = contents.index.find(CORE, "Namespace", namespace)
+        labels = known.labels().raw if known else None
+        by_effects: dict[tuple[str, Effect], list[_Policy]] = {}
+        for policy in policies:
+            if effects := policy.effects(namespace, labels, requests):
+                by_effects.setdefault((policy.kind, effects), []).append(policy)
+        for (_, effects), matching in by_effects.items():
+            affected.setdefault((tuple(matching), effects), []).extend(names)
+    contents.notices.caveats.update(dict.fromkeys(_caveats(affected, len(gangs))))
+    for policy in dict.fromkeys(policy for matching, _ in affected for policy in matching):
+        contents.notices.add_general(_text([policy]), policy.source.document.file)
+
+
+def policies_named_in(caveat: Caveat) -> str:
+    """Return the names in a caveat of policies, as in "a and b". Stored caveats have nothing but their text."""
+    start, found, _ = caveat.text.partition(_MAY_APPLY)
+    return start.removeprefix(f"{caveat.subject} ") if found else ""
+
+
+def _caveats(affected: Mapping[tuple[tuple[_Policy, ...], Effect], list[str]], gang_count: int) -> Iterator[Caveat]:
+    combined: dict[Caveat, Effect] = {}
+    for (policies, effects), names in affected.items():
+        # A changed pod may take the room of any gang, or leave it some.
+        changes_pods = policies[0].kind == _MUTATING and Effect.BLOCKS in effects
+        text = _text(policies)
+        for name in [""] if changes_pods or len(names) == gang_count else names:
+            caveat = Caveat(policies[0].kind, text, name)
+            combined[caveat] = combined.get(caveat, Effect.ADMITS if changes_pods else Effect.NONE) | effects
+    return (replace(caveat, effects=effects) for caveat, effects in combined.items())
+
+
+def _text(policies: Sequence[_Policy]) -> str:
+    names = series([policy.name for policy in policies], _MAX_NAMED)
+    return f"{policies[0].kind} {names}{_MAY_APPLY}{'are' if policies[1:] else 'is'} not evaluated"
+
+
+def _bound_policies(objects: Sequence[tuple[Field, str]]) -> list[_Policy]:
+    bindings: dict[tuple[str, str], list[Field]] = {}
+    for source, kind in objects:
         if kind not in _POLICIES:
-            continue
-        bindings = [binding for binding, other in objects if other == f"{kind}Binding"]
-        effects: dict[str, Effect] = {}
-        for (namespace, requests), names in alike.items():
-            effects |= dict.fromkeys(names, _effects(policy, bindings, namespace, requests, index))
-        yield from ((policy, caveat) for caveat in _caveats(policy, kind, effects))
+            name = source.peek("spec", "policyName")
+            if isinstance(name, str):
+                bindings.setdefault((kind.removesuffix("Binding"), name), []).append(section(source, "spec"))
+    return [
+        _Policy(source, kind, own)
+        for source, kind in objects
+        if kind in _POLICIES and (own := bindings.get((kind, text_at(source, "metadata", "name"))))
+    ]
 
 
-def unlisted_policy_caveats(objects: Sequence[tuple[Field, str]], unlisted: Collection[str]) -> Iterator[Caveat]:
-    """Yield the caveats of the kinds that a snapshot could not list. It takes a policy and a binding to do harm."""
-    possible = {*unlisted, *(kind for _, kind in objects)}
+def _note_unlisted(contents: Contents) -> None:
+    """State the assumption about the kinds that a snapshot could not list. Harm takes a policy and a binding."""
+    possible = {*contents.unlisted_policies, *(kind for _, kind in contents.admission_policies)}
     for kind in _POLICIES:
         pair = {kind, f"{kind}Binding"}
-        if pair <= possible and not pair.isdisjoint(unlisted):
-            text = f"a {kind} may apply to workloads: the snapshot could not list the policies or their bindings"
-            effects = _WORST | Effect.PROTECTS_VICTIMS
-            yield Caveat(kind, text, effects=effects | Effect.ADMITS if kind == _MUTATING else effects)
-
-
-def _caveats(policy: Field, kind: str, effects: Mapping[str, Effect]) -> Iterator[Caveat]:
-    """``effects`` are by gang. One caveat is enough if they are the same for all."""
-    caveat = Caveat(kind, f"{kind} {text_at(policy, 'metadata', 'name')} may apply to workloads, and is not evaluated")
-    if kind == _MUTATING and any(effects.values()):  # a changed pod may take the room of any gang, or leave it some
-        combined = Effect.BLOCKS | Effect.ADMITS
-        for own in effects.values():
-            combined |= own
-        effects = {"": combined}
-    elif len(distinct := set(effects.values())) == 1:
-        effects = {"": distinct.pop()}
-    return (replace(caveat, gang=gang, effects=own) for gang, own in effects.items() if own)
-
-
-def _requests(gang: GangStatus, pods: Sequence[Pod], system: str, index: Index) -> Iterator[_Request]:
-    yield _Request("CREATE", CORE, "pods")
-    yield _Request("CREATE", CORE, "pods/binding", _WORST)
-    yield _Request("CREATE", CORE, "bindings", _WORST)
-    yield _Request("CREATE", CORE, "pods/eviction", Effect.PROTECTS_VICTIMS)
-    # YuniKorn deletes a placeholder before it binds the pod, and Kueue's victims end when their pods are deleted.
-    needs_deletion = system in ("yunikorn", "kueue")
-    yield _Request("DELETE", CORE, "pods", Effect.BLOCKS if needs_deletion else Effect.PROTECTS_VICTIMS)
-    if system == "kueue":  # it removes the scheduling gates of pods, and resumes their jobs
-        yield _Request("UPDATE", CORE, "pods")
-    workloads = [each for each in index.kinds() if each in ADAPTERS]
-    for group, kind in (*_CREATED, *workloads, *(_BETWEEN[each] for each in workloads if each in _BETWEEN)):
-        for operation in ("CREATE", "UPDATE") if system == "kueue" else ("CREATE",):
-            yield _Request(operation, group, f"{kind.lower()}s")
-    for group, resource in _GROUPS:
-        yield from _written(group, resource)
-    if _may_claim_devices(gang, pods, index):
-        yield from _written("resource.k8s.io", "resourceclaims")
-        yield _Request("CREATE", "resource.k8s.io", "resourceclaimtemplates")
-    if any(pod.claimed.has_volumes for pod in pods):
-        yield from _written(CORE, "persistentvolumeclaims")
-
-
-def _written(group: str, resource: str) -> Iterator[_Request]:
-    """Yield the requests for an object that is created for a gang, and in which the scheduler records its decision."""
-    yield _Request("CREATE", group, resource)
-    yield _Request("UPDATE", group, resource)
-    yield _Request("UPDATE", group, f"{resource}/status")
-
-
-def _may_claim_devices(gang: GangStatus, pods: Sequence[Pod], index: Index) -> bool:
-    """The scheduler also creates a claim for an extended resource that DRA supplies."""
-    supplied = {text_at(each.spec, "extendedResourceName") for each in index.of(*DEVICE_CLASS)}
-    asked = {name for group in gang.definition.task_groups for name in group.min_resource}
-    is_supplied = any(name in supplied or name.startswith(OF_CLASS) for name in asked)
-    return is_supplied or any(pod.spec.mapping().get("resourceClaims") for pod in pods)
-
-
-def _effects(
-    policy: Field, bindings: Sequence[Field], namespace: str, requests: Sequence[_Request], index: Index
-) -> Effect:
-    """A policy applies to the requests that match both its own constraints and those of one of its bindings."""
-    effects = Effect.NONE
-    try:
-        constraints = section(policy, "spec", "matchConstraints")
-        for binding in (section(each, "spec") for each in bindings):
-            if text_at(binding, "policyName") != text_at(policy, "metadata", "name"):
-                continue
-            if _only_reports(binding) and not _may_fail_closed(section(policy, "spec")):
-                continue
-            narrowed = section(binding, "matchResources")
-            if not (_may_select(constraints, namespace, index) and _may_select(narrowed, namespace, index)):
-                continue
-            for request in requests:
-                is_bound = not narrowed.list_of("resourceRules") or _has_rule_for(narrowed, request)
-                if is_bound and _has_rule_for(constraints, request):
-                    effects |= request.effects
-    except ManifestError:  # for example, a template with variables
-        return _WORST
-    return effects
+        if pair <= possible and not pair.isdisjoint(contents.unlisted_policies):
+            text = f"it is assumed that no {kind} affects workloads: the snapshot could not list policies or bindings"
+            contents.notices.general_caveat(Caveat(kind, text, effects=Effect.ASSUMES))
 
 
 def _only_reports(binding: Field) -> bool:
-    actions = _strings(binding, "validationActions")
+    actions = strings(binding, "validationActions")
     return bool(actions) and "Deny" not in actions
 
 
@@ -170,28 +145,3 @@ def _may_fail_closed(spec: Field) -> bool:
     """Missing parameters and an error in an audit annotation deny a request, whatever the binding's actions."""
     may_fail = spec.get("paramKind") is not None or bool(spec.list_of("auditAnnotations"))
     return may_fail and text_at(spec, "failurePolicy") != "Ignore"
-
-
-def _may_select(constraints: Field, namespace: str, index: Index) -> bool:
-    """Without its Namespace object, only the label with the name of a namespace is known."""
-    if (selector := constraints.get("namespaceSelector")) is None:
-        return True
-    known = index.find(CORE, "Namespace", namespace)
-    labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
-    return all(rule.matches(labels) for rule in read_label_selector(selector) if known or rule.key == NAMESPACE_NAME)
-
-
-def _has_rule_for(constraints: Field, request: _Request) -> bool:
-    resource, _, subresource = request.resource.partition("/")
-    # `*` is every resource but no subresource, and `pods/*` also matches pods themselves.
-    spellings = {request.resource, f"{resource}/*", "*/*", f"*/{subresource}" if subresource else "*"}
-    return any(
-        _strings(rule, "apiGroups") & {request.group, "*"}
-        and (_strings(rule, "operations") or {"*"}) & {request.operation, "*"}
-        and _strings(rule, "resources") & spellings
-        for rule in constraints.list_of("resourceRules")
-    )
-
-
-def _strings(parent: Field, key: str) -> set[str]:
-    return {each.string() for each in parent.list_of(key)}

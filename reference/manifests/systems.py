@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
-from reference.manifests.admission_policies import policy_caveats, unlisted_policy_caveats
+from reference.manifests.admission_policies import note_policies
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.claims import Claims
@@ -144,12 +144,7 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     cluster = replace(cluster, release=running_tag(builder.index, cluster.system))
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
-    collection = builder.collection
-    for policy, caveat in policy_caveats(collection.admission_policies, cluster, collection.members, builder.index):
-        notices.caveats[caveat] = None
-        notices.add_general(caveat.text, policy.document.file)
-    for caveat in unlisted_policy_caveats(collection.admission_policies, collection.unlisted_policies):
-        notices.general_caveat(caveat)
+    note_policies(builder.collection, cluster)
     return replace(
         cluster,
         node_pools=node_pools,

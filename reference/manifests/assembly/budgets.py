@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import DisruptionBudget, Operator, Requirement
-from reference.cluster.neighbours import NAMESPACE, Selector
+from reference.cluster.neighbours import NAMESPACE, Selector, matches_all
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.neighbours import read_label_selector
 from reference.manifests.core.objects import BUDGET, Object, whole_number
@@ -68,7 +68,7 @@ def _selector(budget: Object) -> Selector:
 
 
 def _selected(selector: Selector, pods: Iterable[Pod]) -> list[Pod]:
-    return [pod for pod in pods if all(requirement.matches(pod.labels.raw) for requirement in selector)]
+    return [pod for pod in pods if matches_all(selector, pod.labels.raw)]
 
 
 def _status(budget: Object, selector: Selector, pods: Sequence[Pod]) -> _Status:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import NOTHING, Caveat, Effect, Node, PodAffinityTerm, Reason, Requirement, Resources
+from reference.cluster.neighbours import matches_all
 
 Terms = tuple[tuple[Requirement, ...], ...]
 """Required node affinity. No terms allow every node, and an empty term allows none."""
@@ -67,4 +68,4 @@ def any_of(options: Sequence[Terms]) -> Terms:
 
 def matching(terms: Terms, nodes: Iterable[Node]) -> list[Node]:
     """Return the nodes that the terms allow."""
-    return [n for n in nodes if not terms or any(t and all(each.matches(n.labels) for each in t) for t in terms)]
+    return [n for n in nodes if not terms or any(t and matches_all(t, n.labels) for t in terms)]

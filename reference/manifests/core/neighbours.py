@@ -15,6 +15,7 @@ from reference.cluster.neighbours import (
     PodAffinityTerm,
     Selector,
     SpreadConstraint,
+    matches_all,
 )
 from reference.cluster.node import Operator, Requirement
 from reference.manifests.core.constraints import read_requirement, read_weight
@@ -96,7 +97,7 @@ def _term(term: Field, own: Mapping[str, str], namespaces: Namespaces) -> PodAff
     if chosen is None:
         named = named or {own[NAMESPACE]}
     elif selector := read_label_selector(chosen):
-        named |= {name for name, labels in namespaces.items() if all(each.matches(labels) for each in selector)}
+        named |= {name for name, labels in namespaces.items() if matches_all(selector, labels)}
     else:
         return PodAffinityTerm(_topology_key(term), _selector(term, own, None))
     return PodAffinityTerm(_topology_key(term), _selector(term, own, tuple(sorted(named))))

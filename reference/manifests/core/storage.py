@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Node, Operator, Requirement
+from reference.cluster.neighbours import matches_all
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.claimed import NOWHERE, Terms, any_of, both, matching
 from reference.manifests.core.constraints import on_node, read_node_selector
@@ -288,9 +289,7 @@ class Storage:
                 fitting = [each for each in fitting if _has_modes(each, claim)]
             if (selector := at(claim, "spec", "selector")) is not None:
                 rules = read_label_selector(selector)
-                fitting = [
-                    e for e in fitting if e.spec.get("claimRef") or all(r.matches(e.labels().raw) for r in rules)
-                ]
+                fitting = [e for e in fitting if e.spec.get("claimRef") or matches_all(rules, e.labels().raw)]
             fitting = [each for each in fitting if each.spec.get("claimRef")] or fitting
             if not (self._is_late(claim) and any(map(_node_terms, fitting))):
                 least = min(map(_capacity, fitting), default=0)

@@ -11,6 +11,7 @@ from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources, total
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
+from reference.cluster.neighbours import matches_all
 from reference.cluster.reasons import CaveatCode
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import Part, pod_count
@@ -319,7 +320,7 @@ class _Limits:
         default = "" if is_stored(pod.source) else self.default_class
         if name := pod.spec.optional("priorityClassName", Field.string, "") or default:
             scopes["PriorityClass"] = name
-        return all(each.matches(scopes) for each in self.scopes)
+        return matches_all(self.scopes, scopes)
 
     def usage(self, pod: Pod, key: str) -> int:
         if _resource(key) == "pods":

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster.neighbours import matches_all
 from reference.cluster.settings.kueue import Workload
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
@@ -76,4 +77,4 @@ class QueueAccess:
             text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
             self._builder.notices.namespace_caveat(namespace, stated, Caveat("spec.namespaceSelector", text))
             return True
-        return all(each.matches(labels) for each in selector)
+        return matches_all(selector, labels)

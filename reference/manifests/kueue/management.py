@@ -6,6 +6,7 @@ import enum
 from typing import Final
 
 from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster.neighbours import matches_all
 from reference.manifests.assembly.queue_system import Groups
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME
@@ -121,4 +122,4 @@ class Management:
             self._index.notices.caveats[Caveat("managedJobsNamespaceSelector", text)] = None
             return True
         labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
-        return all(each.matches(labels) for each in selector)
+        return matches_all(selector, labels)

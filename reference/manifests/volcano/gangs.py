@@ -18,6 +18,7 @@ from reference.cluster import (
     GangState,
     Reason,
 )
+from reference.cluster.neighbours import matches_all
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
 from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
 from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape
@@ -112,7 +113,7 @@ class VolcanoGangs:
         self, policy: Field, parts: list[Part], composites: list[CompositeGroup], group: PodGroup
     ) -> list[Part]:
         selector = read_label_selector(policy.get("labelSelector")) if policy.get("labelSelector") else ()
-        chosen = [p for p in parts if any(all(r.matches(pod.labels.raw) for r in selector) for pod in p.pods)]
+        chosen = [p for p in parts if any(matches_all(selector, pod.labels.raw) for pod in p.pods)]
         rest = [part for part in parts if part not in chosen]
         return [*rest, *self._sliced(policy, _SUB_GROUPS, chosen, composites, group)]
 

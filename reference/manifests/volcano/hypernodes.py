@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
+from reference.cluster.neighbours import matches_all
 from reference.cluster.node import Node
 from reference.cluster.reasons import Caveat
 from reference.cluster.settings.volcano import TIER_LABEL
@@ -149,7 +150,7 @@ def _selected(member: Field, among: Mapping[str, Node | Object], kind: str, noti
             for name, node in sorted(among.items())
             if isinstance(node, Node)
             and all(node.labels.get(key) == value for key, value in pairs)
-            and all(each.matches(node.labels) for each in expressions)
+            and matches_all(expressions, node.labels)
         ]
     raise selector.error("one of exactMatch, regexMatch" + (", labelMatch" if kind == "Node" else ""))
 

@@ -182,3 +182,40 @@ def _live(manifest, second):
     stored = claims.stored(copy.deepcopy(manifest))
     stored["metadata"]["creationTimestamp"] = f"2026-01-01T00:{second * 2 // 60:02}:{second * 2 % 60:02}Z"
     return stored
+
+
+def created_gang(system, name, nodes):
+    """A stored gang whose objects all exist. It has one pod of one CPU for each node, which is "" if the pod waits."""
+    count = len(nodes)
+    metadata = {"labels": {"team": name}}
+    pod_spec = spec(restartPolicy="Never", schedulerName=system if system in ("volcano", "yunikorn") else "")
+    if system == "volcano":
+        metadata["annotations"] = {"scheduling.k8s.io/group-name": name}
+        status = {"phase": "Running" if all(nodes) else "Inqueue"}
+        objects = [obj(VOLCANO, "PodGroup", name, spec={"queue": "a", "minMember": count}, status=status)]
+    elif system == "kueue":
+        metadata["labels"] |= {"kueue.x-k8s.io/queue-name": "lq", "kueue.x-k8s.io/pod-group-name": name}
+        metadata["annotations"] = {"kueue.x-k8s.io/pod-group-total-count": str(count)}
+        wanted = {"queueName": "lq", "podSets": [{"name": "main", "count": count, "template": {"spec": pod_spec}}]}
+        assignment = {"name": "main", "count": count, "flavors": {"cpu": "any"}}
+        status = {"admission": {"clusterQueue": "cq", "podSetAssignments": [assignment]}} if any(nodes) else {}
+        objects = [obj(KUEUE, "Workload", name, spec=wanted, status=status)]
+    elif system == "yunikorn":
+        marks = gang(system, name, count)[0]["spec"]["template"]["metadata"]
+        metadata = marks | {"labels": marks["labels"] | metadata["labels"]}
+        reserving = metadata | {"annotations": marks["annotations"] | {"yunikorn.apache.org/placeholder": "true"}}
+        objects = [] if all(nodes) else _pods(f"tg-{name}", nodes, reserving, pod_spec)
+        nodes = nodes if all(nodes) else [""] * count
+    else:
+        pod_spec["schedulingGroup"] = {"podGroupName": name}
+        wanted = {"schedulingPolicy": {"gang": {"minCount": count}}}
+        objects = [obj("scheduling.k8s.io/v1beta1", "PodGroup", name, spec=wanted)]
+    return [_live(manifest, 0) for manifest in (*objects, *_pods(name, nodes, metadata, pod_spec))]
+
+
+def _pods(prefix, nodes, metadata, pod_spec):
+    pods = []
+    for number, node in enumerate(nodes):
+        status = {"phase": "Running", "startTime": "2026-01-01T00:00:00Z"} if node else {"phase": "Pending"}
+        pods.append(obj("v1", "Pod", f"{prefix}-{number}", metadata, spec=pod_spec | {"nodeName": node}, status=status))
+    return pods

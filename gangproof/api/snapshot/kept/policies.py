@@ -20,8 +20,11 @@ def _resource(text: str, names: Names) -> str:
     return text if text.partition("/")[0] in _PUBLIC_RESOURCES else names.name(text)
 
 
+_RULE: Final = only(
+    "apiVersions operations scope", apiGroups=GROUP, resources=Scalar(_resource), resourceNames=PRESENCE
+)
 _MATCH: Final = only(
-    namespaceSelector=SELECTOR, resourceRules=only("operations", apiGroups=GROUP, resources=Scalar(_resource))
+    namespaceSelector=SELECTOR, objectSelector=SELECTOR, resourceRules=_RULE, excludeResourceRules=_RULE
 )
 _POLICY: Final = only("failurePolicy", matchConstraints=_MATCH, paramKind=PRESENCE, auditAnnotations=PRESENCE)
 _BINDING: Final = only("validationActions", policyName=NAME, matchResources=_MATCH)

@@ -39,7 +39,7 @@ def in_any_group(resource):
 
 
 REQUESTED = (
-    "* */* */status pods/* pods/binding pods/eviction bindings jobs jobsets rayclusters workloads podgroups/status "
+    "* */* */status pods/* pods/binding pods/eviction bindings jobs workloads podgroups/status "
     "resourceclaims resourceclaimtemplates persistentvolumeclaims"
 )
 
@@ -48,7 +48,7 @@ REQUESTED = (
     ("policies", "applies"),
     [
         *((in_any_group(resource), True) for resource in REQUESTED.split()),
-        (in_any_group("sweeps"), False),
+        *((in_any_group(resource), False) for resource in ("sweeps", "jobsets", "rayclusters")),
         (policy("resourceclaims"), True),
         (policy("pods", kind=MUTATING), True),
         (policy("pods", "UPDATE"), False),
@@ -74,11 +74,10 @@ def test_a_policy_has_the_same_effects_in_a_snapshot(policies, applies):
 @pytest.mark.parametrize("kind", ["ValidatingAdmissionPolicy", MUTATING])
 def test_no_expression_message_or_parameter_is_kept(kind):
     named = [{"name": "CANARY", "expression": "CANARY"}]
-    by_label = {"matchLabels": {"CANARY": "CANARY"}}
     objects = policy(
         "pods",
         kind=kind,
-        binding={"paramRef": {"name": "CANARY"}, "matchResources": {"objectSelector": by_label}},
+        binding={"paramRef": {"name": "CANARY"}},
         paramKind={"apiVersion": "CANARY/v1", "kind": "CANARY"},
         validations=[{"expression": "CANARY", "message": "CANARY", "messageExpression": "CANARY"}],
         mutations=[{"patchType": "JSONPatch", "jsonPatch": {"expression": "CANARY"}}],
@@ -101,10 +100,9 @@ def test_no_expression_message_or_parameter_is_kept(kind):
         (MUTATING, [MUTATING, f"{MUTATING}Binding"]),
     ],
 )
-def test_a_hidden_policy_may_do_whatever_a_listed_one_may(kind, resources, tmp_path):
+def test_hidden_policies_are_a_stated_assumption(kind, resources, tmp_path):
     path = written(tmp_path / "snapshot.json", cluster_with([]))
     unlisted = {f"{name}.admissionregistration.k8s.io": "Forbidden" for name in resources}
     path.write_text(json.dumps(json.loads(path.read_text()) | {"metadata": {"gangproof.dev/not-collected": unlisted}}))
     (hidden,) = (each.effects for each in load(path).cluster.caveats if each.subject == kind)
-    assert Effect.BLOCKS in hidden
-    assert [hidden] == effects(cluster_with(policy("*/*", "*", kind=kind)))
+    assert hidden == Effect.ASSUMES

@@ -120,13 +120,13 @@ BINDINGS = "validatingadmissionpolicybindings.admissionregistration.k8s.io"
         ([], [], True),
         ([POLICIES], [], True),
         ([POLICIES, BINDINGS], [], False),
-        ([], [POLICIES, BINDINGS], False),
-        ([POLICIES], [BINDINGS], False),
-        ([BINDINGS], [POLICIES], False),
+        ([], [POLICIES, BINDINGS], True),
+        ([POLICIES], [BINDINGS], True),
+        ([BINDINGS], [POLICIES], True),
         ([], [BINDINGS], True),
     ],
 )
-def test_a_policy_that_is_listed_or_may_be_hidden_puts_a_new_job_in_doubt(
+def test_only_a_listed_policy_with_a_binding_puts_a_new_job_in_doubt(
     listed: list[str], denied: list[str], starts: bool, server: Path
 ) -> None:
     for resource, obj in zip((POLICIES, BINDINGS), policy("pods"), strict=True):

@@ -1,0 +1,236 @@
+"""The requests to the API server that are still to be made for a gang. Only these can meet an admission policy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from dataclasses import dataclass
+from typing import Final
+
+from reference.cluster import Cluster, Effect, GangState, GangStatus
+from reference.manifests.contents import Contents
+from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS
+from reference.manifests.core.objects import CORE, Object, is_stored, texts
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.templates import text_at
+from reference.manifests.notices import PlaceOf
+from reference.manifests.yunikorn.labels import is_placeholder
+
+REFUSED_BINDING: Final = Effect.BLOCKS | Effect.EVICTS
+"""One refused binding leaves a gang below its minimum."""
+_JOB: Final = ("batch", "jobs")
+_JOB_SET: Final = ("jobset.x-k8s.io", "jobsets")
+_RAY_CLUSTER: Final = ("ray.io", "rayclusters")
+_CHILDREN: Final = {
+    "AppWrapper": (_JOB, _JOB_SET, _RAY_CLUSTER),
+    "CronJob": (_JOB, ("batch.volcano.sh", "jobs")),
+    "Deployment": (("apps", "replicasets"),),
+    "JobSet": (_JOB,),
+    "LeaderWorkerSet": (("apps", "statefulsets"),),
+    "MPIJob": (_JOB,),
+    "RayCronJob": (("ray.io", "rayjobs"), _RAY_CLUSTER, _JOB),
+    "RayJob": (_RAY_CLUSTER, _JOB),
+    "RayService": (_RAY_CLUSTER,),
+    "ScheduledSparkApplication": (("sparkoperator.k8s.io", "sparkapplications"),),
+    "TrainJob": (_JOB_SET, _JOB),
+}
+"""By kind of workload, the resources through which its controller creates the pods."""
+_NATIVE_GROUPS: Final = (
+    ("scheduling.k8s.io", "podgroups"),
+    ("scheduling.k8s.io", "workloads"),
+    ("scheduling.x-k8s.io", "podgroups"),
+)
+_GROUPS: Final = {
+    "kai": (("scheduling.run.ai", "podgroups"),),
+    "kueue": (("kueue.x-k8s.io", "workloads"), *_NATIVE_GROUPS),
+    "volcano": (("scheduling.volcano.sh", "podgroups"),),
+    "yunikorn": (),
+}
+"""By system, the resources in which it records its decisions about a gang."""
+_ENDED_BY_DELETION: Final = ("RayJob", "MPIJob", "TFJob")
+"""These have pods that never exit, so they free their room only if their controller may delete those."""
+
+
+@dataclass(frozen=True, slots=True)
+class ObjectLabels:
+    """An object has the ``stated`` labels. It may or may not have those with the ``possible`` keys."""
+
+    stated: frozenset[tuple[str, str]]
+    possible: frozenset[str]
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """A request, and what follows if it is refused. ``labels`` is None if its object may have any."""
+
+    operation: str
+    group: str
+    resource: str
+    labels: ObjectLabels | None
+    effects: Effect = Effect.BLOCKS
+
+
+class FutureRequests:
+    """The requests of one gang. They have only the labels with ``keys``, so that most gangs make equal requests."""
+
+    def __init__(self, gang: GangStatus, cluster: Cluster, contents: Contents, keys: Set[str]) -> None:
+        self._gang = gang
+        self._cluster = cluster
+        self._index = contents.index
+        self._keys = keys
+        self._pods = [pod for pod in contents.members.get(gang.name, ()) if pod.is_active]
+        self._workloads = list({id(pod.workload): pod.workload for pod in self._pods if pod.workload}.values())
+        self._source = contents.notices.source(PlaceOf.GANG, gang.name)
+        self._is_waiting = gang.state is not GangState.RUNNING or any(pod.is_waiting for pod in self._pods)
+        self._is_spark = any("spark-role" in pod.labels for pod in self._pods)
+        self._inherited = self._inherited_labels()
+
+    def __iter__(self) -> Iterator[Request]:
+        needs_pods = self._needs_new_pods()
+        yield from self._creations(Effect.BLOCKS if needs_pods else Effect.BLOCKS_REPLACEMENT)
+        if self._needs_new_placeholders():
+            yield Request("CREATE", CORE, "pods", self._inherited)
+        needs_nodes = self._is_waiting or needs_pods
+        for resource in ("pods/binding", "bindings"):
+            effects = REFUSED_BINDING if needs_nodes else Effect.BLOCKS_REPLACEMENT
+            yield Request("CREATE", CORE, resource, self._inherited, effects)
+        yield from self._deletions()
+        yield from self._group_records()
+        if needs_nodes:
+            yield from self._claims(needs_pods)
+        if needs_nodes and self._cluster.system == "kueue":
+            yield from self._resumption(needs_pods)
+
+    def _needs_new_pods(self) -> bool:
+        if self._is_spark or any(workload.later for workload in self._workloads):
+            return True
+        if any(not _exists(pod) or pod.has_missing_peer for pod in self._pods):
+            return True
+        size = sum(group.max_pods for group in self._gang.definition.task_groups)
+        existing = sum(not (is_placeholder(pod) or pod.is_terminating) for pod in self._pods)
+        return existing + self._gang.succeeded < max(size, self._gang.minimum)
+
+    def _needs_new_placeholders(self) -> bool:
+        settings = self._cluster.settings.yunikorn
+        gang = self._gang.definition
+        if settings is None or not gang.is_gang or gang.name in settings.without_placeholders:
+            return False
+        has_started = any(pod.is_bound and not is_placeholder(pod) for pod in self._pods)
+        return not has_started and sum(map(is_placeholder, self._pods)) < gang.members
+
+    def _creations(self, effects: Effect) -> Iterator[Request]:
+        """Yield the creation of pods, and of the objects above them."""
+        for labels in self._pod_labels():
+            yield Request("CREATE", CORE, "pods", labels, effects)
+        for group, resource in self._children():
+            yield Request("CREATE", group, resource, self._inherited, effects)
+        for owner in (workload.source for workload in self._workloads):
+            if owner.created is None:  # a manifest, or a workload that a fix submits again
+                yield Request("CREATE", *_resource_of(owner), self._labels(owner.labels().raw))
+
+    def _children(self) -> Iterator[tuple[str, str]]:
+        if not self._pods:  # its job is not in the input
+            yield from (_JOB, _JOB_SET, _RAY_CLUSTER)
+        for workload in self._workloads:
+            yield from map(_resource_of, workload.embedded)
+            for owner in (workload.source, *workload.embedded):
+                yield from _CHILDREN.get(owner.kind, ())
+
+    def _deletions(self) -> Iterator[Request]:
+        # The victims can be any pods, so their labels are not known.
+        yield Request("CREATE", CORE, "pods/eviction", None, Effect.PROTECTS_VICTIMS)
+        yield Request("DELETE", CORE, "pods", None, Effect.PROTECTS_VICTIMS)
+        if self._needs_new_placeholders() or any(map(is_placeholder, self._pods)):
+            yield Request("DELETE", CORE, "pods", self._inherited)  # a pod is bound after its placeholder has gone
+        if not self._is_waiting and any(workload.source.kind in _ENDED_BY_DELETION for workload in self._workloads):
+            yield Request("DELETE", CORE, "pods", self._inherited)
+
+    def _group_records(self) -> Iterator[Request]:
+        system = self._cluster.system
+        exists = self._gang.kind in ("PodGroup", "Workload") and self._source is not None and is_stored(self._source)
+        for group, resource in _GROUPS.get(system, _NATIVE_GROUPS):
+            if self._is_waiting:
+                yield from _written(group, resource, self._inherited, exists=exists)
+            elif group == "kueue.x-k8s.io":  # it keeps its quota until it is marked as finished
+                yield Request("UPDATE", group, f"{resource}/status", self._inherited)
+
+    def _resumption(self, needs_pods: bool) -> Iterator[Request]:
+        """Kueue removes the scheduling gates of pods, and resumes jobs."""
+        if needs_pods or any(pod.spec.list_of("schedulingGates") for pod in self._pods):
+            yield from (Request("UPDATE", CORE, "pods", labels) for labels in self._pod_labels())
+        if needs_pods:
+            for owner in (workload.source for workload in self._workloads):
+                yield Request("UPDATE", *_resource_of(owner), self._labels(owner.labels().raw))
+            yield from (Request("UPDATE", *child, self._inherited) for child in self._children())
+
+    def _claims(self, needs_pods: bool) -> Iterator[Request]:
+        if self._may_claim_devices():
+            yield from _written("resource.k8s.io", "resourceclaims", None, exists=False)
+            if needs_pods:
+                yield Request("CREATE", "resource.k8s.io", "resourceclaimtemplates", None)
+        if any(pod.claimed.has_volumes for pod in self._pods):
+            exists = not needs_pods and not _has_ephemeral_volume(self._pods)
+            yield from _written(CORE, "persistentvolumeclaims", None, exists=exists)
+
+    def _may_claim_devices(self) -> bool:
+        """The scheduler also creates a claim for an extended resource that DRA supplies."""
+        supplied = {text_at(obj.spec, "extendedResourceName") for obj in self._index.of(*DEVICE_CLASS)}
+        asked = {name for group in self._gang.definition.task_groups for name in group.min_resource}
+        is_supplied = any(name in supplied or name.startswith(OF_CLASS) for name in asked)
+        return is_supplied or any(pod.spec.mapping().get("resourceClaims") for pod in self._pods)
+
+    def _pod_labels(self) -> set[ObjectLabels | None]:
+        if self._inherited is None:
+            return {None}
+        return {self._labels(pod.labels.raw, self._inherited.possible) for pod in self._pods}
+
+    def _inherited_labels(self) -> ObjectLabels | None:
+        """Controllers copy labels from any part of a workload to the objects that they make for it."""
+        lacks_templates = not self._workloads and self._needs_new_pods() and all(map(_exists, self._pods))
+        if lacks_templates or self._is_spark:  # a Spark driver labels its executors as it likes
+            return None
+        keys = {key for pod in self._pods for key in pod.labels.raw}
+        keys.update(key for group in self._gang.definition.task_groups for key in group.neighbours.label_map)
+        for workload in self._workloads if self._keys else ():
+            for owner in (workload.source, *workload.embedded):
+                keys.update(_label_keys(owner.field.value))
+        if self._source is not None:
+            keys.update(texts(self._source.get("metadata"), "labels").raw)
+        return self._labels({}, keys)
+
+    def _labels(self, stated: Mapping[str, str], possible: Iterable[str] = ()) -> ObjectLabels:
+        return ObjectLabels(
+            frozenset((key, value) for key, value in stated.items() if key in self._keys),
+            frozenset(key for key in possible if key in self._keys),
+        )
+
+
+def _exists(pod: Pod) -> bool:
+    """A fix that submits a pod again removes its status and its creation time."""
+    return not pod.is_template and (pod.is_bound or pod.created is not None or bool(pod.source.peek("status")))
+
+
+def _has_ephemeral_volume(pods: Sequence[Pod]) -> bool:
+    return any("ephemeral" in volume for pod in pods for volume in pod.spec.mappings_of("volumes"))
+
+
+def _label_keys(value: object) -> Iterator[str]:
+    """Yield the keys of the labels of an object and of all its templates."""
+    if isinstance(value, dict):
+        if isinstance(labels := value.get("labels"), dict):
+            yield from labels
+        value = list(value.values())
+    if isinstance(value, list):
+        for member in value:
+            yield from _label_keys(member)
+
+
+def _resource_of(obj: Object) -> tuple[str, str]:
+    return obj.group, f"{obj.kind.lower()}s"
+
+
+def _written(group: str, resource: str, labels: ObjectLabels | None, *, exists: bool) -> Iterator[Request]:
+    """Yield the requests for an object in which the scheduler records its decision."""
+    if not exists:
+        yield Request("CREATE", group, resource, labels)
+    yield Request("UPDATE", group, resource, labels)
+    yield Request("UPDATE", group, f"{resource}/status", labels)
