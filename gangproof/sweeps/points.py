@@ -66,7 +66,7 @@ class Point:
 
 def digests_of(machine: Machine, options: Options) -> Iterator[str]:
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
-    for release in dict.fromkeys((version("gangproof"), Release.SECOND.value, _FIRST_VERSION)):
+    for release in dict.fromkeys((version("gangproof"), Release.THIRD.value, Release.SECOND.value, _FIRST_VERSION)):
         yield from accepted_digests(machine, f"{release} {options.symmetry} {_audited(machine)}")
 
 
@@ -97,10 +97,9 @@ def earlier_point(
     for point in reversed(list(by_digest.values())):
         if point.changes == changes and not machine.warnings:
             return point, None
-    if unlabelled := {digest: point for digest, point in by_digest.items() if not point.changes}:
-        for old, release in earlier_versions(machine):
-            if (found := stored_point(old, options, unlabelled)) is not None:
-                return found, release
+    for old, release in earlier_versions(machine):
+        if (found := stored_point(old, options, by_digest)) is not None:
+            return found, release
     return None
 
 

@@ -1,10 +1,9 @@
-"""The bundled specs of commit acdda337, frozen. With ``legacy=True`` they are those of version 0.1.
+"""The bundled specs of version 0.2.0, frozen. With ``legacy=True`` they are those of 0.1, and `v0_3` has later ones.
 
-Files of those releases name their machine only by a digest, so opening one needs the code that built it. Later files
-carry their machine, and there will be no second copy. Do not edit this code: a test pins its digests.
+Files of those releases can name their machine only by a digest, so opening one needs the code that built it. Later
+files carry what they need, and there will be no other copy. Do not edit this code: a test pins its digests.
 
-Sorts and enums come from today's specs, because users' variations refer to those classes. If such a class moves,
-update its import here.
+Nothing here depends on today's specs. `sharing` lets a user's variation name today's sorts and enums.
 """
 
 from __future__ import annotations
@@ -35,8 +34,17 @@ PACKAGES: Final = {
 }
 """The package of each spec function."""
 
+_PACKAGES_OF_THIRD: Final = ("kubernetes", "predicate_cache", "ray", "volcano", "yunikorn")
+
 
 def frozen_function(name: str) -> Callable[..., Machine]:
-    """Return the frozen spec function of this name."""
+    """Return the spec function of version 0.2.0 with this name."""
     module = importlib.import_module(f"{__name__}.{PACKAGES[name]}.machine")
     return cast("Callable[..., Machine]", getattr(module, name))
+
+
+def function_of_third(package: str, module: str, name: str) -> Callable[..., Machine] | None:
+    """Return a spec function of version 0.3.0, or None if it has no copy."""
+    if package not in _PACKAGES_OF_THIRD:
+        return None
+    return getattr(importlib.import_module(f"{__name__}.v0_3.{package}.{module}"), name, None)

@@ -7,14 +7,18 @@ import inspect
 import json
 from collections.abc import Callable
 from contextvars import ContextVar
+from pathlib import Path
 from typing import Any, Final, ParamSpec
 
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.lineage import Bundled
+from model.language.marks import BUNDLED
+from model.language.parameters import converted_arguments
 from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
-from specs._released import frozen_function
+from specs._released import frozen_function, function_of_third
+from specs._released.sharing import accept_live_enums
 from specs._support.parameters import shown
 
 P = ParamSpec("P")
@@ -23,6 +27,8 @@ LEGACY: Final = "legacy"
 """The parameter that selects the spec of version 0.1."""
 
 _RELEASE: Final[ContextVar[Release | None]] = ContextVar("release", default=None)
+_IS_BUILDING: Final = ContextVar("whether a bundled spec is being built", default=False)
+_DESIGN: Final = "design"
 
 
 def rebuild(build: Callable[[], Machine], release: Release | None) -> Machine | None:
@@ -37,14 +43,27 @@ def rebuild(build: Callable[[], Machine], release: Release | None) -> Machine | 
 
 
 def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
-    """Mark a released spec function. ``legacy=True`` calls its frozen copy instead, so the body ignores it."""
+    """Mark a bundled spec function, so that its stored files outlive a change of it. Also checks its parameters.
+
+    ``legacy=True`` calls its frozen copy instead, so the body ignores it. A user's copy of the file is not marked.
+    """
+    if not str(_file_of(spec)).startswith(BUNDLED):
+        return checked_parameters(spec)
+    is_design = spec.__name__ == _DESIGN
 
     @functools.wraps(spec)
     def build(*arguments: P.args, **keywords: P.kwargs) -> Machine:
+        if is_design and _IS_BUILDING.get():
+            return spec(*arguments, **keywords)  # the caller's variations are no changes by a user
         given = inspect.signature(spec).bind(*arguments, **keywords).arguments
         release = Release.FIRST if given.get(LEGACY) else _RELEASE.get()
-        m = spec(*arguments, **keywords) if release is None else _frozen(spec, given, release)
-        m.origin = m.origin or functools.partial(spec, *arguments, **keywords)
+        token = _IS_BUILDING.set(True)
+        try:
+            m = spec(*arguments, **keywords) if release is None else _frozen(spec, given, release)
+        finally:
+            _IS_BUILDING.reset(token)
+        if not is_design:
+            m.origin = m.origin or functools.partial(spec, *arguments, **keywords)
         m.rebuild = functools.partial(rebuild, functools.partial(build, *arguments, **keywords))
         if isinstance(m, Variation):
             m._history = None  # its edits are the spec's own
@@ -54,16 +73,32 @@ def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
     return checked_parameters(build)
 
 
+def _file_of(spec: Callable[..., Machine]) -> Path:
+    return Path(inspect.unwrap(spec).__code__.co_filename)
+
+
 def _frozen(spec: Callable[..., Machine], given: dict[str, Any], release: Release) -> Machine:
     """An explicit ``legacy=false`` rules out the first release."""
-    frozen = frozen_function(spec.__name__)
+    frozen = _function_in(release, spec)
     known = inspect.signature(frozen).parameters
     own = _without_defaults(spec, given)
     if later := own.keys() - known.keys():
         raise ValueError(f"gangproof {release.value} had no parameter {min(later)}")
     if LEGACY in known:
         own[LEGACY] = given.get(LEGACY, release is Release.FIRST)
-    return frozen(**own)
+    machine = frozen(**converted_arguments(frozen, own))
+    accept_live_enums(machine)
+    return machine
+
+
+def _function_in(release: Release, spec: Callable[..., Machine]) -> Callable[..., Machine]:
+    if release is Release.THIRD:
+        # A spec without a copy has the machine of that release either today or in the second one.
+        file = _file_of(spec)
+        return function_of_third(file.parent.name, file.stem, spec.__name__) or spec
+    if spec.__name__ == _DESIGN:
+        raise ValueError(f"gangproof {release.value} had no design.py")
+    return frozen_function(spec.__name__)
 
 
 def _without_defaults(spec: Callable[..., Machine], given: dict[str, Any]) -> dict[str, Any]:
@@ -74,7 +109,8 @@ def _without_defaults(spec: Callable[..., Machine], given: dict[str, Any]) -> di
 
 def _call_text(spec: Callable[..., Machine], given: dict[str, Any]) -> str:
     values = {name: shown(value) for name, value in sorted(_without_defaults(spec, given).items())}
-    return f"{spec.__name__} {json.dumps(values, default=number_of)}"
+    name = f"{_file_of(spec).parent.name}.{_DESIGN}" if spec.__name__ == _DESIGN else spec.__name__
+    return f"{name} {json.dumps(values, default=number_of)}"
 
 
 def has_legacy(function: Callable[..., Machine]) -> bool:

@@ -18,11 +18,13 @@ from specs._support.legacy import rebuild
 from specs._support.loading import find_function, load_spec, spec_builder
 from specs.kubernetes.former import State
 from specs.yunikorn.machine import yunikorn
+from tests.helpers.paths import ROOT
 from tests.helpers.specs.inline_variations import VARIATIONS
 
 DATA = Path(__file__).parent / "data" / "v0.1"
 DIGESTS = {line[17:]: line[:16] for line in (DATA / "digests.txt").read_text().splitlines()}
 FROZEN = {line[17:]: line[:16] for line in (DATA.parent / "frozen-digests.txt").read_text().splitlines()}
+THIRD = {line[17:]: line[:16] for line in (DATA.parent / "v0.3" / "digests.txt").read_text().splitlines()}
 UNEQUAL = {"apps": 3, "size": (2, 3, 1)}
 
 
@@ -48,6 +50,15 @@ def test_a_frozen_machine_keeps_its_digest(scope):
     spec, *parameters = scope.split()
     function = frozen_function(find_function(spec).__name__)
     assert digest(spec_builder(function, parameters)()).startswith(FROZEN[scope])
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("scope", THIRD)
+def test_a_machine_of_the_third_release_can_be_built(scope, monkeypatch):
+    monkeypatch.chdir(ROOT)
+    spec, *parameters = scope.split()
+    machines = (rebuild(spec_builder(spec, parameters), release) for release in Release)
+    assert any(machine and digest(machine).startswith(THIRD[scope]) for machine in machines)
 
 
 @pytest.mark.extended

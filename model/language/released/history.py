@@ -33,6 +33,8 @@ _EDITS: Final = (
     *("drop_guard", "replace_guard", "add_guard", "drop_write", "extend", "apply", "change_variable", "remove"),
     *("action", "always", "auxiliary", "step", "sometimes", "possible", "eventually", "leads_to"),
     *("terminal", "initially", "rename", "picture"),
+    *("replace_write", "replace_helper", "add_members", "weaken", "add_fairness", "replace_fairness"),
+    *("excuse", "expect", "break_symmetry"),
 )
 _LISTS: Final = ("variables", "tables", "actions", "properties", "auxiliaries", "terminals", "initial_constraints")
 

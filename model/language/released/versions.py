@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 class Release(enum.Enum):
     """The releases whose specs are frozen, the latest first. The files of later ones carry what they need."""
 
+    THIRD = "0.3.0"
     SECOND = "0.2.0"
     FIRST = "0.1"
 
@@ -25,7 +26,7 @@ def is_recent(machine: Machine, kind: str, name: str) -> bool:
     """
     if machine.rebuild is None or not any(each.name == name and is_bundled(each.at) for each in getattr(machine, kind)):
         return False
-    old = machine.rebuild(Release.FIRST)
+    old = next(filter(None, map(machine.rebuild, reversed(Release))), None)
     return old is not None and all(each.name != name for each in getattr(old, kind))
 
 

@@ -34,13 +34,13 @@ def check_in_any_release(certified: Certified, machine: Machine, time_limit: flo
 
 
 def _check_earlier(certified: Certified, machine: Machine, time_limit: float | None) -> Checked | None:
-    stated, today = certified.lineage, lineage_of(machine)
-    if stated and today and stated.changes == today.changes and stated.bundled != today.bundled:
-        return _check_lemmas(certified, machine, Deadline(time_limit))
     for old, release in earlier_versions(machine):
         if is_certificate_of(certified, old):
             warning = earlier_spec_warning(certified.path, release, "prove it again")
             return replace(check_certificate(certified, old, time_limit), warnings=(warning,))
+    stated, today = certified.lineage, lineage_of(machine)
+    if stated and today and stated.changes == today.changes and stated.bundled != today.bundled:
+        return _check_lemmas(certified, machine, Deadline(time_limit))
     return None
 
 

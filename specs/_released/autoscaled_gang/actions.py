@@ -15,11 +15,10 @@ from model.language import (
     require,
     when,
 )
+from specs._released.autoscaled_gang.classes import App, AppState, Instance
 from specs._released.autoscaled_gang.life_cycle import IN_THE_CLOUD
 from specs._released.autoscaled_gang.state import State
-from specs.autoscaled_gang.life_cycle import Instance
-from specs.autoscaled_gang.state import App, AppState
-from specs.ray.design import Status
+from specs._released.ray.classes import Status
 
 
 def declare_queue(m: Machine, s: State) -> None:

@@ -12,11 +12,10 @@ from collections.abc import Mapping
 from typing import Final
 
 from model.language import Expr, Machine, Variable, after, all_, among, implies
+from specs._released.autoscaled_gang.classes import Instance
+from specs._released.ray.classes import Edition, Status
 from specs._released.ray.life_cycle import HAS_CLOUD_INSTANCE, published
 from specs._released.support import reachable_if
-from specs.autoscaled_gang.life_cycle import Instance
-from specs.ray.design import Status
-from specs.ray.parameters import Edition
 
 _S = Status
 

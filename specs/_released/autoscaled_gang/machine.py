@@ -14,13 +14,12 @@ from functools import partial
 
 from model.language import Machine
 from specs._released.autoscaled_gang import actions, properties
+from specs._released.autoscaled_gang.classes import App, Instance, Policy
 from specs._released.autoscaled_gang.life_cycle import declare_transitions
 from specs._released.autoscaled_gang.picture import picture
 from specs._released.autoscaled_gang.state import State
 from specs._released.support import notes_origin, pruned_if_legacy
 from specs._support.parameters import check_member, check_product, check_size
-from specs.autoscaled_gang.life_cycle import Instance
-from specs.autoscaled_gang.state import App, Policy
 
 MOST = 100
 

@@ -14,11 +14,10 @@ from model.language import (
     count_,
     implies,
 )
+from specs._released.autoscaled_gang.classes import App, AppState, Instance
 from specs._released.autoscaled_gang.state import State
+from specs._released.ray.classes import Status
 from specs._released.support import reachable_if
-from specs.autoscaled_gang.life_cycle import Instance
-from specs.autoscaled_gang.state import App, AppState
-from specs.ray.design import Status
 
 
 def declare_queue_properties(m: Machine, s: State, unasked: Sequence[Callable[..., None]]) -> None:

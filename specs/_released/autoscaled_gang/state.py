@@ -14,10 +14,9 @@ from model.language import (
     ite,
     sum_,
 )
+from specs._released.autoscaled_gang.classes import App, AppState, Instance, Policy
 from specs._released.autoscaled_gang.life_cycle import ACCEPTS_PLACEHOLDERS, GONE, ON_THE_WAY
-from specs.autoscaled_gang.life_cycle import Instance
-from specs.autoscaled_gang.state import App, AppState, Policy
-from specs.ray.design import Status
+from specs._released.ray.classes import Status
 
 
 @dataclass

@@ -9,14 +9,14 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
+from specs._released.composite.classes import Block, Child, Middle, Outcome, Rack
 from specs._released.composite.parameters import levels
 from specs._released.composite.picture import picture
 from specs._released.composite.properties import declare_decision, declare_placements, declare_progress
 from specs._released.composite.state import Tree
+from specs._released.kubernetes.classes import Queue
 from specs._released.support import notes_origin, pruned_if_legacy
 from specs._support.parameters import check_each, check_product, check_size
-from specs.composite.state import Block, Child, Middle, Outcome, Rack
-from specs.kubernetes.design import Queue
 
 
 @notes_origin

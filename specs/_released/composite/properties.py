@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, count_, implies, sum_
+from specs._released.composite.classes import Block, Child, Middle, Outcome, Rack
 from specs._released.composite.state import Tree
+from specs._released.kubernetes.classes import Queue
 from specs._released.support import reachable_if
-from specs.composite.state import Block, Child, Middle, Outcome, Rack
-from specs.kubernetes.design import Queue
 
 
 def declare_placements(m: Machine, t: Tree) -> None:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from model.language import Expr, Machine, all_, any_, count_, first, implies, ite, sum_, when
+from specs._released.composite.classes import Block, Child, Middle, Outcome, Rack
 from specs._released.composite.parameters import Levels
-from specs.composite.state import Block, Child, Middle, Outcome, Rack
-from specs.kubernetes.design import Queue
+from specs._released.kubernetes.classes import Queue
 
 
 class Tree:

@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from model.language import Expr, Machine, after, all_, any_, each, implies, require, sum_, weak, when
+from specs._released.coscheduling.classes import Gang, GangState
 from specs._support.parameters import check_each, check_size
-from specs.coscheduling.machine import Gang, GangState
 
 
 class Plugin:

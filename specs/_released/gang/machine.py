@@ -10,9 +10,9 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Expr, Machine, all_, among, implies, ite, require, sum_
+from specs._released.gang.classes import App, AppState, Node
 from specs._released.gang.picture import picture
 from specs._support.parameters import check_product, check_size
-from specs.gang.machine import App, AppState, Node
 
 MOST = 100
 

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from functools import partial
 
 from model.language import Expr, Machine, all_, any_, choose, ite, require, when
+from specs._released.kubernetes.classes import Condition, Cycle, Edition, Misfit, Node, PodGroup, Queue, Scoring
 from specs._released.kubernetes.parameters import Scope, requests_of, scope
 from specs._released.kubernetes.picture import picture, picture_of_unequal_pods
 from specs._released.kubernetes.properties import (
@@ -23,8 +24,6 @@ from specs._released.kubernetes.properties import (
 from specs._released.kubernetes.state import State
 from specs._released.kubernetes.unequal_pods import Pods, declare_unequal_pods
 from specs._released.support import notes_origin, pruned_if_legacy, reachable_if
-from specs.kubernetes.design import Condition, Misfit, Node, PodGroup, Queue
-from specs.kubernetes.parameters import Cycle, Edition, Scoring
 
 
 @notes_origin

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from specs._released.kubernetes.classes import Cycle, Edition
 from specs._support.parameters import check_each, check_size
-from specs.kubernetes.parameters import Cycle, Edition
 
 MOST = 8
 MAX_UNEQUAL = 4

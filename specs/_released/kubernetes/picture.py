@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any, Final
 
 from model.scene import Scene
+from specs._released.kubernetes.classes import Cycle
 from specs._released.kubernetes.parameters import Scope
-from specs.kubernetes.parameters import Cycle
 
 _PLACES: Final = {
     "ACTIVE": "queued",

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from model.language import Expr, Machine, after, all_, any_, count_, each, implies, weak
+from specs._released.kubernetes.classes import Condition, Misfit, Node, PodGroup, Queue
 from specs._released.kubernetes.parameters import Scope
 from specs._released.kubernetes.state import State
 from specs._released.support import reachable_if
-from specs.kubernetes.design import Condition, Misfit, Node, PodGroup, Queue
 
 
 def declare_pods(m: Machine, s: State, scope: Scope) -> None:

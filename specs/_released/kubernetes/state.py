@@ -8,9 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, sum_, when
+from specs._released.kubernetes.classes import Condition, Edition, Misfit, Node, PodGroup, Queue
 from specs._released.kubernetes.parameters import Scope
-from specs.kubernetes.design import Condition, Misfit, Node, PodGroup, Queue
-from specs.kubernetes.parameters import Edition
 
 
 @dataclass(frozen=True)

@@ -26,10 +26,8 @@ from model.language import (
     sum_,
     when,
 )
+from specs._released.kubernetes.classes import Node, Pod, PodGroup, Scoring
 from specs._released.kubernetes.parameters import Scope
-from specs.kubernetes.design import Node, PodGroup
-from specs.kubernetes.parameters import Scoring
-from specs.kubernetes.unequal_pods import Pod
 
 
 class Pods:

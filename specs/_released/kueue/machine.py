@@ -9,11 +9,11 @@ all are created.
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, implies, ite, require, sum_
+from specs._released.kueue.classes import Stage, Strategy, Workload
 from specs._released.kueue.properties import declare
 from specs._released.kueue.shares import Cohort, Gates
 from specs._released.support import notes_origin, pruned_if_legacy
 from specs._support.parameters import check_each, check_size
-from specs.kueue.shares import Stage, Strategy, Workload
 
 
 @notes_origin

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, ite, sum_
+from specs._released.kueue.classes import Stage, Workload
 from specs._released.kueue.shares import Cohort
 from specs._released.support import reachable_if
-from specs.kueue.shares import Stage, Workload
 
 
 def declare(m: Machine, c: Cohort) -> None:

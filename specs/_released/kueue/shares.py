@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from model.language import Expr, Machine, all_, any_, implies, ite, sum_
 from model.language.expressions import lift
-from specs.kueue.shares import Queue, Stage, Strategy, Workload
+from specs._released.kueue.classes import Queue, Stage, Strategy, Workload
 
 
 @dataclass(frozen=True)

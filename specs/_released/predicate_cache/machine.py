@@ -9,13 +9,24 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Expr, Machine, all_, any_, implies, ite, require
+from specs._released.predicate_cache.classes import (
+    Annotation,
+    Checked,
+    Constraint,
+    Edition,
+    First,
+    Job,
+    Node,
+    Phase,
+    Replica,
+    TaskGroup,
+    Workload,
+)
 from specs._released.predicate_cache.parameters import Scope, scope
 from specs._released.predicate_cache.picture import picture
 from specs._released.predicate_cache.properties import declare
 from specs._released.predicate_cache.state import State
 from specs._released.support import notes_origin, pruned_if_legacy
-from specs.predicate_cache import Annotation, Constraint, Edition, First, Workload
-from specs.predicate_cache.design import Checked, Job, Node, Phase, Replica, TaskGroup
 
 
 @notes_origin

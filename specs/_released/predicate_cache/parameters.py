@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from specs._released.predicate_cache.classes import Annotation, Constraint, Edition, First, Workload
 from specs._released.predicate_cache.selectors import Labels, Operator, Requirement, Selection
 from specs._support.parameters import check_size
-from specs.predicate_cache import Annotation, Constraint, Edition, First, Workload
 
 MAX_JOBS = 4
 MAX_PODS = 8

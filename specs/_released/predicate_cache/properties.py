@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from model.language import Expr, Machine, all_, among, any_, each, implies, strong
+from specs._released.predicate_cache.classes import Checked, Job, Node, Phase, Replica
 from specs._released.predicate_cache.parameters import Scope
 from specs._released.predicate_cache.state import State
-from specs.predicate_cache.design import Checked, Job, Node, Phase, Replica
 
 
 def declare(m: Machine, s: State, checked: Scope, room: int, finish: Any, training: bool) -> None:

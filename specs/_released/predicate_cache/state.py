@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, any_, sum_
+from specs._released.predicate_cache.classes import Checked, Job, Node, Phase, Replica, TaskGroup
 from specs._released.predicate_cache.parameters import Scope
-from specs.predicate_cache.design import Checked, Job, Node, Phase, Replica, TaskGroup
 
 
 class State:

@@ -7,8 +7,8 @@ rows are cleared by the restart and not by the crash, because they also stand fo
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, choose, count_, implies, require, weak
+from specs._released.ray.classes import Instance, Loop, Order, Status
 from specs._released.ray.state import State
-from specs.ray.design import Instance, Loop, Order, Status
 
 
 def declare_crashes(m: Machine, s: State) -> None:

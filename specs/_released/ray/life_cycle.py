@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from specs.ray.design import Status
-from specs.ray.parameters import Edition
+from specs._released.ray.classes import Edition, Status
 
 _S = Status
 

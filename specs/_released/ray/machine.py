@@ -11,6 +11,7 @@ from functools import partial
 from itertools import pairwise
 
 from model.language import Expr, Machine, ite, require
+from specs._released.ray.classes import Edition, Loop, Timers
 from specs._released.ray.crashes import declare_crashes
 from specs._released.ray.liveness import declare_liveness
 from specs._released.ray.parameters import Scope
@@ -21,8 +22,6 @@ from specs._released.ray.step import declare_install, declare_launch, declare_sc
 from specs._released.ray.sync import Actions, declare_begin, declare_sync
 from specs._released.ray.world import declare_world
 from specs._released.support import kept, notes_origin, pruned_if_legacy
-from specs.ray.design import Loop
-from specs.ray.parameters import Edition, Timers
 
 
 @notes_origin

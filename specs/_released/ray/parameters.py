@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, Final
 
+from specs._released.ray.classes import Edition, Timers
 from specs._support.parameters import check_size
-from specs.ray.parameters import Edition, Timers
 
 CALM: Final[Mapping[str, Any]] = MappingProxyType({"vanish": False, "crash": False})
 """Parameters for an environment that loses nothing."""

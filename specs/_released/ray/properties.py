@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies
+from specs._released.ray.classes import Instance, Loop, Node, Order, Status, Timers
 from specs._released.ray.life_cycle import HAS_CLOUD_INSTANCE, STARTS, TO_TERMINATE, published
 from specs._released.ray.parameters import Scope
 from specs._released.ray.state import State
 from specs._released.support import reachable_if
-from specs.ray.design import Instance, Loop, Node, Order, Status
-from specs.ray.parameters import Timers
 
 ACTIVE = (Status.REQUESTED, Status.RAY_INSTALLING, Status.RAY_STOP_REQUESTED, Status.TERMINATING)
 """States whose entry sends an order to a subscriber."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, Operand, among, count_, ite
+from specs._released.ray.classes import Instance, Loop, Node, Order, Status
 from specs._released.ray.life_cycle import COUNTED, HAS_CLOUD_INSTANCE
 from specs._released.ray.parameters import Scope
-from specs.ray.design import Instance, Loop, Node, Order, Status
 
 
 class State:

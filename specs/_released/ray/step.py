@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, among, any_, choose, implies, ite, require
+from specs._released.ray.classes import Instance, Loop, Node, Order, Status, Timers
 from specs._released.ray.life_cycle import NOT_RUNNING_RAY, TO_TERMINATE
 from specs._released.ray.state import State
 from specs._released.ray.sync import Actions
 from specs._released.support import kept, reachable_if
-from specs.ray.design import Instance, Loop, Node, Order, Status
-from specs.ray.parameters import Timers
 
 
 def declare_stuck(m: Machine, s: State) -> Actions:

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Machine, all_, among, implies, ite, require
+from specs._released.ray.classes import Instance, Loop, Node, Order, Status
 from specs._released.ray.life_cycle import BEFORE_RUNNING, BEFORE_STOPPED, BEFORE_STOPPING
 from specs._released.ray.state import State
-from specs.ray.design import Instance, Loop, Node, Order, Status
 
 Actions = list[Callable[..., Any]]
 

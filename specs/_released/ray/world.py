@@ -6,8 +6,8 @@ It never changes a row: the next sync sees its effects (R15). If loops are atomi
 from __future__ import annotations
 
 from model.language import Expr, Machine, among, choose, ite, require
+from specs._released.ray.classes import Instance, Loop, Node, Order, Status
 from specs._released.ray.state import State
-from specs.ray.design import Instance, Loop, Node, Order, Status
 
 
 def declare_world(m: Machine, s: State) -> None:

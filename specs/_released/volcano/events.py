@@ -6,9 +6,9 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Machine, choose, ite, require, sum_
+from specs._released.volcano.classes import Job, Namespace, Phase, Queue, Quota, Session
 from specs._released.volcano.parameters import HEAVIEST, Events
 from specs._released.volcano.state import State
-from specs.volcano.design import Job, Namespace, Phase, Queue, Quota, Session
 
 
 def declare_events(m: Machine, s: State, events: Events) -> list[Callable[..., Any]]:

@@ -13,6 +13,7 @@ from typing import Any
 
 from model.language import Machine, all_, any_, require, sum_
 from specs._released.support import notes_origin, pruned_if_legacy
+from specs._released.volcano.classes import Edition, Job, Layout, Namespace, Phase, Queue, Session
 from specs._released.volcano.events import declare_events
 from specs._released.volcano.parameters import Events, Sizes, scope
 from specs._released.volcano.picture import picture
@@ -20,8 +21,6 @@ from specs._released.volcano.preemption import Preemption, declare_preemption, d
 from specs._released.volcano.properties import Life, declare
 from specs._released.volcano.state import State
 from specs._support.parameters import check_size
-from specs.volcano.design import Job, Namespace, Phase, Queue, Session
-from specs.volcano.parameters import Edition, Layout
 
 
 @notes_origin

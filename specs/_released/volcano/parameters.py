@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, fields
 from itertools import islice
 
+from specs._released.volcano.classes import Edition, Layout
 from specs._support.parameters import check_size
-from specs.volcano.parameters import Edition, Layout
 
 MOST = 4
 MAX_UNITS = 32

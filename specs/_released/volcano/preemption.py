@@ -7,8 +7,8 @@ the eviction. Victims leave at once; `specs.volcano.reclaim` models the time tha
 from __future__ import annotations
 
 from model.language import Expr, Machine, Share, after, all_, any_, implies, ite, let, require, share, sum_
+from specs._released.volcano.classes import Job, Namespace, Phase, Queue, Session
 from specs._released.volcano.state import State
-from specs.volcano.design import Job, Namespace, Phase, Queue, Session
 
 
 class Preemption:

@@ -8,10 +8,9 @@ from typing import Any
 
 from model.language import Expr, Machine, after, all_, any_, each, implies, strong, sum_
 from specs._released.support import reachable_if
+from specs._released.volcano.classes import Edition, Job, Namespace, Phase, Queue, Session
 from specs._released.volcano.parameters import Events
 from specs._released.volcano.state import State
-from specs.volcano.design import Job, Namespace, Phase, Queue, Session
-from specs.volcano.parameters import Edition
 
 
 @dataclass(frozen=True)

@@ -9,9 +9,8 @@ from typing import Any, cast
 
 from model.language import Expr, Machine, Table, all_, among, any_, implies, ite, max_, sum_
 from model.language.expressions import lift
+from specs._released.volcano.classes import Edition, Job, Namespace, Phase, Queue, Quota, Session
 from specs._released.volcano.parameters import HEAVIEST, Events, Scope
-from specs.volcano.design import Job, Namespace, Phase, Queue, Quota, Session
-from specs.volcano.parameters import Edition
 
 
 def larger(a: Expr | int, b: Expr | int) -> Expr:

@@ -7,12 +7,11 @@ from __future__ import annotations
 
 from model.language import Machine
 from specs._released.support import notes_origin
+from specs._released.yunikorn.classes import Edition, Gate, Policy, Queues, Timers
+from specs._released.yunikorn.current.classes import Recovery, Style
 from specs._released.yunikorn.current.machine import yunikorn_current
 from specs._released.yunikorn.seed.machine import yunikorn_seed
 from specs._support.editions import EDITION, by_edition, of_edition
-from specs.yunikorn.current.parameters import Recovery, Style
-from specs.yunikorn.design import Policy
-from specs.yunikorn.parameters import Edition, Gate, Queues, Timers
 
 
 @notes_origin

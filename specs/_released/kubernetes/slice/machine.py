@@ -6,8 +6,8 @@ A cycle proposes nodes for a group's pods one by one, and charges each node at o
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, require, sum_
+from specs._released.kubernetes.classes import Node, PodGroup
 from specs._support.parameters import check_size
-from specs.kubernetes.design import Node, PodGroup
 
 
 def kubernetes_slice(

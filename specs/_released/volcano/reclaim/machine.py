@@ -12,12 +12,12 @@ from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, require
 from specs._released.support import notes_origin, pruned_if_legacy
+from specs._released.volcano.reclaim.classes import Claims, Job, Line, Needs, Node, Phase, Queue, Stage
 from specs._released.volcano.reclaim.picture import picture
 from specs._released.volcano.reclaim.properties import declare
 from specs._released.volcano.reclaim.state import Rules, State
 from specs._released.volcano.reclaim.statements import declare_statements
 from specs._support.parameters import check_each, check_size
-from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Stage
 
 
 @notes_origin

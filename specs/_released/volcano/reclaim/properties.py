@@ -7,8 +7,8 @@ from typing import Any
 
 from model.language import Expr, Machine, after, all_, any_, each, implies, ite, strong, sum_
 from specs._released.support import reachable_if
+from specs._released.volcano.reclaim.classes import Job, Needs, Node, Phase, Queue, Stage
 from specs._released.volcano.reclaim.state import State
-from specs.volcano.reclaim.state import Job, Needs, Node, Phase, Queue, Stage
 
 
 def declare(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from model.language import Expr, Machine, Table, all_, any_, implies, ite, sum_
-from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Stage
+from specs._released.volcano.reclaim.classes import Claims, Job, Line, Needs, Node, Phase, Queue, Stage
 
 
 @dataclass(frozen=True, slots=True)

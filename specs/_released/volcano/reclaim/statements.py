@@ -7,8 +7,8 @@ from typing import Any
 
 from model.language import Expr, Machine, all_, any_, implies, ite, require, when
 from specs._released.volcano.reclaim import victims
+from specs._released.volcano.reclaim.classes import Job, Line, Node, Queue, Stage
 from specs._released.volcano.reclaim.state import State
-from specs.volcano.reclaim.state import Job, Line, Node, Queue, Stage
 
 _Action = Callable[..., Any]
 

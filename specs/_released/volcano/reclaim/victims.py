@@ -9,8 +9,8 @@ order, and *must* be if it is one in all.
 from __future__ import annotations
 
 from model.language import Expr, all_, implies, ite, sum_
+from specs._released.volcano.reclaim.classes import Job, Node, Queue
 from specs._released.volcano.reclaim.state import State
-from specs.volcano.reclaim.state import Job, Node, Queue
 
 
 def can_spare(s: State, p: Queue, i: Job, n: Node) -> Expr:

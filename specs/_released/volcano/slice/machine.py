@@ -6,9 +6,9 @@ A statement places a job's tasks one by one, and charges each at once. It is com
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, require, sum_
+from specs._released.volcano.classes import Queue
+from specs._released.volcano.slice.classes import Job
 from specs._support.parameters import check_size
-from specs.volcano.design import Queue
-from specs.volcano.slice.machine import Job
 
 
 def volcano_slice(

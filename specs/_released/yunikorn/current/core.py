@@ -5,6 +5,7 @@ from __future__ import annotations
 from model.language import Expr, Machine, Operand, among, any_, count_, ite, require, when
 from model.language.expressions import lift
 from specs._released.support import require_of_parameters
+from specs._released.yunikorn.current.classes import App, Core, Member, Node, Placeholder, Queue, Reason, Timer
 from specs._released.yunikorn.current.moves import (
     after_last_placeholder,
     after_replacement,
@@ -20,7 +21,6 @@ from specs._released.yunikorn.current.moves import (
     use,
 )
 from specs._released.yunikorn.current.state import OVER, State
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Timer
 
 
 def declare_cycle(m: Machine, s: State) -> None:

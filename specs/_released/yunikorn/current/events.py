@@ -6,6 +6,18 @@ A parameter limits how often each happens.
 from __future__ import annotations
 
 from model.language import Machine, among, count_, ite, require, sum_, when
+from specs._released.yunikorn.current.classes import (
+    App,
+    Core,
+    Member,
+    Node,
+    Placeholder,
+    Queue,
+    Reason,
+    Shim,
+    Task,
+    Timer,
+)
 from specs._released.yunikorn.current.moves import (
     after_last_placeholder,
     after_replacement,
@@ -17,7 +29,6 @@ from specs._released.yunikorn.current.moves import (
 )
 from specs._released.yunikorn.current.recovery import declare_restart
 from specs._released.yunikorn.current.state import State, least
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Shim, Task, Timer
 
 
 def declare_events(m: Machine, s: State) -> None:

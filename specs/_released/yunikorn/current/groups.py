@@ -7,7 +7,7 @@ from typing import Any
 
 from model.language import Expr, Machine, Operand, Sort, choose, ite, sum_, when
 from model.language.expressions import lift
-from specs.yunikorn.current.groups import Group
+from specs._released.yunikorn.current.classes import Group
 
 
 class Groups:

@@ -7,9 +7,8 @@ from typing import Final
 
 from model.language import Expr, Machine, Operand, after, all_, among, implies
 from specs._released.support import reachable_if
+from specs._released.yunikorn.current.classes import App, Core, Member, Shim, Style, Task
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.parameters import Style
-from specs.yunikorn.current.state import App, Core, Member, Shim, Task
 
 CORE: Final[Mapping[Core, tuple[Core, ...]]] = {
     Core.NEW: (Core.ACCEPTED, Core.REJECTED, Core.FAILING, Core.RESUMING),

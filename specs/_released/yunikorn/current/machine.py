@@ -10,6 +10,8 @@ from functools import partial
 
 from model.language import Machine
 from specs._released.support import notes_origin, pruned_if_legacy, reachable_if
+from specs._released.yunikorn.classes import Queues, Timers
+from specs._released.yunikorn.current.classes import Recovery, Style
 from specs._released.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs._released.yunikorn.current.events import declare_events
 from specs._released.yunikorn.current.life_cycle import declare_life_cycles
@@ -27,8 +29,6 @@ from specs._released.yunikorn.current.properties import (
 from specs._released.yunikorn.current.shim import declare_messages, declare_reservation, declare_submission
 from specs._released.yunikorn.current.state import State
 from specs._released.yunikorn.current.timers import declare_timers
-from specs.yunikorn.current.parameters import Recovery, Style
-from specs.yunikorn.parameters import Queues, Timers
 
 
 @notes_origin

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from model.language import Expr, Operand, among, ite, when
 from model.language.expressions import lift
+from specs._released.yunikorn.current.classes import App, Core, Member, Node, Placeholder, Queue, Reason, Timer
 from specs._released.yunikorn.current.parameters import Size
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Timer
 
 
 def by_run(state: Expr) -> Expr:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from specs._released.yunikorn.classes import Queues, Timers
+from specs._released.yunikorn.current.classes import Recovery, Style
 from specs._support.parameters import check_size
-from specs.yunikorn.current.parameters import Recovery, Style
-from specs.yunikorn.parameters import Queues, Timers
 
 MAX_APPS = 4
 MAX_SIZE = 6

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from model.language import Expr, Machine, all_, among, any_, implies
 from specs._released.support import reachable_if
+from specs._released.yunikorn.current.classes import App, Core
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.state import App, Core
 
 NO_HELP = (
     "placeholder_timeout",

@@ -4,10 +4,21 @@ from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies, ite, sum_
 from specs._released.support import reachable_if
+from specs._released.yunikorn.current.classes import (
+    App,
+    Core,
+    Group,
+    Member,
+    Node,
+    Placeholder,
+    Queue,
+    Reason,
+    Shim,
+    Style,
+    Task,
+    Timer,
+)
 from specs._released.yunikorn.current.state import OVER, State
-from specs.yunikorn.current.groups import Group
-from specs.yunikorn.current.parameters import Style
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Shim, Task, Timer
 
 
 def declare_usage(m: Machine, s: State) -> None:

@@ -5,10 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from model.language import Expr, Machine, all_, among, any_, count_, ite, require, sum_
+from specs._released.yunikorn.current.classes import (
+    App,
+    Core,
+    Group,
+    Member,
+    Node,
+    Placeholder,
+    Queue,
+    Reason,
+    Recovery,
+    Shim,
+    Task,
+    Timer,
+)
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.groups import Group
-from specs.yunikorn.current.parameters import Recovery
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Shim, Task, Timer
 
 
 def goes_on(s: State, a: App) -> Expr:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from model.language import Expr, Machine, Operand, all_, among, any_, count_, implies, ite, require, when
 from specs._released.support import require_of_parameters
+from specs._released.yunikorn.current.classes import App, Core, Member, Placeholder, Reason, Shim, Style, Task
 from specs._released.yunikorn.current.moves import by_run, move
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.parameters import Style
-from specs.yunikorn.current.state import App, Core, Member, Placeholder, Reason, Shim, Task
 
 
 def declare_submission(m: Machine, s: State) -> None:

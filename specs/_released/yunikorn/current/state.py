@@ -5,11 +5,22 @@ from __future__ import annotations
 from typing import Any
 
 from model.language import Expr, Machine, Variable, all_, among, any_, count_, ite, record, sum_
+from specs._released.yunikorn.current.classes import (
+    App,
+    Core,
+    Group,
+    Member,
+    Node,
+    Placeholder,
+    Queue,
+    Reason,
+    Recovery,
+    Shim,
+    Task,
+    Timer,
+)
 from specs._released.yunikorn.current.groups import Grouped, Groups
 from specs._released.yunikorn.current.parameters import Scope, Size
-from specs.yunikorn.current.groups import Group
-from specs.yunikorn.current.parameters import Recovery
-from specs.yunikorn.current.state import App, Core, Member, Node, Placeholder, Queue, Reason, Shim, Task, Timer
 
 OVER = (Core.COMPLETED, Core.FAILED, Core.REJECTED, Core.EXPIRED)
 """States of applications that have left their queue."""

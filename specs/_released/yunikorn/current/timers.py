@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from model.language import Expr, Machine, among, ite, require, when
+from specs._released.yunikorn.classes import Timers
+from specs._released.yunikorn.current.classes import App, Core, Group, Member, Placeholder, Reason, Style, Timer
 from specs._released.yunikorn.current.moves import by_complete, by_fail, by_resume, move
 from specs._released.yunikorn.current.state import State
-from specs.yunikorn.current.groups import Group
-from specs.yunikorn.current.parameters import Style
-from specs.yunikorn.current.state import App, Core, Member, Placeholder, Reason, Timer
-from specs.yunikorn.parameters import Timers
 
 
 def declare_timers(m: Machine, s: State) -> None:

@@ -14,6 +14,7 @@ from typing import Any
 
 from model.language import Expr, Machine, all_, among, implies, ite, require
 from specs._released.support import notes_origin, pruned_if_legacy, reachable_if, require_of_parameters
+from specs._released.yunikorn.classes import App, AppState, Gate, Node, Policy, Queues, Timers
 from specs._released.yunikorn.seed.parameters import Scope, scope
 from specs._released.yunikorn.seed.picture import picture
 from specs._released.yunikorn.seed.properties import (
@@ -28,8 +29,6 @@ from specs._released.yunikorn.seed.properties import (
     declare_resources,
 )
 from specs._released.yunikorn.seed.state import State
-from specs.yunikorn.design import App, AppState, Node, Policy
-from specs.yunikorn.parameters import Gate, Queues, Timers
 
 
 @notes_origin

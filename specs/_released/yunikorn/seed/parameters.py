@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from specs._released.yunikorn.classes import Queues
 from specs._support.parameters import check_size
-from specs.yunikorn.parameters import Queues
 
 MAX_APPS = 16
 MAX_NODES = 16

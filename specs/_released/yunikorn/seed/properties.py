@@ -7,9 +7,8 @@ from typing import Any
 
 from model.language import Expr, Machine, after, all_, among, any_, implies
 from specs._released.support import reachable_if
+from specs._released.yunikorn.classes import App, AppState, Gate, Node, Policy
 from specs._released.yunikorn.seed.state import State
-from specs.yunikorn.design import App, AppState, Node, Policy
-from specs.yunikorn.parameters import Gate
 
 
 def is_over(s: State, a: App) -> Expr:

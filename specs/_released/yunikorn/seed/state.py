@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, any_, ite, sum_
+from specs._released.yunikorn.classes import App, AppState, Gate, Node, Policy
 from specs._released.yunikorn.seed.parameters import Scope
-from specs.yunikorn.design import App, AppState, Node, Policy
-from specs.yunikorn.parameters import Gate
 
 
 class State:

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 from model.language import Machine, among, ite, require
 from specs._released.support import notes_origin, pruned_if_legacy
+from specs._released.yunikorn.classes import App, Node
+from specs._released.yunikorn.slice.classes import Life, Queue
 from specs._released.yunikorn.slice.properties import declare
 from specs._released.yunikorn.slice.state import State
 from specs._support.parameters import check_size
-from specs.yunikorn.design import App, Node
-from specs.yunikorn.slice.state import Life, Queue
 
 
 @notes_origin

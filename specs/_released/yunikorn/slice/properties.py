@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, among, any_, implies, ite, sum_
+from specs._released.yunikorn.classes import App, Node
+from specs._released.yunikorn.slice.classes import Life, Queue
 from specs._released.yunikorn.slice.state import State
-from specs.yunikorn.design import App, Node
-from specs.yunikorn.slice.state import Life, Queue
 
 
 def declare(m: Machine, s: State) -> None:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, sum_
-from specs.yunikorn.design import App, Node
-from specs.yunikorn.slice.state import Life, Queue
+from specs._released.yunikorn.classes import App, Node
+from specs._released.yunikorn.slice.classes import Life, Queue
 
 
 class State:

@@ -1,0 +1,1 @@
+"""The spec `kubernetes` of version 0.3.0."""

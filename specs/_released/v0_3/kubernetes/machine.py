@@ -1,0 +1,84 @@
+"""The released function of the kubernetes spec. It combines design.py with its variations.
+
+`specs.kubernetes.unequal_pods` is a machine of its own, because it has a state for each pod.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+
+from model.language import Machine
+from specs._released.kubernetes.classes import Cycle, Edition, Scoring
+from specs._released.kubernetes.parameters import Scope, requests_of, scope
+from specs._released.kubernetes.picture import picture, picture_of_unequal_pods
+from specs._released.kubernetes.unequal_pods import Pods, declare_unequal_pods
+from specs._released.support import notes_origin
+from specs._released.v0_3.kubernetes.current import current
+from specs._released.v0_3.kubernetes.design import design
+from specs._released.v0_3.kubernetes.faults import failed_bindings, late_losses
+from specs._released.v0_3.kubernetes.former import keep_former_enums, with_former_names
+from specs._released.v0_3.kubernetes.settings import pod_by_pod, with_memory
+
+
+@notes_origin
+def kubernetes(
+    groups: int = 2,
+    pods: int = 3,
+    min_count: int = 2,
+    nodes: int = 3,
+    capacity: int = 1,
+    failures: int = 1,
+    misfits: int = 1,
+    ranked: bool = True,
+    late: bool = False,
+    cycle: Cycle = Cycle.POD_GROUP,
+    edition: Edition = Edition.CURRENT,
+    memory: int = 0,
+    needs: int | tuple[int, ...] = 1,
+    requests: int | tuple[int, ...] = 0,
+    scoring: Scoring = Scoring.LEAST_ALLOCATED,
+    legacy: bool = False,
+) -> Machine:
+    """Kubernetes' PodGroup scheduling cycle: queueing, gang placement, binding, preemption and status.
+
+    ``groups`` gangs have ``pods`` pods each, of which ``min_count`` must be placed, on ``nodes`` nodes that hold
+    ``capacity`` pods each. ``failures``: bindings that may fail. ``misfits``: pods whose schedulerName or priority
+    differs from their group's. ``ranked``: each group has a higher priority than the earlier ones and may preempt them.
+    ``late``: a group may lose pods during its own cycle, by a failed binding or an eviction. ``memory``: each node's
+    units of a second resource, or 0 for none; a pod takes its group's ``needs`` (one number, or one per group).
+    ``requests``: the units that each pod of a group takes, on the node that ``scoring`` prefers, or 0 for identical
+    pods on any node. Raises ValueError for invalid sizes.
+    """
+    checked = scope(
+        groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs
+    )
+    if requests:
+        return _unequal_pods(checked, requests, scoring)
+    if scoring is not Scoring.LEAST_ALLOCATED:
+        raise ValueError("scoring requires requests: identical pods may take any node")
+    m = document = design(groups, pods, min_count, nodes, capacity, misfits, ranked)
+    if cycle is Cycle.POD_BY_POD:
+        m = pod_by_pod(m)
+    if memory:
+        m = with_memory(m, memory, checked.needs)
+    m = failed_bindings(m, failures)
+    if late:
+        m = late_losses(m)
+    if checked.has_permit:
+        # Without ``late``, released variations are free to use the name "waiting" themselves.
+        m = current(m, "waiting" if late else "waiting_at_permit")
+        if checked.permit:
+            m.expect("permit_times_out")
+    released = with_former_names(m, checked)
+    released.base = document
+    released.picture(partial(picture, checked))
+    return released
+
+
+def _unequal_pods(checked: Scope, requests: int | tuple[int, ...], scoring: Scoring) -> Machine:
+    m = Machine("kubernetes", doc="Kubernetes PodGroup scheduling, mid 2026")
+    m.attach(pods := Pods(m, checked, requests_of(checked, requests), scoring))
+    m.picture(partial(picture_of_unequal_pods, checked))
+    declare_unequal_pods(m, pods)
+    keep_former_enums(m)
+    return m

@@ -1,0 +1,1 @@
+"""The spec `predicate_cache` of version 0.3.0."""

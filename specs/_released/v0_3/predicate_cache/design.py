@@ -1,0 +1,446 @@
+"""Volcano's allocate action with its predicate error cache: a task skips the nodes on which an earlier one failed.
+
+The source is an account of a training job that never started (volcano#2937), with its rules numbered T1 to T6. The
+job's master and workers had no ``volcano.sh/task-spec``, so they shared node errors. The defaults have the account's
+fix, and ``annotation=none`` shows its fault. A job needs all of its pods. Every node is checked, in any order, and any
+node that passes can be chosen. A lack of room is cached like any other error.
+
+Omitted: the switches of the predicates plugin (T2), because the cache treats the errors of all predicates alike.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+
+from model.language import (
+    Expr,
+    Machine,
+    Table,
+    after,
+    all_,
+    among,
+    any_,
+    checked_parameters,
+    each,
+    implies,
+    ite,
+    require,
+    strong,
+    sum_,
+)
+from specs._released.predicate_cache.classes import (
+    Annotation,
+    Checked,
+    Constraint,
+    First,
+    Job,
+    Node,
+    Operator,
+    Phase,
+    Replica,
+    TaskGroup,
+    Workload,
+)
+
+# ---- nodeSelector and required node affinity (T1)
+
+Labels = Mapping[str, str]
+
+
+@dataclass(frozen=True)
+class Requirement:
+    """One matchExpression: a label, an operator, values."""
+
+    key: str
+    operator: Operator
+    values: tuple[str, ...] = ()
+
+    def holds(self, labels: Labels) -> bool:
+        """Whether a node with ``labels`` matches. A missing label passes only NotIn and DoesNotExist."""
+        label = labels.get(self.key)
+        match self.operator:
+            case Operator.IN:
+                return label in self.values
+            case Operator.NOT_IN:
+                return label not in self.values
+            case Operator.EXISTS:
+                return label is not None
+            case Operator.DOES_NOT_EXIST:
+                return label is None
+            case Operator.GT | Operator.LT:
+                (bound,) = self.values
+                number = _number(label)
+                limit = _number(bound)
+                if number is None or limit is None:
+                    return False
+                return number > limit if self.operator is Operator.GT else number < limit
+
+
+Term = tuple[Requirement, ...]
+"""Requirements of which all must hold; an empty term matches no node."""
+
+
+@dataclass(frozen=True)
+class Selection:
+    """A pod's node requirements. One of ``terms`` must match, unless that is None."""
+
+    selector: tuple[tuple[str, str], ...] = ()
+    terms: tuple[Term, ...] | None = None
+
+    def matches(self, labels: Labels) -> bool:
+        """Whether the node is selected: nodeSelector and affinity both count (T1)."""
+        return self.selector_matches(labels) and self.affinity_matches(labels)
+
+    def selector_matches(self, labels: Labels) -> bool:
+        """Whether the node has every label of the nodeSelector."""
+        return all(labels.get(key) == value for key, value in self.selector)
+
+    def affinity_matches(self, labels: Labels) -> bool:
+        """Whether the node meets one term of the required affinity."""
+        return self.terms is None or any(term and all(r.holds(labels) for r in term) for term in self.terms)
+
+
+def _number(text: str | None) -> int | None:
+    try:
+        return None if text is None else int(text)
+    except ValueError:
+        return None
+
+
+# ---- the nodes and pods
+
+
+@dataclass(frozen=True)
+class Host:
+    """A node with its name, labels and number of GPUs."""
+
+    name: str
+    labels: Labels
+    gpus: int = 0
+
+
+@dataclass(frozen=True)
+class Template:
+    """A pod template with its replica count and requirements."""
+
+    name: str
+    pods: int
+    selection: Selection
+    gpus: int = 0
+
+
+def cluster(workload: Workload, constraint: Constraint, workers: int) -> tuple[list[Host], list[Template]]:
+    """Return the nodes, and the pod templates of one job. There is a CPU node, and a GPU node for each worker."""
+    gpu_labels = {"nvidia-device-enable": "enable", "gpu-memory": "16"}
+    hosts = [Host("cpu1", {"resType": "CPU"})]
+    hosts += [Host(f"gpu{number + 1}", gpu_labels, gpus=1) for number in range(workers)]
+    on_cpu = (("resType", "CPU"),)
+
+    def affinity(key: str, operator: Operator, value: str) -> tuple[Term, ...]:
+        return ((Requirement(key, operator, (value,)),),)
+
+    if workload is Workload.TRAINING:
+        off_gpu = affinity("nvidia-device-enable", Operator.NOT_IN, "enable")
+        master = {  # T6
+            Constraint.SELECTOR: Selection(on_cpu),
+            Constraint.AFFINITY: Selection(terms=off_gpu),
+            Constraint.BOTH: Selection(on_cpu, off_gpu),
+            Constraint.NONE: Selection(),
+        }
+        return hosts, [Template("master", 1, master[constraint]), Template("worker", workers, Selection(), gpus=1)]
+    if workload is Workload.TFJOB:
+        hosts.append(Host("big1", {**gpu_labels, "gpu-memory": "80"}, gpus=1))
+        return hosts, [
+            Template("ps", 1, Selection(on_cpu)),
+            Template("worker", workers, Selection(terms=affinity("gpu-memory", Operator.LT, "80")), gpus=1),
+            Template("chief", 1, Selection(terms=affinity("gpu-memory", Operator.GT, "16"))),
+        ]
+    named = [Host(host.name, {**host.labels, "metadata.name": host.name}, host.gpus) for host in hosts]
+    return named, [
+        Template(f"pod_{host.name}", 1, Selection(terms=affinity("metadata.name", Operator.IN, host.name)))
+        for host in hosts
+    ]
+
+
+@checked_parameters
+def design(
+    workload: Workload = Workload.TRAINING,
+    constraint: Constraint = Constraint.SELECTOR,
+    annotation: Annotation = Annotation.REPLICA_TYPE,
+    first: First = First.ANY,
+    jobs: int = 2,
+    workers: int = 2,
+    room: int = 1,
+) -> Machine:
+    """Volcano's predicate error cache: within a session, the tasks of a job that have the same key share node errors.
+
+    ``jobs``: identical jobs. ``workers``: the workers of a job, and the GPU nodes. ``room``: pods per node.
+    ``constraint`` and ``first`` concern the master of a training job.
+    """
+    hosts, templates = cluster(workload, constraint, workers)
+    has_own_keys = annotation is Annotation.REPLICA_TYPE  # T5
+    keys = [number if has_own_keys else 0 for number in range(len(templates))]  # T4
+    groups = len(set(keys))
+    masters_stray = workload is Workload.TRAINING and constraint is Constraint.NONE
+    room_runs_out = jobs > room or (masters_stray and jobs == room)
+
+    m = Machine("predicate_cache", doc="Volcano's cache of predicate errors")
+    m.sort(Job, jobs, symmetric=True)
+    m.sort(Replica, names=[template.name for template in templates])
+    m.sort(TaskGroup, groups)
+    m.sort(Node, names=[host.name for host in hosts])
+
+    def table(name: str, holds: Callable[[Template, Host], bool]) -> Table[tuple[Replica, Node]]:
+        return m.constant(name, (Replica, Node), [[int(holds(pod, host)) for host in hosts] for pod in templates])
+
+    pods = m.constant("pods", Replica, [template.pods for template in templates])
+    suits = table("suits", lambda pod, host: pod.selection.matches(host.labels) and pod.gpus <= host.gpus)  # T1
+    meets_selector = table("meets_selector", lambda pod, host: pod.selection.selector_matches(host.labels))
+    meets_affinity = table("meets_affinity", lambda pod, host: pod.selection.affinity_matches(host.labels))
+    has_gpu = m.constant("has_gpu", Node, [int(host.gpus > 0) for host in hosts])
+    needs_gpu = m.constant("needs_gpu", Replica, [template.gpus for template in templates])
+    key = m.constant("key", (Replica, TaskGroup), [[int(own == group) for group in range(groups)] for own in keys])
+    rank = m.constant("rank", Replica, [int(template.name != first.value) for template in templates])
+
+    most_pods = max(template.pods for template in templates)
+    session = m.scalar("session", bool, init=False)  # a session is open
+    phase = m.variable("phase", Job, Phase, init=Phase.PENDING)
+    turn = m.element("turn", Job)  # the job of the open statement
+    task = m.element("task", Replica)  # the template of the task that is being placed
+    placed = m.variable("placed", (Job, Replica, Node), range(most_pods + 1), init=0)  # by the statement, or bound
+    checked = m.variable("checked", Node, Checked, init=Checked.NOT_YET)
+    error = m.variable("error", (Job, TaskGroup, Node), bool, init=False)  # the cache
+
+    # ---- helpers
+
+    def used(n: Node) -> Expr:
+        return sum_(placed[j, r, n] for j in Job for r in Replica)
+
+    def waiting(j: Job, r: Replica) -> Expr:
+        return pods[r] - sum_(placed[j, r, n] for n in Node)
+
+    def is_whole(j: Job) -> Expr:
+        return all_(waiting(j, r) == 0 for r in Replica)
+
+    def comes_first(j: Job, r: Replica) -> Expr:
+        """With first=any, all templates have the same rank."""
+        return all_(implies(rank[other] < rank[r], waiting(j, other) == 0) for other in Replica)
+
+    def passes_predicate(r: Replica, n: Node) -> Expr:
+        return (suits[r, n] == 1) & (used(n) < room)
+
+    def has_error(j: Job, r: Replica, n: Node) -> Expr:
+        return any_((key[r, g] == 1) & error[j, g, n] for g in TaskGroup)
+
+    def all_checked() -> Expr:
+        return all_(checked[n] != Checked.NOT_YET for n in Node)
+
+    def end_task() -> None:
+        task.next = None
+        for n in Node:
+            checked[n] = Checked.NOT_YET
+
+    def release(j: Job) -> None:
+        for r in Replica:
+            for n in Node:
+                placed[j, r, n] = 0
+
+    # ---- sessions
+
+    @m.action
+    def open_session() -> None:
+        """A session opens with an empty cache, and will try every job that has no bound pods (T4)."""
+        require(is_closed=~session)
+        require(has_work=any_(phase[j] == Phase.PENDING for j in Job))
+        session.next = True
+        for j in Job:
+            for g in TaskGroup:
+                for n in Node:
+                    error[j, g, n] = False
+
+    @m.action
+    def pop_job(j: Job) -> None:
+        """The next job is popped, and a statement begins (T4)."""
+        require(is_open=session)
+        require(no_turn=turn.is_none())
+        require(is_pending=phase[j] == Phase.PENDING)
+        turn.next = j
+
+    @m.action
+    def close_session() -> None:
+        """The session closes after trying every job. Jobs that failed are retried in the next session (T4)."""
+        require(is_open=session)
+        require(no_turn=turn.is_none())
+        require(all_tried=all_(phase[j] != Phase.PENDING for j in Job))
+        session.next = False
+        for j in Job:
+            phase[j] = ite(phase[j] == Phase.TRIED, Phase.PENDING, phase[j])
+
+    # ---- one task
+
+    @m.action
+    def pop_task(j: Job, r: Replica) -> None:
+        """The next task is popped. Either the master or a worker may be first (T3)."""
+        require(has_turn=turn == j)
+        require(no_task=task.is_none())
+        require(is_waiting=waiting(j, r) > 0)
+        require(comes_first=comes_first(j, r))  # T3
+        task.next = r
+
+    @m.action
+    def check_node(j: Job, r: Replica, n: Node) -> None:
+        """A node with an error under the task's key is refused. Otherwise the predicate decides (T1, T4).
+
+        It checks nodeSelector, required affinity and free room. Its error is cached under the task's key.
+        """
+        require(has_turn=turn == j)
+        require(is_task=task == r)
+        require(is_unchecked=checked[n] == Checked.NOT_YET)
+        answer = ite(passes_predicate(r, n), Checked.FITS, Checked.FAILED)  # T1
+        checked[n] = ite(has_error(j, r, n), Checked.REFUSED, answer)  # T4
+        for g in TaskGroup:
+            error[j, g, n] = error[j, g, n] | ((key[r, g] == 1) & ~passes_predicate(r, n))  # T4
+
+    @m.action
+    def allocate(j: Job, r: Replica, n: Node) -> None:
+        """The statement places the task on a node that has passed. Scores are not modelled (T1, T6)."""
+        require(has_turn=turn == j)
+        require(is_task=task == r)
+        require(all_checked=all_checked())
+        require(has_passed=checked[n] == Checked.FITS)  # T1, T6
+        placed[j, r, n] += 1
+        end_task()
+
+    # ---- the end of a statement, and of a job
+
+    @m.action
+    def commit(j: Job) -> None:
+        """All pods of the job have a node, so they are bound (T3)."""
+        require(has_turn=turn == j)
+        require(no_task=task.is_none())
+        require(is_whole=is_whole(j))  # T3
+        phase[j] = Phase.BOUND
+        turn.next = None
+
+    @m.action(must_fire=room_runs_out or not has_own_keys)
+    def discard(j: Job) -> None:
+        """No node remains for a task. The statement is undone, and the job stays Pending (T3)."""
+        require(has_turn=turn == j)
+        require(has_task=~task.is_none())
+        require(all_checked=all_checked())
+        require(none_passed=all_(checked[n] != Checked.FITS for n in Node))  # T3
+        phase[j] = Phase.TRIED
+        turn.next = None
+        release(j)
+        end_task()
+
+    @m.action
+    def finish(j: Job) -> None:
+        """A job finishes. This happens between sessions, because a session sees only its snapshot (T4)."""
+        require(is_closed=~session)
+        require(is_bound=phase[j] == Phase.BOUND)
+        phase[j] = Phase.DONE
+        release(j)
+
+    # ---- properties. They share no helper with the actions.
+
+    def pods_on(n: Node) -> Expr:
+        return sum_(placed[j, r, n] for j in Job for r in Replica)
+
+    def may_run_on(r: Replica, n: Node) -> Expr:
+        return (meets_selector[r, n] == 1) & (meets_affinity[r, n] == 1) & (needs_gpu[r] <= has_gpu[n])
+
+    def is_current_key(j: Job, g: TaskGroup) -> Expr:
+        return (turn == j) & any_((task == r) & (key[r, g] == 1) for r in Replica)
+
+    @m.terminal
+    def all_done() -> Expr:
+        """Every job has run."""
+        return all_(phase[j] == Phase.DONE for j in Job)
+
+    @m.always
+    def node_capacity() -> Expr:
+        """No node exceeds its capacity (T4)."""
+        return all_(pods_on(n) <= room for n in Node)
+
+    @m.always
+    def pods_are_where_they_fit() -> Expr:
+        """Every pod's node matches both its nodeSelector and its required affinity, and has its GPUs (T1)."""
+        return all_(implies(placed[j, r, n] > 0, may_run_on(r, n)) for j in Job for r in Replica for n in Node)
+
+    @m.always
+    def no_partial_gang_is_bound() -> Expr:
+        """A bound job has all of its pods bound (volcano#2937)."""
+        return all_(
+            implies(phase[j] == Phase.BOUND, all_(sum_(placed[j, r, n] for n in Node) == pods[r] for r in Replica))
+            for j in Job
+        )
+
+    if workload is Workload.TRAINING:
+
+        @m.always
+        def masters_stay_off_gpu_nodes() -> Expr:
+            """A pod that needs no GPU is never on a GPU node, where it could strand GPUs (T6)."""
+            return all_(
+                implies((needs_gpu[r] == 0) & (has_gpu[n] == 1), placed[j, r, n] == 0)
+                for j in Job
+                for r in Replica
+                for n in Node
+            )
+
+    @m.possible
+    def all_jobs_can_run() -> Expr:
+        """From every reachable state, all jobs can still be scheduled (T3, T5; volcano#2198)."""
+        return all_(among(phase[j], Phase.BOUND, Phase.DONE) for j in Job)
+
+    @m.leads_to(fairness=[m.progress(), strong(each(finish))])
+    def every_job_is_scheduled(j: Job) -> tuple[Expr, Expr]:
+        """Every pending job is eventually bound, if the scheduler keeps running and jobs end (T3, T5; volcano#2756)."""
+        return phase[j] == Phase.PENDING, phase[j] == Phase.BOUND
+
+    @m.always
+    def no_suitable_node_is_refused() -> Expr:
+        """The cache refuses a node for a task only if the predicate would refuse it too (T3, T4, T5; volcano#2937)."""
+        return all_(
+            implies((checked[n] == Checked.REFUSED) & (task == r), ~may_run_on(r, n) | (pods_on(n) >= room))
+            for r in Replica
+            for n in Node
+        )
+
+    @m.step
+    def the_cache_answers_by_key() -> Expr:
+        """A node gets one result for a task. It is refused exactly if it has an error under that task's key (T4)."""
+
+        def is_cached(n: Node) -> Expr:
+            return any_(is_current_key(j, g) & error[j, g, n] for j in Job for g in TaskGroup)
+
+        return all_(
+            implies(
+                (after(checked[n]) != checked[n]) & (after(checked[n]) != Checked.NOT_YET),
+                (checked[n] == Checked.NOT_YET) & ((after(checked[n]) == Checked.REFUSED) == is_cached(n)),
+            )
+            for n in Node
+        )
+
+    @m.step
+    def errors_are_stored_by_key() -> Expr:
+        """The cache gains only errors of nodes that fail a task, under that task's key. A check removes none (T4)."""
+        checks_a_node = any_((checked[n] == Checked.NOT_YET) & (after(checked[n]) != Checked.NOT_YET) for n in Node)
+        return all_(
+            implies(
+                (after(error[j, g, n]) != error[j, g, n]) & (~error[j, g, n] | checks_a_node),
+                ~error[j, g, n] & is_current_key(j, g) & (after(checked[n]) == Checked.FAILED),
+            )
+            for j in Job
+            for g in TaskGroup
+            for n in Node
+        )
+
+    @m.sometimes
+    def an_error_is_read() -> Expr:
+        """In some run, one task's cached error is reused for the next task (T4)."""
+        return any_(checked[n] == Checked.REFUSED for n in Node)
+
+    m.excuse(an_error_is_read, unless=not has_own_keys or most_pods > 1)  # unless two pods share a key
+    return m

@@ -1,0 +1,45 @@
+"""The released function `predicate_cache`, which combines design.py with the variations that its parameters select."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from model.language import Machine, Variation
+from specs._released.predicate_cache.classes import Annotation, Constraint, Edition, First, Workload
+from specs._released.predicate_cache.picture import picture
+from specs._released.support import notes_origin
+from specs._released.v0_3.predicate_cache.current import current, without_cache
+from specs._released.v0_3.predicate_cache.design import design
+from specs._released.v0_3.predicate_cache.former import keep_former_names
+
+
+@notes_origin
+def predicate_cache(
+    workload: Workload = Workload.TRAINING,
+    constraint: Constraint = Constraint.SELECTOR,
+    annotation: Annotation = Annotation.REPLICA_TYPE,
+    edition: Edition = Edition.SEED,
+    cache: bool = True,
+    first: First = First.ANY,
+    jobs: int = 2,
+    workers: int = 2,
+    room: int = 1,
+    repaired: bool = False,
+    legacy: bool = False,
+) -> Machine:
+    """Volcano's predicate error cache: within a session, tasks with the same key share node errors.
+
+    ``cache``: predicateErrorCacheEnable. ``workers``: the number of workers, and of GPU nodes. ``room``: pods per node.
+    ``repaired``: errors are cached per pod template, regardless of the annotation. Raises ValueError for invalid sizes.
+    """
+    # Each replica type has one template, so the repair gives the keys that the design's annotation gives.
+    keyed_by = Annotation.REPLICA_TYPE if repaired else annotation
+    document = design(workload, constraint, keyed_by, first, jobs, workers, room)
+    m = document if cache else without_cache(document)
+    if cache and edition is Edition.CURRENT:
+        m = current(m)
+    released = Variation(m)  # made here, so that its `state` has the names of this function too
+    released.base = document
+    released.picture(partial(picture, room))
+    keep_former_names(released)
+    return released

@@ -1,0 +1,1 @@
+"""The spec `ray` of version 0.3.0."""

@@ -1,0 +1,144 @@
+"""The released spec `ray`, which combines the design with the variations that its parameters select."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from model.language import Machine
+from specs._released.ray.classes import Edition, Timers
+from specs._released.ray.parameters import Scope
+from specs._released.ray.picture import picture
+from specs._released.support import notes_origin
+from specs._released.v0_3.ray import faults, repairs
+from specs._released.v0_3.ray.crashes import crashing_autoscaler, restarts
+from specs._released.v0_3.ray.current import current, current_timeouts
+from specs._released.v0_3.ray.design import design
+from specs._released.v0_3.ray.former import with_former_names
+from specs._released.v0_3.ray.groups import two_groups
+from specs._released.v0_3.ray.snapshots import snapshots
+from specs._released.v0_3.ray.state import Phases as Phases
+from specs._released.v0_3.ray.timeouts import late_launches, timeouts
+
+
+@notes_origin
+def ray(
+    edition: Edition = Edition.CURRENT,
+    instances: int = 2,
+    min_workers: int = 0,
+    max_workers: int = 2,
+    jobs: int = 2,
+    retries: int = 1,
+    max_concurrent_launches: int = 2,
+    upscaling_speed: int = 0,
+    late_launches: int = 0,
+    kuberay: bool = False,
+    timers: Timers = Timers.SLOW,
+    vanish: bool = True,
+    crash: bool = True,
+    drains: bool = False,
+    late_start: bool = False,
+    errors: bool = False,
+    reconfigure: bool = False,
+    request_resources: int = 0,
+    repaired: bool = False,
+    split: bool = False,
+    types: int = 1,
+    max_nodes: int = 0,
+    autoscaler_crashes: int = 0,
+    legacy: bool = False,
+    forget: bool = True,
+) -> Machine:
+    """Ray's autoscaler v2: the instance life cycle and reconcile loop, with an unreliable cloud provider.
+
+    ``instances``: instance records, of which the autoscaler aims to use at most ``max_workers``. ``jobs``: jobs that
+    take a whole node each. ``retries``: launch timeouts before an instance is given up. ``late_launches``: how many of
+    those launches may still succeed. ``upscaling_speed``: launches per running node, or 0 for one per loop. ``types``:
+    worker groups, each with its own records, ``min_workers`` and ``max_workers``. ``max_nodes``: the limit across
+    groups, or 0 for none.
+
+    Optional events: ``timers`` expire, instances ``vanish``, Ray nodes ``crash``, the GCS may ``forget`` dead nodes, an
+    operator ``drains`` nodes, Ray has a ``late_start``, ``errors`` abort a loop, and the user may ``reconfigure`` the
+    maximum or call ``request_resources`` for up to that many nodes. ``split``: the cluster changes during a loop.
+    ``autoscaler_crashes``: how often the autoscaler itself may crash. Only KubeRay restarts it.
+    ``repaired`` applies the fixes that the findings suggest. Raises ValueError for invalid sizes.
+    """
+    scope = Scope(
+        edition=edition,
+        instances=instances,
+        min_workers=min_workers,
+        max_workers=max_workers,
+        jobs=jobs,
+        retries=retries,
+        max_concurrent_launches=max_concurrent_launches,
+        upscaling_speed=upscaling_speed,
+        late_launches=late_launches,
+        kuberay=kuberay,
+        timers=timers,
+        vanish=vanish,
+        crash=crash,
+        drains=drains,
+        late_start=late_start,
+        errors=errors,
+        reconfigure=reconfigure,
+        request_resources=request_resources,
+        repaired=repaired,
+        split=split,
+        types=types,
+        max_nodes=max_nodes,
+        autoscaler_crashes=autoscaler_crashes,
+    )
+    document = design(
+        instances=instances,
+        min_workers=min_workers,
+        max_workers=max_workers,
+        jobs=jobs,
+        max_concurrent_launches=max_concurrent_launches,
+        upscaling_speed=upscaling_speed,
+        largest_request=request_resources,
+        kuberay=kuberay,
+    )
+    m = _with_faults(_autoscaler(document, scope), scope, forget)
+    if repaired:
+        m = repairs.leaving_workers_do_not_count(m)
+        m = repairs.only_running_workers_are_drained(m)
+        m = repairs.installation_ignores_drains(m)
+    released = with_former_names(m, scope)
+    released.base = document
+    released.picture(partial(picture, scope))
+    return released
+
+
+def _autoscaler(m: Machine, scope: Scope) -> Machine:
+    """Return the release, with its timers and worker groups."""
+    if scope.current:
+        m = current(m)
+    if scope.timeouts:
+        m = timeouts(m, scope.retries, is_slow=scope.timers is Timers.SLOW)
+    if scope.current and scope.timeouts:
+        m = current_timeouts(m)
+    if scope.types > 1:
+        m = two_groups(m, scope.all_nodes)
+    return m
+
+
+def _with_faults(m: Machine, scope: Scope, forget: bool) -> Machine:
+    # Restarts come before late launches, which extend them. Snapshots copy the range that late launches widen.
+    variations = (
+        (scope.vanish, faults.vanishing_instances),
+        (scope.crash, faults.node_crashes),
+        (forget, faults.forgotten_nodes),
+        (scope.drains, faults.outside_drains),
+        (scope.late_start, faults.late_starts),
+        (scope.reconfigure, faults.changing_maximum),
+        (scope.errors, faults.aborted_loops),
+        (scope.autoscaler_crashes, partial(crashing_autoscaler, crashes=scope.autoscaler_crashes)),
+        (scope.restarts, restarts),
+        (scope.late_launches, partial(late_launches, launches=scope.late_launches)),
+        (scope.split, snapshots),
+        ((scope.errors or scope.split) and not scope.timeouts, faults.interruptible_sync),
+        ((scope.vanish or scope.crash) and scope.timers is not Timers.SLOW, faults.unrecovered_losses),
+    )
+    for is_selected, variation in variations:
+        if is_selected:
+            m = variation(m)
+    return m

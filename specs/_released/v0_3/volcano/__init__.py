@@ -1,0 +1,1 @@
+"""The spec `volcano` of version 0.3.0."""

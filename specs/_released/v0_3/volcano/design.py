@@ -1,0 +1,814 @@
+"""Volcano's namespace fair share design of 2019: queues by deserved share, namespaces by weight, jobs as gangs.
+
+The source is "Namespace fair share" in Volcano's design documents, with its rules numbered V1 to V11. Its examples are
+sizes of this spec:
+
+    V5, four jobs of two namespaces     queues=1 jobs=2
+    V10, the first of three tables      namespaces=4 size=5,10,0,0,0,0,10,2 minimum=1 capacity=16
+    V11, a small and a large user       queues=1 size=3,6
+
+The cluster is one pool. Every task takes one unit, and the memory of its namespace. Queues share units only. Jobs
+arrive and end between sessions, and ties in an order are free. The document does not say when preemption measures
+shares. As in the released DRF plugin, they are compared as they will be after the eviction. Victims leave at once.
+
+Omitted: the priority plugin's job order (part of V4) and the conformance plugin's protected pods (part of V9). The
+document leaves the preempt action disabled (part of V8), but it runs here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import islice
+from typing import TypeVar
+
+from model.language import (
+    Expr,
+    Machine,
+    Share,
+    after,
+    all_,
+    among,
+    any_,
+    checked_parameters,
+    choose,
+    count_,
+    each,
+    implies,
+    ite,
+    let,
+    max_,
+    min_,
+    require,
+    share,
+    strong,
+    sum_,
+)
+from specs._released.volcano.classes import Job, Namespace, Phase, Queue, Quota, Session
+
+T = TypeVar("T")
+
+HEAVIEST = 2
+"""The highest weight that a changed quota may have."""
+
+
+def _one_each(name: str, value: int | tuple[int, ...], count: int) -> tuple[int, ...]:
+    values = (value,) * count if isinstance(value, int) else value
+    if len(values) != count:
+        raise ValueError(f"{name} must be one integer, or {count} integers, found {len(values)}")
+    return values
+
+
+@checked_parameters
+def design(
+    queues: int = 2,
+    namespaces: int = 2,
+    jobs: int = 1,
+    size: int | tuple[int, ...] = 3,
+    minimum: int = 2,
+    capacity: int = 4,
+    queue_weight: int | tuple[int, ...] = 1,
+    namespace_weight: int | tuple[int, ...] = 1,
+    memory: int | tuple[int, ...] = 0,
+    memory_capacity: int = 0,
+    quota_changes: int = 1,
+) -> Machine:
+    """Volcano's namespace fair share design: weights from quotas, the allocate action and preemption.
+
+    ``jobs``: jobs per namespace and queue, each with ``size`` tasks and a minMember of ``minimum``. A size of 0 means
+    no job. ``capacity``: units of the cluster. ``memory``: what a task of each namespace takes of ``memory_capacity``.
+    ``quota_changes``: how often a ResourceQuota may change. Sizes, weights and memory take one number, or one for each.
+    """
+    if queues > 2:
+        raise ValueError(f"queues must be 1 or 2, because deserved() has a closed form only for those; found {queues}")
+    sizes = _one_each("size", size, queues * namespaces * jobs)
+    queue_weights = _one_each("queue_weight", queue_weight, queues)
+    weights = _one_each("namespace_weight", namespace_weight, namespaces)
+    memories = _one_each("memory", memory, namespaces)
+    all_weights = sum(queue_weights)
+
+    def by_job(values: Iterable[T]) -> list[list[list[T]]]:
+        rest = iter(values)
+        return [[list(islice(rest, jobs)) for _ in range(namespaces)] for _ in range(queues)]
+
+    m = Machine("volcano", doc="Volcano's allocate action with namespace fair share")
+    are_alike = len(set(sizes)) == 1
+    m.sort(Queue, queues, symmetric=are_alike and len(set(queue_weights)) == 1)
+    m.sort(Namespace, namespaces, symmetric=are_alike and len(set(weights)) == 1 and len(set(memories)) == 1)
+    m.sort(Job, jobs, symmetric=are_alike)
+    m.sort(Quota, 2, symmetric=max(weights) == 1)
+
+    job = (Queue, Namespace, Job)
+    job_size = m.constant("size", job, by_job(sizes))
+    min_member = m.constant("minimum", job, by_job([min(tasks, minimum) for tasks in sizes]))
+    weight_of_queue = m.constant("queue_weight", Queue, queue_weights)
+    task_memory = m.constant("memory", Namespace, memories)
+    # The dominant share of one task, in parts of capacity * memory_capacity.
+    dominant = m.constant("dominant", Namespace, [max(1, memory_capacity, taken * capacity) for taken in memories])
+
+    count = range(max(sizes) + 1)
+    usage = range(sum(sizes) + 1)
+    quota_weight = range(max(*weights, HEAVIEST if quota_changes else 1) + 1)
+    session = m.scalar("session", Session, init=Session.CLOSED)
+    phase = m.variable("phase", job, Phase, init=by_job([Phase.NEW if tasks else Phase.DONE for tasks in sizes]))
+    bound = m.variable("bound", job, count, init=0)  # running tasks
+    tentative = m.variable("tentative", job, count, init=0)  # tasks that the open statement has placed
+    turn = m.variable("turn", job, bool, init=False)  # the job of that statement
+    tried = m.variable("tried", job, bool, init=False)  # the job has left the queues of this session
+    in_queue = m.variable("in_queue", Queue, usage, init=0)  # the counter of the proportion plugin
+    in_namespace = m.variable("in_namespace", (Queue, Namespace), usage, init=0)  # the counter of the DRF plugin
+    weight = m.variable("weight", Namespace, quota_weight, init=list(weights))  # the session's snapshot
+    changes_left = m.scalar("quota_changes_left", range(quota_changes + 1), init=quota_changes)
+    # 0: the quota has no weight, or an invalid one. A namespace with the default weight begins without any.
+    quota = m.variable("quota", (Namespace, Quota), quota_weight, init=[[w if w > 1 else 0, 0] for w in weights])
+    preemptor = m.variable("preemptor", job, bool, init=False)  # the job of the open statement of preempt
+    gave_up = m.variable("gave_up", job, bool, init=False)  # it found too few victims since the last commit
+    evicted = m.variable("evicted", (Namespace, Job), count, init=0)  # the statement's victims, in its queue
+    gained = m.scalar("gained", count, init=0)  # the places that the statement has taken
+
+    # ---- helpers: one job
+
+    def total(q: Queue, n: Namespace, j: Job) -> Expr:
+        """The job's tasks, as the scheduler knows them."""
+        return job_size[q, n, j]
+
+    def least(q: Queue, n: Namespace, j: Job) -> Expr:
+        """The job's minMember, as the scheduler knows it."""
+        return min_member[q, n, j]
+
+    def placed(q: Queue, n: Namespace, j: Job) -> Expr:
+        return bound[q, n, j] + tentative[q, n, j]
+
+    def goal(q: Queue, n: Namespace, j: Job) -> Expr:
+        """The number of tasks at which a statement stops: minMember, or one more task for a ready job."""
+        return max_(least(q, n, j), bound[q, n, j] + 1)
+
+    def is_ready(q: Queue, n: Namespace, j: Job) -> Expr:
+        return bound[q, n, j] >= least(q, n, j)
+
+    def is_live(q: Queue, n: Namespace, j: Job) -> Expr:
+        return among(phase[q, n, j], Phase.INQUEUE, Phase.RUNNING)
+
+    def wants(q: Queue, n: Namespace, j: Job) -> Expr:
+        return is_live(q, n, j) & (bound[q, n, j] < total(q, n, j))
+
+    def is_in_line(q: Queue, n: Namespace, j: Job) -> Expr:
+        return wants(q, n, j) & ~tried[q, n, j]
+
+    def someone_has_the_turn() -> Expr:
+        return any_(turn[q, n, j] for q in Queue for n in Namespace for j in Job)
+
+    # ---- helpers: the cluster and its queues
+
+    def used() -> Expr:
+        return sum_(bound[q, n, j] + tentative[q, n, j] for q in Queue for n in Namespace for j in Job)
+
+    def free() -> Expr:
+        return capacity - used()
+
+    def memory_used() -> Expr:
+        return sum_(
+            (bound[q, n, j] + tentative[q, n, j]) * task_memory[n] for q in Queue for n in Namespace for j in Job
+        )
+
+    def fits(q: Queue, n: Namespace) -> Expr:
+        """Whether one more task fits. The design does not limit a queue once it has the turn."""
+        return (free() > 0) & (memory_used() + task_memory[n] <= memory_capacity)
+
+    def request(q: Queue) -> Expr:
+        return sum_(ite(is_live(q, n, j), total(q, n, j), 0) for n in Namespace for j in Job)
+
+    def deserved(q: Queue) -> Expr:
+        """The deserved share times all_weights: by weight, or what the other queue leaves, up to the request."""
+        left_over = capacity - sum_(ite(p != q, request(p), 0) for p in Queue)
+        return min_(request(q) * all_weights, max_(weight_of_queue[q] * capacity, left_over * all_weights))
+
+    def is_overused(q: Queue) -> Expr:
+        return deserved(q) <= in_queue[q] * all_weights
+
+    # ---- helpers: the three orders. Shares are compared by multiplying, so nothing is rounded.
+
+    def is_candidate(q: Queue, n: Namespace, j: Job) -> Expr:
+        return is_in_line(q, n, j) & ~is_overused(q)
+
+    def has_candidate(q: Queue, n: Namespace) -> Expr:
+        return any_(is_candidate(q, n, j) for j in Job)
+
+    def is_no_fuller(q: Queue, p: Queue) -> Expr:
+        """Whether q uses no larger fraction of its deserved share than p."""
+        return in_queue[q] * deserved(p) <= in_queue[p] * deserved(q)
+
+    def queue_is_first(q: Queue) -> Expr:
+        return all_(implies(any_(has_candidate(p, k) for k in Namespace), is_no_fuller(q, p)) for p in Queue)
+
+    def namespace_share(q: Queue, n: Namespace) -> Expr:
+        """The dominant share of a namespace. It counts within one queue, like its weight (V1)."""
+        return in_namespace[q, n] * dominant[n]
+
+    def uses_no_more(q: Queue, n: Namespace, k: Namespace) -> Expr:
+        """Whether u/w of n is at most that of k (V7)."""
+        return namespace_share(q, n) * weight[k] <= namespace_share(q, k) * weight[n]
+
+    def namespace_is_first(q: Queue, n: Namespace) -> Expr:
+        return all_(implies(has_candidate(q, k), uses_no_more(q, n, k)) for k in Namespace)
+
+    def comes_before(q: Queue, k: Namespace, i: Job, n: Namespace, j: Job) -> Expr:
+        """JobOrder: whether job i of k precedes job j of n. Jobs that are not ready lead, then the lower share."""
+        has_less = bound[q, k, i] * dominant[k] < bound[q, n, j] * dominant[n]
+        return ite(is_ready(q, k, i) == is_ready(q, n, j), has_less, is_ready(q, n, j))
+
+    def job_is_first(q: Queue, n: Namespace, j: Job) -> Expr:
+        return all_(implies(is_candidate(q, n, i), ~comes_before(q, n, i, n, j)) for i in Job)
+
+    def highest_quota(n: Namespace) -> Expr:
+        return max_(1, max_(quota[n, k] for k in Quota))
+
+    # ---- helpers: preemption
+
+    def may_try(q: Queue, n: Namespace, j: Job) -> Expr:
+        return wants(q, n, j) & ~gave_up[q, n, j]
+
+    def needs_more(q: Queue, n: Namespace, j: Job) -> Expr:
+        return bound[q, n, j] + gained < goal(q, n, j)
+
+    def lost_by(n: Namespace) -> Expr:
+        return sum_(evicted[n, j] for j in Job)
+
+    def has_place(q: Queue, n: Namespace) -> Expr:
+        """Whether another task fits once the victims are gone. An overused queue may not grow."""
+        growth = gained + 1 - sum_(lost_by(k) for k in Namespace)
+        memory_growth = (gained + 1) * task_memory[n] - sum_(lost_by(k) * task_memory[k] for k in Namespace)
+        has_units = (growth <= free()) & ((growth <= 0) | ~is_overused(q))
+        return has_units & (memory_used() + memory_growth <= memory_capacity)
+
+    def weighted_share(q: Queue, n: Namespace, more: Expr | int) -> Share:
+        """u/w of a namespace with ``more`` tasks."""
+        return share(namespace_share(q, n) + more * dominant[n], weight[n])
+
+    def drf_allows(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+        """Whether job j of n may evict from job i of k. Namespaces are compared first, and jobs decide a tie (V8)."""
+        mine = weighted_share(q, n, gained + 1 - lost_by(n))
+        theirs = weighted_share(q, k, -1 - lost_by(k))
+        my_job = (bound[q, n, j] + gained + 1) * dominant[n]
+        their_job = (bound[q, k, i] - evicted[k, i] - 1) * dominant[k]
+        return ite((k == n) | (mine == theirs), my_job <= their_job, mine < theirs)
+
+    def let_all_try() -> None:
+        for q in Queue:
+            for n in Namespace:
+                for j in Job:
+                    gave_up[q, n, j] = False
+
+    def end_statement(q: Queue, n: Namespace, j: Job) -> None:
+        preemptor[q, n, j] = False
+        gained.next = 0
+        for k in Namespace:
+            for i in Job:
+                evicted[k, i] = 0
+
+    # ---- the scheduler framework
+
+    @m.action
+    def open_session() -> None:
+        """A session opens with a snapshot of the bound tasks and of the namespaces' weights (V1, V2, V3)."""
+        require(is_closed=session == Session.CLOSED)
+        require(has_work=any_(wants(q, n, j) for q in Queue for n in Namespace for j in Job))
+        session.next = Session.OPEN
+        for q in Queue:
+            in_queue[q] = sum_(bound[q, n, j] for n in Namespace for j in Job)
+            for n in Namespace:
+                in_namespace[q, n] = sum_(bound[q, n, j] for j in Job)
+                for j in Job:
+                    tried[q, n, j] = False
+                    tentative[q, n, j] = 0
+        for n in Namespace:
+            weight[n] = highest_quota(n)  # V1, V2
+
+    @m.action
+    def close_session() -> None:
+        """The session closes, because no job is left to pop and none can preempt (V4, V8)."""
+        require(is_open=session == Session.OPEN)
+        require(no_turn=~someone_has_the_turn())
+        require(no_candidate=all_(~is_candidate(q, n, j) for q in Queue for n in Namespace for j in Job))  # V4
+        require(no_preemptor=all_(~may_try(q, n, j) for q in Queue for n in Namespace for j in Job))  # V8
+        let_all_try()
+        session.next = Session.CLOSED
+
+    # ---- the allocate action
+
+    @m.action
+    def pop_job(q: Queue, n: Namespace, j: Job) -> None:
+        """The scheduler picks a queue, a namespace in it, and a job of that namespace (V4, V5, V6, V7, V10, V11).
+
+        The orders are evaluated for every turn, so a job's turn also moves the other jobs of its namespace (V5).
+        """
+        require(is_open=session == Session.OPEN)
+        require(no_turn=~someone_has_the_turn())
+        require(is_in_line=is_in_line(q, n, j))
+        require(not_overused=~is_overused(q))  # V10
+        require(queue_is_first=queue_is_first(q))  # V10
+        require(namespace_is_first=namespace_is_first(q, n))  # V5, V6, V7, V11
+        require(job_is_first=job_is_first(q, n, j))  # V4
+        turn[q, n, j] = True
+
+    @m.action
+    def allocate(q: Queue, n: Namespace, j: Job) -> None:
+        """The statement places a task, until the job is ready. A job that is already ready gets one task (V4)."""
+        require(has_turn=turn[q, n, j])
+        require(below_goal=placed(q, n, j) < goal(q, n, j))  # V4
+        require(fits=fits(q, n))
+        tentative[q, n, j] += 1
+        in_queue[q] += 1
+        in_namespace[q, n] += 1
+
+    @m.action
+    def commit(q: Queue, n: Namespace, j: Job) -> None:
+        """The job is ready, so its tasks are bound. The job, its namespace and its queue are pushed back (V4, V6)."""
+        require(has_turn=turn[q, n, j])
+        require(at_goal=placed(q, n, j) == goal(q, n, j))  # V4
+        bound[q, n, j] += tentative[q, n, j]
+        tentative[q, n, j] = 0
+        phase[q, n, j] = Phase.RUNNING
+        turn[q, n, j] = False
+
+    @m.action
+    def discard(q: Queue, n: Namespace, j: Job) -> None:
+        """A task does not fit. The statement is undone, and the job gets no further turn in this session (V4)."""
+        require(has_turn=turn[q, n, j])
+        require(below_goal=placed(q, n, j) < goal(q, n, j))
+        require(does_not_fit=~fits(q, n))
+        in_queue[q] -= placed(q, n, j) - bound[q, n, j]
+        in_namespace[q, n] -= placed(q, n, j) - bound[q, n, j]
+        tentative[q, n, j] = 0
+        tried[q, n, j] = True
+        turn[q, n, j] = False
+
+    # ---- the preempt action
+
+    @m.action
+    def pop_preemptor(q: Queue, n: Namespace, j: Job) -> None:
+        """Allocate has finished, and a statement begins for a job that still has pending tasks (V8)."""
+        require(is_open=session == Session.OPEN)
+        require(no_turn=~someone_has_the_turn())
+        require(may_try=may_try(q, n, j))
+        require(no_candidate=all_(~is_candidate(p, k, i) for p in Queue for k in Namespace for i in Job))
+        require(no_statement=all_(~preemptor[p, k, i] for p in Queue for k in Namespace for i in Job))
+        preemptor[q, n, j] = True
+
+    @m.action
+    def choose_victim(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> None:
+        """The next task does not fit, so a task of job i of k is chosen, if every plugin allows it (V8, V9)."""
+        left = let(bound[q, k, i] - evicted[k, i])
+        require(is_preemptor=preemptor[q, n, j])
+        require(needs_more=needs_more(q, n, j))
+        require(has_no_place=~has_place(q, n))
+        require(is_other_job=(k != n) | (i != j))
+        require(has_task=left > 0)
+        require(gang_allows=left > least(q, k, i))  # V9
+        require(drf_allows=drf_allows(q, n, j, k, i))  # V8, V9
+        evicted[k, i] += 1
+
+    @m.action
+    def take_place(q: Queue, n: Namespace, j: Job) -> None:
+        """A task of the preemptor takes room that is free, or that the victims will leave (V8)."""
+        require(is_preemptor=preemptor[q, n, j])
+        require(needs_more=needs_more(q, n, j))
+        require(has_place=has_place(q, n))
+        gained.next += 1
+
+    @m.action
+    def commit_preemption(q: Queue, n: Namespace, j: Job) -> None:
+        """The preemptor is ready. Its tasks are bound, and the victims are pending again (V8)."""
+        require(is_preemptor=preemptor[q, n, j])
+        require(at_goal=~needs_more(q, n, j))
+        in_queue[q] += gained - sum_(lost_by(k) for k in Namespace)
+        for k in Namespace:
+            added = let(ite(k == n, gained, 0))
+            in_namespace[q, k] += added - lost_by(k)
+            for i in Job:
+                bound[q, k, i] += ite(i == j, added, 0) - evicted[k, i]
+        phase[q, n, j] = Phase.RUNNING
+        let_all_try()
+        end_statement(q, n, j)
+
+    @m.action
+    def discard_preemption(q: Queue, n: Namespace, j: Job) -> None:
+        """There are too few victims, so none is evicted (V8)."""
+        require(is_preemptor=preemptor[q, n, j])
+        require(needs_more=needs_more(q, n, j))
+        require(has_no_place=~has_place(q, n))
+        require(no_victim=~m.enabled(choose_victim))
+        gave_up[q, n, j] = True
+        end_statement(q, n, j)
+
+    # ---- users
+
+    @m.action
+    def submit(q: Queue, n: Namespace, j: Job) -> None:
+        """A job is submitted to its queue for a later session (V4)."""
+        require(is_closed=session == Session.CLOSED)
+        require(is_new=phase[q, n, j] == Phase.NEW)
+        phase[q, n, j] = Phase.INQUEUE
+
+    @m.action
+    def finish(q: Queue, n: Namespace, j: Job) -> None:
+        """A ready job finishes, and frees the resources of all its tasks (V4)."""
+        require(is_closed=session == Session.CLOSED)
+        require(is_running=phase[q, n, j] == Phase.RUNNING)
+        require(is_ready=is_ready(q, n, j))
+        phase[q, n, j] = Phase.DONE
+        in_queue[q] -= bound[q, n, j]
+        in_namespace[q, n] -= bound[q, n, j]
+        bound[q, n, j] = 0
+
+    @m.action(must_fire=quota_changes > 0)
+    def change_quota(n: Namespace, k: Quota) -> None:
+        """A ResourceQuota is created, deleted or changed. An open session does not see that (V1, V2, V3)."""
+        require(may_change=changes_left > 0)
+        changes_left.next = changes_left - 1
+        quota[n, k] = choose(range(HEAVIEST + 1), "weight")
+
+    # ---- properties. With the guards they share only total() and least(), which are inputs.
+
+    def holds(q: Queue, n: Namespace, j: Job) -> Expr:
+        """The tasks that count for a job."""
+        return bound[q, n, j] + tentative[q, n, j]
+
+    def units_allocated() -> Expr:
+        return sum_(bound[q, n, j] + tentative[q, n, j] for q in Queue for n in Namespace for j in Job)
+
+    def occupied() -> Expr:
+        """The units that no statement can have."""
+        return sum_(bound[q, n, j] for q in Queue for n in Namespace for j in Job)
+
+    def units_taken() -> Expr:
+        return occupied() + sum_(tentative[q, n, j] for q in Queue for n in Namespace for j in Job)
+
+    def memory_taken() -> Expr:
+        return sum_(holds(q, n, j) * task_memory[n] for q in Queue for n in Namespace for j in Job)
+
+    def minimum_of_pods(q: Queue, n: Namespace, j: Job) -> Expr:
+        """The minMember that the job's pods need, whatever the scheduler knows."""
+        return min_member[q, n, j]
+
+    def asks_for(q: Queue, n: Namespace, j: Job) -> Expr:
+        return ite(among(phase[q, n, j], Phase.INQUEUE, Phase.RUNNING), total(q, n, j), 0)
+
+    def entitled(q: Queue) -> Expr:
+        """What the tables assign to a queue, times all_weights (V10)."""
+        own = sum_(asks_for(q, n, j) for n in Namespace for j in Job)
+        others = sum_(ite(p != q, sum_(asks_for(p, n, j) for n in Namespace for j in Job), 0) for p in Queue)
+        return min_(own * all_weights, max_(weight_of_queue[q] * capacity, (capacity - others) * all_weights))
+
+    def lacks_share(q: Queue) -> Expr:
+        return in_queue[q] * all_weights < entitled(q)
+
+    def has_pending(q: Queue, n: Namespace, j: Job) -> Expr:
+        return bound[q, n, j] < asks_for(q, n, j)
+
+    def is_eligible(q: Queue, n: Namespace, j: Job) -> Expr:
+        return has_pending(q, n, j) & ~tried[q, n, j] & lacks_share(q)
+
+    def has_gang(q: Queue, n: Namespace, j: Job) -> Expr:
+        return bound[q, n, j] >= least(q, n, j)
+
+    def running_share(q: Queue, n: Namespace) -> Expr:
+        return sum_(bound[q, n, j] for j in Job) * dominant[n]
+
+    def gets_turn(q: Queue, n: Namespace, j: Job) -> Expr:
+        return after(turn[q, n, j]) & ~turn[q, n, j]
+
+    def session_opens() -> Expr:
+        return (session != Session.OPEN) & (after(session) == Session.OPEN)
+
+    def session_closes() -> Expr:
+        return (session == Session.OPEN) & (after(session) != Session.OPEN)
+
+    @m.always
+    def cluster_capacity() -> Expr:
+        """Allocated units and memory do not exceed the cluster's capacity (V7)."""
+        return (units_allocated() <= capacity) & (memory_taken() <= memory_capacity)
+
+    @m.always
+    def usage_is_conserved() -> Expr:
+        """The usage that is recorded for a queue, and for a namespace in it, is the sum over their jobs (V7)."""
+        return all_(
+            (in_queue[q] == sum_(in_namespace[q, n] for n in Namespace))
+            & all_(in_namespace[q, n] == sum_(holds(q, n, j) for j in Job) for n in Namespace)
+            for q in Queue
+        )
+
+    @m.step
+    def no_overused_queue_gets_more() -> Expr:
+        """A queue that has its deserved share gets no turn (V10)."""
+        return all_(implies(gets_turn(q, n, j), lacks_share(q)) for q in Queue for n in Namespace for j in Job)
+
+    @m.step
+    def no_partial_gang_is_bound() -> Expr:
+        """Tasks of a job are bound only if minMember of its pods are then bound (V4; volcano#2462, volcano#6010)."""
+        return all_(
+            implies(after(bound[q, n, j]) > bound[q, n, j], after(bound[q, n, j]) >= minimum_of_pods(q, n, j))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    @m.always
+    def statements_are_committed_or_discarded() -> Expr:
+        """Only the job that has the turn holds tasks that are not bound (V4; volcano#268, volcano#5044)."""
+        return all_(
+            implies(~turn[q, n, j], holds(q, n, j) == bound[q, n, j]) for q in Queue for n in Namespace for j in Job
+        )
+
+    @m.sometimes
+    def a_job_gets_ready() -> Expr:
+        """In some run, a job runs minMember tasks (V4)."""
+        return any_(
+            (phase[q, n, j] == Phase.RUNNING) & has_gang(q, n, j) for q in Queue for n in Namespace for j in Job
+        )
+
+    def namespace_competes(q: Queue, k: Namespace) -> Expr:
+        """Whether k could have had a turn that went to queue q."""
+        return any_(is_eligible(q, k, i) for i in Job)
+
+    @m.step
+    def turns_follow_namespace_shares() -> Expr:
+        """No namespace gets a turn while another with an eligible job has a lower u/w (V1, V5, V6, V7, V11)."""
+        return all_(
+            implies(
+                gets_turn(q, n, j) & namespace_competes(q, k),
+                running_share(q, n) * weight[k] <= running_share(q, k) * weight[n],
+            )
+            for q in Queue
+            for n in Namespace
+            for j in Job
+            for k in Namespace
+        )
+
+    def queue_competes(p: Queue, n: Namespace) -> Expr:
+        """Whether p could have had a turn that went to namespace n. The design picks the queue first."""
+        return any_(is_eligible(p, k, i) for k in Namespace for i in Job)
+
+    @m.step
+    def turns_follow_queue_shares() -> Expr:
+        """No queue gets a turn while another one with an eligible job has less of its deserved share (V10)."""
+        return all_(
+            implies(
+                gets_turn(q, n, j),
+                all_(
+                    implies(queue_competes(p, n), in_queue[q] * entitled(p) <= in_queue[p] * entitled(q)) for p in Queue
+                ),
+            )
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    @m.step
+    def ready_jobs_come_last() -> Expr:  # intended: with jobs=1, there is no other job
+        """No ready job gets a turn while its namespace has an eligible job that is not ready (V4)."""
+        return all_(
+            implies(gets_turn(q, n, j) & has_gang(q, n, j), has_gang(q, n, i) | ~is_eligible(q, n, i))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+            for i in Job
+        )
+
+    def are_peers(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+        """Whether only their shares order the two jobs."""
+        return (k == n) & (has_gang(q, n, j) == has_gang(q, k, i))
+
+    @m.step
+    def turns_follow_job_shares() -> Expr:  # intended: with jobs=1, there is no other job
+        """Of two eligible jobs that are both ready or both not, the one with the higher share gets no turn (V4)."""
+        return all_(
+            implies(
+                gets_turn(q, n, j) & is_eligible(q, k, i) & are_peers(q, n, j, k, i),
+                bound[q, n, j] * dominant[n] <= bound[q, k, i] * dominant[k],
+            )
+            for q in Queue
+            for n in Namespace
+            for j in Job
+            for k in Namespace
+            for i in Job
+        )
+
+    @m.always
+    def turns_stop_at_readiness() -> Expr:
+        """A turn takes a job no further than minMember, or a ready job no further than one more task (V4)."""
+        return all_(
+            implies(turn[q, n, j], (holds(q, n, j) <= least(q, n, j)) | (holds(q, n, j) <= bound[q, n, j] + 1))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    def task_fits(q: Queue, n: Namespace) -> Expr:
+        return (units_taken() < capacity) & (memory_taken() + task_memory[n] <= memory_capacity)
+
+    @m.step
+    def jobs_are_pushed_back_while_they_fit() -> Expr:
+        """A job leaves the session's queues only in its own turn, when a task that it needs does not fit (V4, V6)."""
+
+        def needs_a_task(q: Queue, n: Namespace, j: Job) -> Expr:
+            return (tentative[q, n, j] == 0) | (bound[q, n, j] + tentative[q, n, j] < least(q, n, j))
+
+        def is_stuck(q: Queue, n: Namespace, j: Job) -> Expr:
+            return needs_a_task(q, n, j) & ~(task_fits(q, n) & m.enabled(allocate))
+
+        return all_(
+            implies(after(tried[q, n, j]) & ~tried[q, n, j], turn[q, n, j] & is_stuck(q, n, j))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    @m.step
+    def every_session_tries_every_job() -> Expr:
+        """A job that did not fit in one session is back in the queues of the next (V4)."""
+        return implies(session_opens(), ~any_(after(tried[q, n, j]) for q in Queue for n in Namespace for j in Job))
+
+    @m.always
+    def one_job_at_a_time() -> Expr:
+        """At most one job has the turn (V4)."""
+        return count_(turn[q, n, j] for q in Queue for n in Namespace for j in Job) <= 1
+
+    @m.always
+    def jobs_with_tasks_are_running() -> Expr:
+        """The PodGroup of a job that has bound tasks is Running (V4)."""
+        return all_(
+            implies(bound[q, n, j] > 0, phase[q, n, j] == Phase.RUNNING) for q in Queue for n in Namespace for j in Job
+        )
+
+    @m.always
+    def weights_are_positive() -> Expr:
+        """Every namespace has a weight of at least 1 (V1)."""
+        return all_(weight[n] >= 1 for n in Namespace)
+
+    @m.step
+    def the_highest_quota_counts() -> Expr:
+        """A session opens with the highest weight among each namespace's quotas, or 1 if none is valid (V1, V2)."""
+
+        def is_highest(n: Namespace, value: Expr) -> Expr:
+            is_offered = (value == 1) | any_((quota[n, k] > 0) & (quota[n, k] == value) for k in Quota)
+            return is_offered & all_(quota[n, k] <= value for k in Quota)
+
+        return implies(session_opens(), all_(is_highest(n, after(weight[n])) for n in Namespace))
+
+    @m.step
+    def a_session_keeps_its_weights() -> Expr:
+        """Weights do not change during a session (V3)."""
+        return implies(session == Session.OPEN, all_(after(weight[n]) == weight[n] for n in Namespace))
+
+    @m.sometimes
+    def a_changed_quota_counts() -> Expr:
+        """In some run, a session has the highest weight that a quota can be changed to (V3)."""
+        return any_(weight[n] == HEAVIEST for n in Namespace)
+
+    def gang_fits(q: Queue, n: Namespace, j: Job) -> Expr:
+        """Whether the tasks that the job lacks of minMember fit beside the bound ones."""
+        more = least(q, n, j) - bound[q, n, j]
+        return (occupied() + more <= capacity) & (memory_taken() + more * task_memory[n] <= memory_capacity)
+
+    @m.step
+    def no_job_that_fits_is_left_out() -> Expr:
+        """When a session closes, no waiting gang fits, unless its queue is overused (V4; volcano#5044)."""
+        return implies(
+            session_closes(),
+            all_(
+                implies(has_pending(q, n, j) & lacks_share(q) & ~has_gang(q, n, j), ~gang_fits(q, n, j))
+                for q in Queue
+                for n in Namespace
+                for j in Job
+            ),
+        )
+
+    @m.terminal
+    def all_done() -> Expr:
+        """Every job has finished (V4)."""
+        return all_(phase[q, n, j] == Phase.DONE for q in Queue for n in Namespace for j in Job)
+
+    @m.possible
+    def all_jobs_can_end() -> Expr:
+        """From every reachable state, all jobs can still finish (V4)."""
+        return all_(phase[q, n, j] == Phase.DONE for q in Queue for n in Namespace for j in Job)
+
+    @m.leads_to(fairness=[m.progress(), strong(each(finish))])
+    def every_submitted_job_ends(q: Queue, n: Namespace, j: Job) -> tuple[Expr, Expr]:
+        """Every submitted job eventually finishes, if the scheduler keeps running and ready jobs finish (V4)."""
+        return phase[q, n, j] == Phase.INQUEUE, phase[q, n, j] == Phase.DONE
+
+    def is_preempted(q: Queue, k: Namespace, i: Job) -> Expr:
+        return (session == Session.OPEN) & (after(bound[q, k, i]) < bound[q, k, i])
+
+    @m.step
+    def preemption_follows_shares() -> Expr:
+        """A namespace that loses tasks keeps a higher u/w than the preemptor's had. So does a job within one (V8)."""
+
+        def stays_ahead(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+            by_namespace = running_share(q, n) * weight[k] < after(running_share(q, k)) * weight[n]
+            return ite(k == n, bound[q, n, j] < after(bound[q, k, i]), by_namespace)
+
+        return all_(
+            implies(preemptor[q, n, j] & is_preempted(q, k, i), stays_ahead(q, n, j, k, i))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+            for k in Namespace
+            for i in Job
+        )
+
+    @m.step
+    def victims_keep_their_gang() -> Expr:
+        """A job that loses tasks to a preemptor keeps minMember (V9)."""
+        return all_(
+            implies(is_preempted(q, k, i), after(has_gang(q, k, i))) for q in Queue for k in Namespace for i in Job
+        )
+
+    @m.step
+    def sessions_even_out_shares() -> Expr:
+        """When a session closes, no job waits for one task that another namespace could spare and stay ahead (V8)."""
+
+        def could_take(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+            lacks_one = has_pending(q, n, j) & (bound[q, n, j] + 1 >= least(q, n, j))
+            has_spare = (bound[q, k, i] > least(q, k, i)) & (task_memory[k] >= task_memory[n])
+            mine = (running_share(q, n) + dominant[n]) * weight[k]
+            theirs = (running_share(q, k) - dominant[k]) * weight[n]
+            return lacks_one & has_spare & (mine < theirs)
+
+        return implies(
+            session_closes(),
+            ~any_(
+                could_take(q, n, j, k, i) for q in Queue for n in Namespace for j in Job for k in Namespace for i in Job
+            ),
+        )
+
+    def has_next_task(q: Queue, n: Namespace, j: Job) -> Expr:
+        return preemptor[q, n, j] & ((gained == 0) | (bound[q, n, j] + gained < least(q, n, j)))
+
+    def next_task_fits(q: Queue, n: Namespace) -> Expr:
+        """Whether the preemptor's next task has room without the victims, and does not enlarge an overused queue."""
+        victims = sum_(evicted[k, i] for k in Namespace for i in Job)
+        freed = sum_(evicted[k, i] * task_memory[k] for k in Namespace for i in Job)
+        has_memory = memory_taken() - freed + (gained + 1) * task_memory[n] <= memory_capacity
+        return (occupied() - victims + gained < capacity) & has_memory & ((gained < victims) | lacks_share(q))
+
+    @m.always
+    def victims_are_those_of_both_plugins() -> Expr:
+        """Only the tasks that both gang and DRF offer can be victims, and only for a task without room (V8, V9)."""
+
+        def remaining_share(q: Queue, n: Namespace) -> Expr:
+            return running_share(q, n) - sum_(evicted[n, j] for j in Job) * dominant[n]
+
+        def is_offered(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+            left = bound[q, k, i] - evicted[k, i] - 1
+            mine = (remaining_share(q, n) + (gained + 1) * dominant[n]) * weight[k]
+            theirs = (remaining_share(q, k) - dominant[k]) * weight[n]
+            by_job = (bound[q, n, j] + gained + 1) * dominant[n] <= left * dominant[k]
+            by_drf = ((k != n) & (mine < theirs)) | (((k == n) | (mine == theirs)) & by_job)
+            return (left >= least(q, k, i)) & by_drf
+
+        return all_(
+            ~m.enabled(choose_victim, q, n, j, k, i)
+            | (has_next_task(q, n, j) & ~next_task_fits(q, n) & is_offered(q, n, j, k, i))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+            for k in Namespace
+            for i in Job
+        )
+
+    @m.always
+    def preemptors_stop_at_readiness() -> Expr:
+        """Like a turn, a preemption takes only room that is there, and stops at minMember or at one more task (V8)."""
+        return all_(
+            implies(preemptor[q, n, j], (gained <= 1) | (bound[q, n, j] + gained <= least(q, n, j)))
+            & implies(preemptor[q, n, j] & m.enabled(take_place), next_task_fits(q, n))
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    @m.step
+    def preemptors_give_up_last() -> Expr:
+        """A preemptor gives up only if its next task has neither room nor a victim, and only for one session (V8)."""
+        remembers = any_(after(gave_up[q, n, j]) for q in Queue for n in Namespace for j in Job)
+        return implies(session_closes(), ~remembers) & all_(
+            implies(
+                after(gave_up[q, n, j]) & ~gave_up[q, n, j],
+                has_next_task(q, n, j) & ~next_task_fits(q, n) & ~m.enabled(choose_victim),
+            )
+            for q in Queue
+            for n in Namespace
+            for j in Job
+        )
+
+    @m.leads_to(fairness=[m.progress()])
+    def preemption_ends() -> tuple[Expr, Expr]:
+        """Every session closes: jobs do not preempt each other forever (V8)."""
+        return session == Session.OPEN, session != Session.OPEN
+
+    m.excuse(a_changed_quota_counts, unless=quota_changes > 0)
+    m.excuse(turns_follow_queue_shares, unless=queues > 1)
+    m.excuse(ready_jobs_come_last, unless=max(sizes) > minimum)
+    return m

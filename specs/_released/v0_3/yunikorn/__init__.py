@@ -1,0 +1,1 @@
+"""The spec `yunikorn` of version 0.3.0."""

@@ -1,0 +1,663 @@
+"""YuniKorn's gang scheduling design of 2020/21: placeholders reserve a gang, and real pods replace them.
+
+The source is "Gang Scheduling Implementation" on the Apache YuniKorn site, with its rules numbered Y1 to Y30. As its
+first phase does, this spec has one queue with a quota, and no application asks for more than its gang (Y10). Every
+placeholder and real pod takes one unit of a node and of the quota. The release of a placeholder waits for the shim's
+confirmation. Every other exchange between the shim and the core is one step.
+
+Omitted: the originator pod and the application CRD (Y2), applications without a gang (part of Y4), growth beyond the
+gang (part of Y9), quotas on parents (Y11), several task groups (Y15), preemption (part of Y19), the UpdatedApplication
+message (parts of Y24 to Y26), a second submission of an ID (Y28), recovery (Y29), message fields (Y30) and scale-up
+(part of Y10 and Y18).
+"""
+
+from __future__ import annotations
+
+from model.language import (
+    Expr,
+    Machine,
+    after,
+    all_,
+    among,
+    any_,
+    checked_parameters,
+    implies,
+    ite,
+    require,
+    sum_,
+)
+from specs._released.yunikorn.classes import App, AppState, Node, Policy
+
+
+@checked_parameters
+def design(
+    apps: int = 2,
+    size: int | tuple[int, ...] = 3,
+    nodes: int = 2,
+    capacity: int | tuple[int, ...] = 3,
+    quota: int = 4,
+    policy: Policy = Policy.FIFO,
+) -> Machine:
+    """YuniKorn's gang scheduling design: placeholders, replacement, timeout and completion.
+
+    ``size``: members of each gang. ``capacity``: units of each node. ``quota``: units of the queue.
+    """
+    sizes = size if isinstance(size, tuple) else (size,) * apps
+    capacities = capacity if isinstance(capacity, tuple) else (capacity,) * nodes
+    if min(*sizes, *capacities, quota, apps, nodes) < 1:
+        raise ValueError("apps, size, nodes, capacity and quota must be at least 1")
+    count = range(max(sizes) + 1)
+
+    m = Machine("yunikorn", doc="YuniKorn gang scheduling, as in the design document of 2020/21")
+    m.sort(App, apps, ordered=True)
+    m.sort(Node, nodes, symmetric=len(set(capacities)) == 1)
+    gang_size = m.constant("size", App, sizes)
+    node_size = m.constant("capacity", Node, capacities)
+
+    state = m.variable("state", App, AppState, init=AppState.NEW)
+    asks = m.variable("asks", App, count, init=0)  # pending placeholder asks
+    real_asks = m.variable("real_asks", App, count, init=0)  # pending, and not parked behind a placeholder
+    released = m.variable("released", App, count, init=0)  # placeholders whose release the shim has confirmed
+    late = m.variable("late", App, bool, init=False)  # one more ask may arrive after the clean-up has begun
+    placeholders = m.variable("placeholders", (App, Node), count, init=0)
+    replacing = m.variable("replacing", (App, Node), count, init=0)  # marked for release, with a parked real ask
+    releasing = m.variable("releasing", (App, Node), count, init=0)  # marked for release by a timer
+    reals = m.variable("reals", (App, Node), count, init=0)
+
+    # ---- helpers
+
+    def unreleased(a: App) -> Expr:
+        return sum_(placeholders[a, n] for n in Node)
+
+    def parked(a: App) -> Expr:
+        return sum_(replacing[a, n] for n in Node)
+
+    def timed_out(a: App) -> Expr:
+        return sum_(releasing[a, n] for n in Node)
+
+    def running(a: App) -> Expr:
+        return sum_(reals[a, n] for n in Node)
+
+    def allocated(a: App) -> Expr:
+        """Placeholders that the core counts as allocated: marked ones too, until the shim confirms."""
+        return sum_(placeholders[a, n] + replacing[a, n] + releasing[a, n] for n in Node)
+
+    def used(n: Node) -> Expr:
+        return sum_(placeholders[a, n] + replacing[a, n] + releasing[a, n] + reals[a, n] for a in App)
+
+    def has_room(n: Node) -> Expr:
+        return used(n) < node_size[n]
+
+    def fits_quota(units: int) -> Expr:
+        return sum_(used(n) for n in Node) + units <= quota
+
+    def is_oversized(a: App) -> Expr:
+        """The placeholderAsk is the size of the whole gang (Y4)."""
+        return gang_size[a] > quota
+
+    def accepts_gangs() -> bool:
+        return policy is not Policy.FAIR
+
+    def claimed(a: App) -> Expr:
+        """The part of the quota that is not free for another gang."""
+        return allocated(a) + running(a)
+
+    def whole_gang_fits(a: App) -> Expr:
+        return sum_(claimed(b) for b in App) + gang_size[a] <= quota
+
+    def may_start(a: App) -> Expr:
+        """The gate looks only at an application's first placeholder."""
+        return (asks[a] < gang_size[a]) | whole_gang_fits(a)
+
+    def is_next_to_submit(a: App) -> Expr:
+        return (state[a] == AppState.NEW) & all_(implies(b < a, state[b] != AppState.NEW) for b in App)
+
+    def is_in_line(a: App) -> Expr:
+        """StateAware keeps an application in line until it runs, and FIFO until its placeholders are allocated."""
+        return state[a] == AppState.ACCEPTED if policy is Policy.STATEAWARE else asks[a] > 0
+
+    def has_turn(a: App) -> Expr:
+        return is_in_line(a) & (asks[a] < gang_size[a])
+
+    def blocks(b: App, a: App) -> Expr:
+        """Whether b has the turn (Y7), or is ahead of a. A gang that waits for quota holds up none that fits (Y9)."""
+        is_ahead = (b < a) & is_in_line(b) & ~has_turn(a)
+        is_passed = ~whole_gang_fits(b) & whole_gang_fits(a)
+        return has_turn(b) | (is_ahead & ~is_passed)
+
+    def competes(b: App, a: App) -> Expr:
+        """Whether b is another application in the queue of a."""
+        return b != a
+
+    def comes_first(a: App) -> Expr:
+        if policy is Policy.FAIR:
+            return asks[a] > 0
+        return all_(implies(competes(b, a), ~blocks(b, a)) for b in App)
+
+    def no_message_in_flight() -> Expr:
+        """An assumption: timers take minutes, and messages milliseconds."""
+        return all_((replacing[a, n] == 0) & (releasing[a, n] == 0) for a in App for n in Node)
+
+    def mark_for_release(a: App) -> None:
+        for n in Node:
+            releasing[a, n] += placeholders[a, n]
+            placeholders[a, n] = 0
+
+    # ---- application submit handling
+
+    @m.action
+    def reject_fair(a: App) -> None:
+        """A queue with FAIR sorting rejects an application that has a placeholderAsk (Y6)."""
+        require(is_next=is_next_to_submit(a))
+        require(refuses_gangs=not accepts_gangs())  # Y6
+        state[a] = AppState.REJECTED
+
+    @m.action
+    def reject_oversized(a: App) -> None:
+        """The core rejects an application whose placeholderAsk exceeds the quota (Y5)."""
+        require(is_next=is_next_to_submit(a))
+        require(is_oversized=is_oversized(a))  # Y5
+        require(accepts_gangs=accepts_gangs())  # Y6
+        state[a] = AppState.REJECTED
+
+    @m.action
+    def submit(a: App) -> None:
+        """The application and all its placeholder asks reach the core, and it becomes Accepted (Y4, Y12, Y13)."""
+        require(is_next=is_next_to_submit(a))
+        require(within_quota=~is_oversized(a))  # Y5
+        require(accepts_gangs=accepts_gangs())  # Y6
+        state[a] = AppState.ACCEPTED
+        asks[a] = gang_size[a]
+
+    # ---- scheduling in queues with a quota
+
+    @m.action
+    def allocate_placeholder(a: App, n: Node) -> None:
+        """The core allocates a placeholder like any other ask, and the application stays Accepted (Y3, Y13).
+
+        The first one waits until the whole gang fits (Y8), and meanwhile a later gang that fits may pass (Y7, Y9).
+        """
+        require(is_accepted=state[a] == AppState.ACCEPTED)
+        require(has_ask=asks[a] > 0)
+        require(not_timed_out=timed_out(a) == 0)  # Y24
+        require(node_has_room=has_room(n))  # Y3
+        require(queue_has_room=fits_quota(1))  # Y3
+        require(comes_first=comes_first(a))  # Y7, Y9
+        require(may_start=may_start(a))  # Y8
+        asks[a] -= 1
+        placeholders[a, n] += 1
+
+    # ---- replacement
+
+    @m.action
+    def replace(a: App, n: Node) -> None:
+        """The shim asks for a real pod. The core marks a placeholder, and parks the ask behind it (Y16, Y17).
+
+        It asks only after the reservation (Y1, Y14), and for no more than the gang (Y10). A Waiting application runs
+        again (Y21).
+        """
+        require(is_active=among(state[a], AppState.ACCEPTED, AppState.RUNNING, AppState.WAITING))
+        require(is_reserved=asks[a] == 0)  # Y1, Y14
+        require(has_placeholder=placeholders[a, n] > 0)  # Y16
+        placeholders[a, n] -= 1
+        replacing[a, n] += 1
+        state[a] = ite(state[a] == AppState.WAITING, AppState.RUNNING, state[a])
+
+    @m.action
+    def confirm_on_same_node(a: App, n: Node) -> None:
+        """The shim confirms the release, and the real pod replaces the placeholder in one update (Y18)."""
+        require(is_parked=replacing[a, n] > 0)  # Y17
+        replacing[a, n] -= 1
+        released[a] += 1
+        reals[a, n] += 1
+        state[a] = AppState.RUNNING
+
+    @m.action
+    def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
+        """The shim confirms the release. Node n refuses the real pod, and another node takes it (Y18)."""
+        require(is_parked=replacing[a, n] > 0)  # Y17
+        require(is_other=n != other)
+        require(node_has_room=has_room(other))  # Y18
+        replacing[a, n] -= 1
+        released[a] += 1
+        reals[a, other] += 1
+        state[a] = AppState.RUNNING
+
+    @m.action
+    def confirm_unschedulable(a: App, n: Node) -> None:
+        """The shim confirms the release. No node takes the real pod, so its ask is pending again (Y18)."""
+        require(is_parked=replacing[a, n] > 0)  # Y17
+        require(no_other_room=~any_((k != n) & has_room(k) for k in Node))  # Y18
+        replacing[a, n] -= 1
+        released[a] += 1
+        real_asks[a] += 1
+
+    @m.action
+    def replace_pending(a: App, n: Node) -> None:
+        """A real ask that is pending is parked behind another placeholder (Y16)."""
+        require(has_ask=real_asks[a] > 0)
+        require(has_placeholder=placeholders[a, n] > 0)  # Y16
+        real_asks[a] -= 1
+        placeholders[a, n] -= 1
+        replacing[a, n] += 1
+
+    @m.action
+    def allocate_real(a: App, n: Node) -> None:
+        """A pending real ask is allocated in the normal cycle (Y16)."""
+        require(has_ask=real_asks[a] > 0)
+        require(no_placeholder=unreleased(a) == 0)  # Y16
+        require(node_has_room=has_room(n))  # Y3
+        require(queue_has_room=fits_quota(1))  # Y3
+        real_asks[a] -= 1
+        reals[a, n] += 1
+        state[a] = AppState.RUNNING
+
+    # ---- application completion
+
+    @m.action
+    def finish_pod(a: App, n: Node) -> None:
+        """A real pod finishes. With no other one allocated or pending, the application becomes Waiting (Y20)."""
+        require(is_running=state[a] == AppState.RUNNING)
+        require(has_pod=reals[a, n] > 0)
+        is_last = (running(a) == 1) & (parked(a) == 0) & (real_asks[a] == 0)
+        state[a] = ite(is_last, AppState.WAITING, AppState.RUNNING)
+        reals[a, n] -= 1
+
+    @m.action
+    def clean_up(a: App) -> None:
+        """The waiting time expires, and the remaining placeholders are marked for release (Y21, Y24)."""
+        require(is_waiting=state[a] == AppState.WAITING)
+        require(has_leftovers=unreleased(a) > 0)
+        require(timer_is_slow=no_message_in_flight())
+        late[a] = True
+        mark_for_release(a)
+
+    @m.action
+    def ask_late(a: App) -> None:
+        """A real ask that was in flight when the clean-up began arrives, and the application runs again (Y21)."""
+        require(is_waiting=state[a] == AppState.WAITING)
+        require(is_in_flight=late[a])
+        late[a] = False
+        real_asks[a] += 1
+        state[a] = AppState.RUNNING
+
+    @m.action
+    def complete(a: App) -> None:
+        """The waiting time expires with no placeholder left, and the application leaves its queue (Y21, Y26, Y27)."""
+        require(is_waiting=state[a] == AppState.WAITING)
+        require(is_clean=allocated(a) == 0)  # Y26
+        state[a] = AppState.COMPLETED
+        late[a] = False
+
+    # ---- placeholder timeout
+
+    @m.action
+    def placeholder_timeout(a: App) -> None:
+        """The timeout expires for a partly reserved application, and its placeholders are marked for release.
+
+        The timer starts with the first allocation (Y22, Y23, Y24).
+        """
+        require(is_accepted=state[a] == AppState.ACCEPTED)  # Y23
+        require(has_ask=asks[a] > 0)  # Y23
+        require(not_timed_out=timed_out(a) == 0)
+        require(has_started=allocated(a) > 0)  # Y22
+        require(is_partial=allocated(a) < gang_size[a])  # Y23
+        require(timer_is_slow=no_message_in_flight())
+        mark_for_release(a)
+
+    @m.action
+    def confirm_ask_release(a: App) -> None:
+        """The shim confirms the release of a pending placeholder ask (Y24, Y25)."""
+        require(has_ask=asks[a] > 0)
+        require(is_timed_out=timed_out(a) > 0)
+        asks[a] -= 1
+        released[a] += 1
+
+    @m.action
+    def confirm_release(a: App, n: Node) -> None:
+        """The shim confirms the release of a placeholder. The last kills an Accepted application (Y25, Y26, Y27)."""
+        require(is_marked=releasing[a, n] > 0)
+        require(asks_go_first=asks[a] == 0)  # Y25
+        is_last = (state[a] == AppState.ACCEPTED) & (timed_out(a) == 1)
+        state[a] = ite(is_last, AppState.KILLED, state[a])
+        releasing[a, n] -= 1
+        released[a] += 1
+
+    # ---- properties. They share no helper with the guards.
+
+    def units(a: App, n: Node) -> Expr:
+        return placeholders[a, n] + replacing[a, n] + releasing[a, n] + reals[a, n]
+
+    def held(a: App) -> Expr:
+        return sum_(units(a, n) for n in Node)
+
+    def load(n: Node) -> Expr:
+        return sum_(units(a, n) for a in App)
+
+    def real_pods(a: App) -> Expr:
+        return real_asks[a] + sum_(replacing[a, n] + reals[a, n] for n in Node)
+
+    def quota_of(a: App) -> Expr | int:
+        return quota
+
+    def free_quota(a: App) -> Expr:
+        return quota - sum_(held(b) for b in App)
+
+    def share_a_queue(a: App, b: App) -> Expr | bool:
+        return True
+
+    def is_queued(a: App) -> Expr:
+        return state[a] == AppState.ACCEPTED if policy is Policy.STATEAWARE else asks[a] > 0
+
+    def has_begun(a: App) -> Expr:
+        return is_queued(a) & (asks[a] < gang_size[a])
+
+    def is_over(a: App) -> Expr:
+        return among(state[a], AppState.COMPLETED, AppState.KILLED, AppState.REJECTED)
+
+    def grows(value: Expr) -> Expr:
+        return after(value) > value
+
+    def shrinks(value: Expr) -> Expr:
+        return after(value) < value
+
+    def is_followed_by(source: AppState, *targets: AppState) -> Expr:
+        return all_(
+            implies((state[a] == source) & (after(state[a]) != source), among(after(state[a]), *targets)) for a in App
+        )
+
+    @m.terminal
+    def all_over() -> Expr:
+        """Every application is completed, killed or rejected."""
+        return all_(is_over(a) for a in App)
+
+    # ---- properties of submission
+
+    @m.always
+    def oversized_gangs_are_rejected() -> Expr:
+        """An application whose placeholderAsk exceeds the quota is never accepted (Y4, Y5)."""
+        return all_(
+            implies((gang_size[a] > quota_of(a)) & (state[a] != AppState.NEW), state[a] == AppState.REJECTED)
+            for a in App
+        )
+
+    if policy is Policy.FAIR:
+
+        @m.always
+        def fair_gangs_are_rejected() -> Expr:
+            """A queue with FAIR sorting accepts no gang (Y6)."""
+            return all_(implies(state[a] != AppState.NEW, state[a] == AppState.REJECTED) for a in App)
+
+        @m.sometimes
+        def every_gang_is_rejected() -> Expr:
+            """In some run, all applications are submitted and rejected (Y6)."""
+            return all_(state[a] == AppState.REJECTED for a in App)
+
+    else:
+
+        @m.always
+        def other_gangs_are_accepted() -> Expr:
+            """With FIFO or StateAware, an application within the quota is never rejected (Y5, Y6)."""
+            return all_(implies(gang_size[a] <= quota_of(a), state[a] != AppState.REJECTED) for a in App)
+
+        @m.always
+        def order_is_kept() -> Expr:
+            """Only a smaller gang passes an earlier one that is in line, and the two never reserve at once (Y7)."""
+            return all_(
+                implies(
+                    (b < a) & share_a_queue(a, b) & is_queued(b),
+                    (held(a) == 0) | ((gang_size[a] < gang_size[b]) & ~(has_begun(a) & has_begun(b))),
+                )
+                for a in App
+                for b in App
+            )
+
+        @m.always
+        def gate_blocks_no_other_gang() -> Expr:
+            """If a waiting gang fits the quota, a node has room and no gang has begun, then one can begin (Y9)."""
+            return all_(
+                implies(
+                    (asks[a] > 0)
+                    & (gang_size[a] <= free_quota(a))
+                    & (load(n) < node_size[n])
+                    & ~any_(share_a_queue(a, b) & has_begun(b) for b in App),
+                    any_(share_a_queue(a, b) & m.enabled(allocate_placeholder, b, n) for b in App),
+                )
+                for a in App
+                for n in Node
+            )
+
+    # ---- properties of the reservation
+
+    @m.always
+    def node_capacity() -> Expr:
+        """No node exceeds its capacity (Y3, Y18)."""
+        return all_(load(n) <= node_size[n] for n in Node)
+
+    @m.always
+    def quota_never_exceeded() -> Expr:
+        """The queue never exceeds its quota (Y3)."""
+        return sum_(held(a) for a in App) <= quota
+
+    @m.step
+    def reservation_starts_only_if_gang_fits() -> Expr:
+        """An application gets its first placeholder only if its whole gang fits what is free in the queue (Y8)."""
+        return all_(implies((asks[a] == gang_size[a]) & grows(held(a)), gang_size[a] <= free_quota(a)) for a in App)
+
+    @m.step
+    def placeholders_change_no_state() -> Expr:
+        """An application that gets a placeholder is Accepted, and stays so (Y13)."""
+        return all_(
+            implies(grows(placeholders[a, n]), (state[a] == AppState.ACCEPTED) & (after(state[a]) == state[a]))
+            for a in App
+            for n in Node
+        )
+
+    @m.always
+    def no_partial_gang_runs() -> Expr:
+        """No application runs or has a real pod before all its placeholders are allocated (Y1, Y14)."""
+        return all_(implies((state[a] == AppState.RUNNING) | (real_pods(a) > 0), asks[a] == 0) for a in App)
+
+    @m.always
+    def placeholders_released_once() -> Expr:
+        """An accepted application has a placeholder for each member: pending, allocated or released (Y12, Y19)."""
+        return all_(
+            implies(
+                ~among(state[a], AppState.NEW, AppState.REJECTED),
+                asks[a] + sum_(units(a, n) - reals[a, n] for n in Node) + released[a] == gang_size[a],
+            )
+            for a in App
+        )
+
+    # ---- properties of the replacement
+
+    @m.always
+    def gangs_do_not_grow() -> Expr:
+        """A late ask arrives only while the real pods and unused placeholders are fewer than the gang (Y10)."""
+        return all_(
+            implies(m.enabled(ask_late, a), real_pods(a) + sum_(placeholders[a, n] for n in Node) < gang_size[a])
+            for a in App
+        )
+
+    @m.step
+    def placeholders_are_used_first() -> Expr:
+        """A pending real ask is allocated in the normal cycle only if no unreleased placeholder is left (Y16)."""
+        return all_(
+            implies(shrinks(real_asks[a]) & grows(held(a)), all_(placeholders[a, n] == 0 for n in Node)) for a in App
+        )
+
+    @m.step
+    def real_pods_wait_for_confirmation() -> Expr:
+        """A real pod is added for a pending ask, or as the release of a parked placeholder is confirmed (Y17)."""
+        return all_(
+            implies(
+                grows(sum_(reals[a, n] for n in Node)),
+                shrinks(real_asks[a]) | (grows(released[a]) & any_(shrinks(replacing[a, n]) for n in Node)),
+            )
+            for a in App
+        )
+
+    @m.step
+    def real_pods_are_conserved() -> Expr:
+        """Parking, confirming or allocating a real ask neither loses nor duplicates it (Y18, Y19)."""
+
+        def moves_an_ask(a: App) -> Expr:
+            is_served = shrinks(real_asks[a]) & (grows(held(a)) | any_(shrinks(placeholders[a, n]) for n in Node))
+            is_confirmed = grows(released[a]) & any_(shrinks(replacing[a, n]) for n in Node)
+            is_cancelled = after(is_over(a) | (state[a] == AppState.WAITING))
+            return (is_served | is_confirmed) & ~is_cancelled
+
+        return all_(implies(moves_an_ask(a), after(real_pods(a)) == real_pods(a)) for a in App)
+
+    @m.step
+    def other_nodes_are_tried() -> Expr:
+        """A parked ask becomes pending again only if all other nodes are full (Y18)."""
+        return all_(
+            implies(
+                shrinks(replacing[a, n]) & grows(real_asks[a]),
+                all_((k == n) | (load(k) == node_size[k]) for k in Node),
+            )
+            for a in App
+            for n in Node
+        )
+
+    # ---- properties of completion and timeout
+
+    @m.always
+    def waiting_is_idle() -> Expr:
+        """A Waiting application has no real pod and no placeholder ask (Y20)."""
+        return all_(implies(state[a] == AppState.WAITING, asks[a] + real_pods(a) == 0) for a in App)
+
+    @m.always
+    def running_is_busy() -> Expr:
+        """A Running application has a real pod, and one with an allocated real pod is Running (Y20)."""
+        is_busy = all_(implies(state[a] == AppState.RUNNING, real_pods(a) > 0) for a in App)
+        return is_busy & all_(implies(reals[a, n] > 0, state[a] == AppState.RUNNING) for a in App for n in Node)
+
+    @m.step
+    def only_partial_gangs_time_out() -> Expr:
+        """An Accepted application times out only while it has both allocated and pending placeholders (Y23)."""
+        return all_(
+            implies(
+                (state[a] == AppState.ACCEPTED) & grows(releasing[a, n]),
+                (asks[a] > 0) & (held(a) > 0) & (held(a) < gang_size[a]),
+            )
+            for a in App
+            for n in Node
+        )
+
+    @m.step
+    def timers_release_all_placeholders() -> Expr:
+        """A timer releases all unused placeholders in one update, and none of a Running application (Y21, Y24)."""
+
+        def expires(a: App) -> Expr:
+            return m.enabled(clean_up, a) | m.enabled(placeholder_timeout, a)
+
+        def releases_all(a: App) -> Expr:
+            return (state[a] != AppState.RUNNING) & all_(after(placeholders[a, n]) == 0 for n in Node)
+
+        return all_(implies(expires(a) & grows(sum_(releasing[a, n] for n in Node)), releases_all(a)) for a in App)
+
+    @m.step
+    def asks_are_released_first() -> Expr:
+        """The shim releases a timed-out placeholder only when no placeholder ask is left (Y25)."""
+        return all_(implies(shrinks(releasing[a, n]), after(asks[a]) == 0) for a in App for n in Node)
+
+    @m.always
+    def terminal_holds_nothing() -> Expr:
+        """An application that is over has nothing allocated and nothing pending (Y26)."""
+        return all_(implies(is_over(a), held(a) + asks[a] + real_asks[a] == 0) for a in App)
+
+    # ---- properties of the life cycle
+
+    @m.step
+    def new_is_accepted_or_rejected() -> Expr:
+        """New is followed only by Accepted or Rejected (Y5, Y13)."""
+        return is_followed_by(AppState.NEW, AppState.ACCEPTED, AppState.REJECTED)
+
+    @m.step
+    def accepted_runs_or_is_killed() -> Expr:
+        """Accepted is followed only by Running or Killed (Y23)."""
+        return is_followed_by(AppState.ACCEPTED, AppState.RUNNING, AppState.KILLED)
+
+    @m.step
+    def running_waits() -> Expr:
+        """Running is followed only by Waiting (Y20)."""
+        return is_followed_by(AppState.RUNNING, AppState.WAITING)
+
+    @m.step
+    def waiting_runs_or_completes() -> Expr:
+        """Waiting is followed only by Running or Completed (Y21)."""
+        return is_followed_by(AppState.WAITING, AppState.RUNNING, AppState.COMPLETED)
+
+    @m.step
+    def ends_are_final() -> Expr:
+        """Completed, Killed and Rejected are final states (Y27)."""
+        return all_(implies(is_over(a), after(state[a]) == state[a]) for a in App)
+
+    # ---- properties of progress
+
+    @m.always
+    def no_starving_gangs() -> Expr:
+        """An application never waits for placeholders with only a placeholder timeout left to happen (Y7, Y11)."""
+        return implies(any_(asks[a] > 0 for a in App), m.any_enabled(but=[placeholder_timeout]))
+
+    @m.possible
+    def every_application_can_end() -> Expr:
+        """From every reachable state, all applications can still end (Y21, Y23)."""
+        return all_(is_over(a) for a in App)
+
+    @m.leads_to(fairness=[m.progress()])
+    def every_accepted_application_ends(a: App) -> tuple[Expr, Expr]:
+        """Every accepted application eventually completes or is killed (Y21, Y23)."""
+        return state[a] == AppState.ACCEPTED, among(state[a], AppState.COMPLETED, AppState.KILLED)
+
+    @m.leads_to(fairness=[m.progress()])
+    def every_admitted_gang_is_decided(a: App) -> tuple[Expr, Expr]:
+        """Every accepted application eventually runs or is killed (Y1, Y23)."""
+        return state[a] == AppState.ACCEPTED, among(state[a], AppState.RUNNING, AppState.KILLED)
+
+    @m.leads_to(fairness=[m.progress()])
+    def every_real_ask_is_served(a: App) -> tuple[Expr, Expr]:
+        """A pending real ask is eventually parked or allocated (Y16)."""
+        return real_asks[a] > 0, real_asks[a] == 0
+
+    @m.sometimes
+    def every_accepted_application_completes() -> Expr:
+        """In some run, every application that is not rejected completes (Y5, Y21)."""
+        return all_(among(state[a], AppState.COMPLETED, AppState.REJECTED) for a in App)
+
+    @m.sometimes
+    def an_application_is_killed() -> Expr:
+        """In some run, a placeholder timeout kills an application (Y23)."""
+        return any_(state[a] == AppState.KILLED for a in App)
+
+    m.excuse(reject_fair, unless=not accepts_gangs())
+    m.excuse(reject_oversized, oversized_gangs_are_rejected, unless=accepts_gangs() and max(sizes) > quota)
+    m.excuse(ends_are_final, unless=apps > 1)  # no step follows the end of the last application
+    accepted = [each for each in sizes if each <= quota and accepts_gangs()]
+    if policy is not Policy.FAIR:
+        m.excuse("order_is_kept", unless=len(accepted) > 1)
+    excuse_unreached(m, accepted, capacities, quota)
+    return m
+
+
+def excuse_unreached(m: Machine, accepted: list[int], capacities: tuple[int, ...], quota: int) -> None:
+    """Excuse the actions and properties that gangs of the ``accepted`` sizes cannot reach."""
+    if not accepted:
+        rejection = {"reject_fair", "reject_oversized", "fair_gangs_are_rejected", "every_gang_is_rejected"}
+        rejection |= {"oversized_gangs_are_rejected", "terminal_holds_nothing"}
+        m.excuse(*(part.name for part in m.actions if part.name not in rejection))
+        m.excuse(*(part.name for part in m.properties if part.name not in rejection))
+    has_partial_gangs = any(each > 1 for each in accepted)
+    fills_other_nodes = sum(capacities) - max(capacities) < min(quota, sum(accepted))
+    m.excuse("confirm_on_other_node", unless=len(capacities) > 1)
+    m.excuse("confirm_unschedulable", "other_nodes_are_tried", unless=fills_other_nodes)
+    m.excuse("replace_pending", unless=has_partial_gangs and fills_other_nodes)
+    normal_cycle = ("allocate_real", "placeholders_are_used_first", "every_real_ask_is_served")
+    m.excuse(*normal_cycle, unless=has_partial_gangs or fills_other_nodes)
+    m.excuse("clean_up", "ask_late", "confirm_release", unless=has_partial_gangs)
+    m.excuse("timers_release_all_placeholders", "asks_are_released_first", unless=has_partial_gangs)
+    m.excuse("gangs_do_not_grow", unless=has_partial_gangs)
+    m.excuse("placeholder_timeout", "confirm_ask_release", unless=has_partial_gangs)
+    m.excuse("only_partial_gangs_time_out", "an_application_is_killed", unless=has_partial_gangs)
