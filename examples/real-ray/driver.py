@@ -5,6 +5,7 @@ from __future__ import annotations
 import clock
 from autoscaler import RealAutoscaler
 from cluster import Cloud, Gcs, Installer
+from due import with_due_steps
 from ray.autoscaler.v2.instance_manager.node_provider import LaunchNodeError, TerminateNodeError
 from records import Record, Records
 from settings import DAY, HEAD, LOOP_SECONDS, ConfigReader, Settings
@@ -84,10 +85,10 @@ class Driver:
 
     # ---- the autoscaler
 
-    def begin_loop(self) -> list[Step]:
+    def begin_loop(self) -> list[Step | dict[str, str]]:
         self._prepare_loop()
         self.autoscaler.run_loop()
-        return self._read_loop()
+        return with_due_steps(self._read_loop(), self.settings, self.records, self.gcs)
 
     def fail_loop(self, updates: int) -> list[Step]:
         self._prepare_loop()

@@ -17,7 +17,7 @@ from gangproof._progress import counting, shows_progress
 from gangproof._streams import redirected
 from gangproof.api.arguments import StrPath, names_of, value_text
 from gangproof.api.drivers.failures import Failure, Saved, explained
-from gangproof.api.drivers.reference import REFERENCE, reference_driver
+from gangproof.api.drivers.reference import REFERENCE, reference_driver, with_spare_records
 from gangproof.api.drivers.replaying import Replays, replayed
 from gangproof.api.drivers.runs import Kind, Run
 from gangproof.api.drivers.search import Search
@@ -71,6 +71,12 @@ class FuzzedDriver(Viewed):
     """How often a saved run was sent. The other counts are those of one of these runs."""
     untaken: Mapping[str, Untaken] = field(default_factory=dict)
     """For each action that a test without a failure never took: ``impossible``, ``declined`` or ``not_reached``."""
+    missed_goal: str = ""
+    """A property whose goal no run reached, because the scheduler kept stopping short of it."""
+    missed_action: str = ""
+    """A step of the scheduler on the way to that goal."""
+    is_obsolete: bool = False
+    """Whether an input of the replayed run is no longer possible."""
 
     def __bool__(self) -> bool:
         """True only for a pass."""
@@ -82,11 +88,13 @@ class FuzzedDriver(Viewed):
 
     @property
     def outcome(self) -> str:
-        """``violated``, ``unknown``, ``vacuous`` if nothing was compared, or ``passed``."""
+        """``violated``, ``unknown``, ``vacuous`` if nothing was compared or a goal was missed, or ``passed``."""
         if self.failure:
             return "violated"
         if self.reason:
             return "unknown"
+        if self.missed_goal:
+            return "vacuous"
         is_checked = self.is_replay and self.inputs and self.has_urgent  # the right answer may be no step at all
         return "passed" if self.steps or self.observations or is_checked else "vacuous"
 
@@ -121,11 +129,16 @@ def fuzz_driver(
     bundled spec. The default is 30,000 ``inputs``. ``ignore`` names properties that the spec itself violates.
     ``output`` receives the shortest failing run, and ``replay`` repeats one at least 30 times.
     """
-    built, started = machine(spec, **parameters), time.monotonic()
-    check_properties(built, names_of(ignore))
     if replay is not None and inputs is not None:
         raise UsageError("`inputs` cannot be combined with `replay`")
-    saved = None if replay is None else _saved_run(Path(replay), built)
+    saved = None if replay is None else Saved.read(Path(replay))
+    if driver == REFERENCE:
+        spec = with_spare_records(spec, saved.parameters if saved else {})
+    built = machine(spec, **parameters)
+    started = time.monotonic()
+    check_properties(built, names_of(ignore))
+    if saved:
+        _check_parameters(saved, str(replay), built)
     if output is not None:
         own = [Path(driver.rpartition(":")[0] or driver)] if isinstance(driver, str) else []
         check_file(Path(output), [*own, *source_files(built)])
@@ -160,7 +173,8 @@ def fuzz_driver(
             result = _with_counts(result, search)
             if not result.failure and not saved:
                 never = [name for name, count in result.covered.items() if not count]
-                result = replace(result, untaken=reasons(built, never, search.declined, search.inputs, is_late))
+                untaken = reasons(built, never, search.counts.declined, result.inputs, is_late)
+                result = replace(result, untaken=untaken)
     result = replace(result, seconds=time.monotonic() - started)
     return with_saved_failure(result, Path(output)) if result.failure and output is not None else result
 
@@ -182,13 +196,12 @@ def _with_present_stderr(progress: Callable[[int], None]) -> Callable[[int], Non
     return report
 
 
-def _saved_run(file: Path, built: Machine) -> Saved:
-    saved, ours = Saved.read(file), json.loads(json.dumps(dict(built.parameters), default=str))
+def _check_parameters(saved: Saved, file: str, built: Machine) -> None:
+    ours = json.loads(json.dumps(dict(built.parameters), default=str))
     if other := [
         f"{key}={value_text(value)}" for key, value in saved.parameters.items() if ours.get(key, value) != value
     ]:
         raise FileError(f"{file} is a run of {saved.spec} with {' '.join(other)}; give the same parameters")
-    return saved
 
 
 def _explore(result: FuzzedDriver, search: Search, inputs: int, progress: Callable[[int], None] | None) -> FuzzedDriver:
@@ -196,10 +209,13 @@ def _explore(result: FuzzedDriver, search: Search, inputs: int, progress: Callab
     if run:
         shrunk = Shrinker.of(search, run)
         return replace(result, failure=_failure(search, shrunk.best, shrunk, is_minimal=shrunk.is_minimal))
-    if 2 * search.outgrown > search.runs and search.inputs < _SHORT_RUN * search.runs:
-        return replace(result, reason=f"little was tested, because most runs soon needed {search.lacking}")
+    counts = search.counts
+    if 2 * counts.outgrown > counts.runs and counts.inputs < _SHORT_RUN * counts.runs:
+        return replace(result, reason=f"little was tested, because most runs soon needed {counts.lacking}")
     if search.has_stalled:
         return replace(result, reason="the test ended early, because new runs had no possible input")
+    if search.shortfall:
+        return replace(result, missed_goal=search.shortfall.goal, missed_action=search.shortfall.action)
     return result
 
 
@@ -207,9 +223,11 @@ def _replay(result: FuzzedDriver, search: Search, saved: Saved) -> FuzzedDriver:
     replays = replayed(search, saved)
     run = replays.shown
     if run:
-        search.count(run)
+        search.counts.add(run)
     failure = _failure(search, run, replays, is_minimal=False) if run and run.kind else None
-    return replace(result, failure=failure, reason=replays.reason, replays=replays.attempts)
+    return replace(
+        result, failure=failure, reason=replays.reason, replays=replays.attempts, is_obsolete=replays.is_obsolete
+    )
 
 
 def _failure(search: Search, run: Run, counts: Shrinker | Replays, *, is_minimal: bool) -> Failure:
@@ -218,20 +236,21 @@ def _failure(search: Search, run: Run, counts: Shrinker | Replays, *, is_minimal
 
 
 def _with_counts(result: FuzzedDriver, search: Search) -> FuzzedDriver:
+    counts = search.counts
     names = [
         each.name
         for each in result.machine.actions
-        if search.covered[each.name] or each.name not in search.words.unobserved
+        if counts.covered[each.name] or each.name not in search.words.unobserved
     ]
     return replace(
         result,
-        runs=search.runs,
-        inputs=search.inputs,
-        steps=search.steps,
-        observations=search.observations,
-        covered={name: search.covered[name] for name in names},
+        runs=counts.runs,
+        inputs=counts.inputs,
+        steps=counts.steps,
+        observations=counts.observations,
+        covered={name: counts.covered[name] for name in names},
         unobserved=search.words.unobserved,
-        has_urgent=search.has_urgent,
-        outgrown=search.outgrown,
-        lacking=search.lacking,
+        has_urgent=counts.has_urgent,
+        outgrown=counts.outgrown,
+        lacking=counts.lacking,
     )

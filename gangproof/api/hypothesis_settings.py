@@ -9,6 +9,7 @@ import json
 import os
 import tempfile
 import time
+import warnings
 import zlib
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -18,7 +19,6 @@ import hypothesis
 import hypothesis.core
 from hypothesis.database import ExampleDatabase
 
-from gangproof.api.drivers.replaying import NO_LONGER_POSSIBLE
 from gangproof.api.fuzz_driver import DEFAULT_INPUTS, FuzzedDriver, fuzz_driver
 from gangproof.api.specs import Spec
 from gangproof.errors import FileError
@@ -64,7 +64,7 @@ def _with_database(
         replayed = _replayed(spec, driver, with_time_left(), run)
         if replayed is not None and replayed.failure:
             return replayed
-        if replayed is None or replayed or replayed.reason.endswith(NO_LONGER_POSSIBLE):
+        if replayed is None or replayed or replayed.is_obsolete:
             obsolete.append(run)
     result = fuzz_driver(spec, driver, **with_time_left())
     for run in obsolete:  # only now, because an error in the user's files also makes an entry look damaged
@@ -87,6 +87,10 @@ def _replayed(spec: Spec, driver: Driver, arguments: Mapping[str, Any], run: byt
 
 def _forced_seed() -> int:
     """Return the value of ``--hypothesis-seed``, which may be any text, or else the default seed."""
+    if not hasattr(hypothesis.core, "global_force_seed"):  # it is private, so a later release may drop it
+        # Python shows a warning once for each line that raises it.
+        warnings.warn("--hypothesis-seed is ignored with this version of Hypothesis; pass `seed` instead", stacklevel=1)
+        return 0
     seed: object = hypothesis.core.global_force_seed
     if seed is None:
         return 0

@@ -36,6 +36,11 @@ def headline(result: FuzzedDriver) -> str:
         return f"UNKNOWN: {result.reason}. There was no violation in {scope}."
     if not result.inputs:
         return f"VACUOUS: no input of {result.driver} is possible at the start of {result.spec}."
+    if result.missed_goal and (result.steps or result.observations):
+        return (
+            f"VACUOUS: no run reached the goal of {result.missed_goal}. The scheduler kept stopping where "
+            f"{result.missed_action} could have led there. There was no violation in {scope}."
+        )
     if not result:
         return f"VACUOUS: {result.driver} reported no step and no state after any of {inputs}, so nothing was compared."
     counts = {"reported step": result.steps, "observed state": result.observations}
@@ -91,6 +96,11 @@ def notes(result: FuzzedDriver) -> Iterator[str]:
         if result:
             yield f"These inputs failed in none of {counted(result.replays, 'replay')}."
         return
+    if result.missed_goal:
+        yield (
+            f"To see a run that stops too early, make {result.missed_action} urgent in the driver. If the scheduler "
+            f"need not reach that goal, ignore the property {result.missed_goal}."
+        )
     if result.outgrown:
         yield (
             f"{result.outgrown:,} of {counted(result.runs, 'run')} ended early, because the spec is too small: "
@@ -106,7 +116,7 @@ def notes(result: FuzzedDriver) -> Iterator[str]:
     if result.unobserved:
         yield f"Unobserved: {', '.join(result.unobserved)}."
     if result and has_own_actions and not result.has_urgent:
-        yield "The driver names no urgent actions, so stopping too early would also pass."
+        yield "The driver names no urgent actions, so a scheduler that sometimes stops too early would also pass."
 
 
 def driver_text(result: FuzzedDriver) -> str:

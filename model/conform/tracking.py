@@ -42,6 +42,7 @@ class _Expanded(NamedTuple):
     """The properties of steps that some step from here violates."""
     faulty: frozenset[int]
     """The enabled instances without a target, because their step is an error in the spec."""
+    witnessed: frozenset[str]
 
 
 class Tracker:
@@ -58,7 +59,8 @@ class Tracker:
         self._naming: Final = Naming(machine, self.header)
         self._steps: Final = Steps(self.semantics, self._naming)
         self._states: Final = States(self._program, self._naming)
-        self._properties: Final = {each.name: each for each in machine.properties if each.name not in ignored}
+        self.properties: Final = {each.name: each for each in machine.properties if each.name not in ignored}
+        """Those that are not ignored."""
         self._ignored: Final = ignored
         self._silent: Final = self.instances(self.header.unobserved)
         self._expanded: Final = functools.lru_cache(_CACHED)(self._expand)
@@ -74,7 +76,7 @@ class Tracker:
         """The initial states. Raises BudgetSpent."""
         states: list[int] = []
         for batch in initial_batches(self._program, self._native, _MAX_CANDIDATES):
-            states += _numbers(batch)
+            states += state_numbers(batch)
             _check_size(states)
         return frozenset((state, self._expanded(state).violated) for state in states)
 
@@ -86,10 +88,10 @@ class Tracker:
         """Return the candidates after one of ``instances``."""
         found = []
         for state, violated in candidates:
-            targets, _, suspects, _ = self._expanded(state)
-            for instance in targets.keys() & instances:
-                target = targets[instance]
-                failed = [each.name for each in suspects if not self._holds(each, state, target)]
+            expanded = self._expanded(state)
+            for instance in expanded.targets.keys() & instances:
+                target = expanded.targets[instance]
+                failed = [each.name for each in expanded.suspects if not self._holds(each, state, target)]
                 found.append((target, violated.union(self._expanded(target).violated, failed)))
         _check_size(distinct := frozenset(found))
         return distinct
@@ -121,9 +123,13 @@ class Tracker:
         data = b"".join(state.to_bytes(8 * self.layout.words, "little") for state in states)
         return np.frombuffer(data, "<u8").reshape(-1, self.layout.words)
 
-    def number(self, row: Packed) -> int:
-        """The inverse of `rows`, for one state."""
-        return int.from_bytes(row.tobytes(), "little")
+    def targets(self, state: int) -> Mapping[int, int]:
+        """Return the state after each enabled instance."""
+        return self._expanded(state).targets
+
+    def witnessed(self, state: int) -> frozenset[str]:
+        """Return the `sometimes` properties whose condition holds in ``state``."""
+        return self._expanded(state).witnessed
 
     def successors(self, states: Packed) -> Successors:
         """Return all steps from these states. Nothing is cached."""
@@ -143,12 +149,13 @@ class Tracker:
         events = [self._program.events[each.event] for each in self._stepper.noted()]
         has_fault = any(each.kind in (EventKind.RANGE, EventKind.WRITE) for each in events)
         names = {each.name for each in events if each.kind in (EventKind.ALWAYS, EventKind.STEP)}
-        failed = [self._properties[name] for name in names if name in self._properties]
+        failed = [self.properties[name] for name in names if name in self.properties]
         return _Expanded(
-            dict(zip(instances.tolist(), _numbers(targets), strict=True)),
+            dict(zip(instances.tolist(), state_numbers(targets), strict=True)),
             frozenset(each.name for each in failed if each.kind is PropertyKind.ALWAYS),
             tuple(each for each in failed if each.kind is PropertyKind.STEP),
             frozenset(self._faulty(self.unpacked(state)) if has_fault else ()),
+            frozenset(event.name for event in events if event.kind is EventKind.SOMETIMES),
         )
 
     def _faulty(self, state: State) -> Iterator[int]:
@@ -182,12 +189,18 @@ class Tracker:
         return masks
 
 
+def least_state(candidates: Candidates) -> int:
+    """Return one of the states, the same in every process."""
+    return min(state for state, _ in candidates)
+
+
 def violated_in_all(candidates: Candidates) -> frozenset[str]:
     """Return the properties that every run to ``candidates`` has violated. There must be a candidate."""
     return frozenset.intersection(*(violated for _, violated in candidates))
 
 
-def _numbers(states: Packed) -> list[int]:
+def state_numbers(states: Packed) -> list[int]:
+    """Return each state as one integer. This is the inverse of `Tracker.rows`."""
     data, size = states.tobytes(), 8 * states.shape[1]
     return [int.from_bytes(data[at : at + size], "little") for at in range(0, len(data), size)]
 

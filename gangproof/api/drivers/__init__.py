@@ -6,4 +6,6 @@ that run, `failures` has `conform` explain it, and `replaying` sends it again la
 
 Some inputs are not random. `steering` looks for `situations` that are untested, and `planning` finds a path to one in
 the spec. `untaken` says why an action was left out all the same.
+
+A test without a failure is no pass if `progress` finds that the scheduler stopped short of one of the spec's `goals`.
 """

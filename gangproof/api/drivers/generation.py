@@ -22,12 +22,12 @@ from typing import Final, NamedTuple
 import hypothesis
 from hypothesis import strategies as st
 
+from gangproof.api.drivers.counts import Counts
 from gangproof.api.drivers.runs import Run
+from gangproof.api.drivers.situations import Situations
 from gangproof.api.drivers.steering import Steering
 from gangproof.api.drivers.vocabulary import Vocabulary
-from model.conform.tracking import Candidates
-from model.language.types import INT, domain_type
-from model.semantics import State
+from model.conform.tracking import Candidates, least_state
 from reference.external.drivers import Call
 
 _BATCH: Final = 40
@@ -151,11 +151,12 @@ class _Corpus:
 class Generator:
     """The inputs of all runs. The same seed and the same replies give the same inputs."""
 
-    def __init__(self, words: Vocabulary, seed: int) -> None:
+    def __init__(self, words: Vocabulary, counts: Counts, seed: int) -> None:
         tracker = words.tracker
-        self._values = functools.lru_cache(1000)(tracker.unpacked)
+        self._values = tracker.unpacked
         self._random = Random(seed)
-        self._steering = Steering(words, Random(seed))
+        self._situations = Situations(tracker)
+        self._steering = Steering(words, self._situations, counts, Random(seed))
         self._steered = 0
         self._mixes = _mixes(self._random)
         self._mix, self._left = next(self._mixes), 0
@@ -166,12 +167,6 @@ class Generator:
         self._spent = dict.fromkeys(_STYLES, 0)
         """The inputs so far."""
         self._shape = functools.lru_cache(20_000)(self._shape_of)
-        self._status_cells: defaultdict[Call, list[int]] = defaultdict(list)
-        """The enums and Booleans of each element."""
-        for number, cell in enumerate(tracker.semantics.cells):
-            if len(cell.indices) == 1 and domain_type(cell.variable.domain) != INT:
-                name = tracker.semantics.machine.sorts[cell.variable.sorts[0]].names[cell.indices[0]]
-                self._status_cells[name,].append(number)
         sizes = Counter(cell.variable.name for cell in tracker.semantics.cells).values()
         self._variables = list(itertools.pairwise(itertools.accumulate(sizes, initial=0)))
 
@@ -230,23 +225,18 @@ class Generator:
             if idle > style.patience:
                 recent = {each.input for each in run.exchanges[-idle:]}
                 offers = [each for each in offers if each not in recent] or run.offers
-            values = self._values(min(state for state, _ in before))
-            offers = self._seldom_possible(offers, values) or offers
+            offers = self._seldom_possible(offers, before) or offers
             call = steady.choose(offers) if style.is_steady else self._choose_mixed(run, offers)
             self._spent[style] += 1
-            self._chosen[self._situation(call, values)] += 1
+            self._chosen[self._situations.key(call, before)] += 1
             yield call
 
-    def _situation(self, call: Call, values: State) -> Hashable:
-        """Return the action with the status of its first argument, such as the deletion of a job that is on hold."""
-        return call[0], *(values[cell] for cell in self._status_cells.get(call[1:2], ()))
-
-    def _seldom_possible(self, offers: list[Call], values: State) -> list[Call]:
+    def _seldom_possible(self, offers: list[Call], candidates: Candidates) -> list[Call]:
         """At times, return the offers whose situation is far behind the others."""
         if self._random.random() > 0.25:
             return []
         few = sum(self._spent.values()) / (8 * len(self._chosen) + 1)
-        return [each for each in offers if self._chosen[self._situation(each, values)] < few]
+        return [call for call in offers if self._chosen[self._situations.key(call, candidates)] < few]
 
     def _choose_mixed(self, run: Run, offers: list[Call]) -> Call:
         if self._left == 0:
@@ -255,7 +245,7 @@ class Generator:
         if self._left == self._mix.inputs or self._random.random() < self._mix.change:
             self._weights = _Weights(self._mix, self._random)
         self._left -= 1
-        state, weights = min(state for state, _ in run.candidates), self._weights
+        state, weights = least_state(run.candidates), self._weights
         last = run.exchanges[-1].input if run.exchanges else ()
         if self._random.random() < self._mix.burst:
             offers = [each for each in offers if each[:1] == last[:1]] or offers
@@ -278,7 +268,7 @@ class Generator:
         taken.update(names[-1])
         if not run.offers:
             return
-        old, shape = (self._shape(min(state for state, _ in each)) for each in (before, run.candidates))
+        old, shape = (self._shape(least_state(each)) for each in (before, run.candidates))
         changed = tuple(number for number, values in enumerate(shape) if values != old[number])
         states.add(hash(shape), run.seed, sent)
         effects.add((names[-1][0], changed), run.seed, sent)

@@ -15,6 +15,7 @@ from numpy.typing import NDArray
 
 from gangproof.api.drivers.situations import Hashes, Situations, mixed, salt
 from gangproof.api.drivers.vocabulary import Vocabulary
+from model.conform.tracking import state_numbers
 from model.explore.walks.stepper import Packed
 
 Mask: TypeAlias = NDArray[np.bool_]
@@ -180,7 +181,7 @@ class Planner:
         return steps[::-1]
 
     def _step(self, level: _Level, position: int) -> Step:
-        state = self._tracker.number(level.states[level.sources[position]])
+        (state,) = state_numbers(level.states[[level.sources[position]]])
         return Step(state, int(level.instances[position]), int(level.keys[position]))
 
 

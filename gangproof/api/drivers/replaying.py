@@ -17,7 +17,6 @@ from gangproof.api.drivers.search import Search
 from gangproof.api.drivers.vocabulary import call_text
 from model.conform.candidates import BudgetSpent
 
-NO_LONGER_POSSIBLE: Final = "is no longer possible"
 _LEAST_REPLAYS: Final = 30
 _EXPECTED_FAILURES: Final = 7
 """A rare failure is replayed until it would have happened this often. It is then missed in 0.1 % of the cases."""
@@ -39,6 +38,8 @@ class Replays:
     failed: int = 0
     passed: int = 0
     reason: str = ""
+    is_obsolete: bool = False
+    """Whether a saved input is no longer possible."""
 
 
 def replayed(search: Search, saved: Saved) -> Replays:
@@ -57,6 +58,8 @@ def replayed(search: Search, saved: Saved) -> Replays:
     if found.failed:
         found.reason = ""
     elif not found.reason:
+        assert found.shown
+        found.is_obsolete = not found.passed and not found.shown.outgrown
         found.reason = _doubt(saved, found, needed)
     return found
 
@@ -86,7 +89,7 @@ def _doubt(saved: Saved, found: Replays, needed: int) -> str:
         return f"the saved run needs {found.shown.outgrown}"
     for number, (wanted, sent) in enumerate(itertools.zip_longest(saved.inputs, found.shown.inputs), 1):
         if wanted != sent:
-            return f"input {number} of the saved run, {call_text(wanted)}, {NO_LONGER_POSSIBLE}"
+            return f"input {number} of the saved run, {call_text(wanted)}, is no longer possible"
     if found.passed < needed:
         return f"only {found.passed} of {found.attempts} replays could send all inputs of the saved run"
     if saved.attempts and not saved.failed:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import enum
+from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
+from typing import NamedTuple
 
 from gangproof.api.drivers.growth import Outgrown
-from gangproof.api.drivers.vocabulary import Vocabulary
-from model.conform import Pattern, Record
+from gangproof.api.drivers.vocabulary import DISABLED, Vocabulary
+from model.conform import Record
 from model.conform.tracking import Candidates, violated_in_all
 from model.errors import FileError
 from reference.external.drivers import Call, Connection, Reply
@@ -41,6 +43,13 @@ class Exchange:
     steps: list[Call] = field(default_factory=list)
 
 
+class Rest(NamedTuple):
+    """A point at which no event moves the scheduler. ``futile`` names the inputs that have changed nothing there."""
+
+    candidates: Candidates
+    futile: frozenset[object]
+
+
 class _Rejected(Exception):
     """Its arguments are the ``kind`` and ``detail`` of the run."""
 
@@ -53,6 +62,11 @@ class Run:
         self.candidates = self._tracker.initial
         self.exchanges: list[Exchange] = []
         self.records: list[Record] = []
+        self.covered: Counter[str] = Counter()
+        self.visited: list[Candidates] = []
+        """The candidates after each record, and those that unobserved steps may have passed."""
+        self.rests: list[Rest] = []
+        self._futile: set[Call] = set()
         self.observations = 0
         """Those after an input."""
         self.offers: list[Call] = []
@@ -63,12 +77,20 @@ class Run:
         self.outgrown = ""
         """The element that has ended the run because the spec lacks it, in words."""
         self.urgent: tuple[str, ...] = ()
+        self.has_urgent = False
+        """Whether the driver has required any step."""
         self._judge(self._start)
 
     @property
     def inputs(self) -> list[Call]:
         """The inputs so far."""
         return [each.input for each in self.exchanges]
+
+    @property
+    def dead_end(self) -> Rest | None:
+        """The latest rest, if the run is still there and has tried every offer in vain."""
+        is_resting = self.rests and self.rests[-1].candidates == self.candidates and not self.outgrown
+        return self.rests[-1] if is_resting and self._futile.issuperset(self.offers) else None
 
     def send(self, call: Call) -> None:
         """Apply one of ``offers``. If the driver declines it, it only leaves the offers."""
@@ -97,6 +119,7 @@ class Run:
         self._offer(reply)
 
     def _exchange(self, call: Call) -> None:
+        before = self.candidates
         self.exchanges.append(Exchange(call))
         reply = self._driver.perform(call)
         if reply.declined:
@@ -113,17 +136,34 @@ class Run:
         if reply.urgent is not None:
             self.urgent = reply.urgent
         if self.urgent:
-            stopped = self._tracker.disabling(self.candidates, self._words.instances(self.urgent))
-            self._advance(Record("", disabled=tuple(map(Pattern, self.urgent)), at_once=True), stopped, Kind.URGENT)
+            self._require_disabled((DISABLED + "|".join(self.urgent),))
         self._offer(reply)
+        self._note_rest(call, before)
+
+    def _note_rest(self, call: Call, before: Candidates) -> None:
+        if self.candidates == before:
+            self._futile.add(call)
+        else:
+            self._futile.clear()
+        futile = frozenset(tried[0] for tried in self._futile)
+        if all(offer[0] in futile or offer[0] in self._words.inputs for offer in self.offers):
+            self.rests.append(Rest(self.candidates, futile))
+
+    def _require_disabled(self, call: Call) -> None:
+        self.has_urgent = True
+        patterns, instances = self._words.step(call)
+        stopped = self._tracker.disabling(self.candidates, instances)
+        self._advance(Record("", disabled=patterns, at_once=True), stopped, Kind.URGENT)
 
     def _report(self, item: Call | Mapping[str, object]) -> None:
         if not isinstance(item, tuple):
             self._observe(item)
-            return
-        if self.exchanges:
-            self.exchanges[-1].steps.append(item)
-        self._step(item)
+        elif item and str(item[0]).startswith(DISABLED):
+            self._require_disabled(item)
+        else:
+            if self.exchanges:
+                self.exchanges[-1].steps.append(item)
+            self._step(item)
 
     def _step(self, call: Call, *, at_once: bool = False) -> None:
         patterns, instances = self._words.step(call)
@@ -131,6 +171,7 @@ class Run:
         if after and len(patterns) > 1:  # an alternative that is not enabled must not count as covered
             own = ((each, instances & self._words.instances((each.action,))) for each in patterns)
             patterns = tuple(each for each, some in own if self._tracker.after(before, some))
+        self.covered.update(pattern.action for pattern in patterns)
         self._advance(Record("", patterns, at_once=at_once), after, Kind.STEP, str(call[0]))
 
     def _observe(self, observed: Mapping[str, object], *, at_once: bool = False) -> None:
@@ -145,7 +186,11 @@ class Run:
         self._advance(Record("", state=cells, at_once=at_once), after, Kind.STATE)
 
     def _before(self, at_once: bool) -> Candidates:
-        return self.candidates if at_once else self._tracker.closed(self.candidates)
+        if at_once or not self._words.unobserved:
+            return self.candidates
+        closed = self._tracker.closed(self.candidates)
+        self.visited.append(closed)
+        return closed
 
     def _advance(self, record: Record, after: Candidates, kind: Kind, detail: str = "") -> None:
         self.records.append(record)
@@ -154,6 +199,7 @@ class Run:
         if violated := violated_in_all(after):
             raise _Rejected(Kind.PROPERTY, min(violated))
         self.candidates = after
+        self.visited.append(after)
 
     def _offer(self, reply: Reply) -> None:
         enabled = self._tracker.enabled(self.candidates, self._words.instances(self._words.inputs))

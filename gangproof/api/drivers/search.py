@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import itertools
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
+from gangproof.api.drivers.counts import Counts
 from gangproof.api.drivers.generation import Generator
+from gangproof.api.drivers.progress import Progress, Shortfall
 from gangproof.api.drivers.runs import Kind, Run
 from gangproof.api.drivers.vocabulary import Vocabulary
 from model.conform.candidates import BudgetSpent
@@ -23,23 +24,13 @@ _EMPTY_RUNS: Final = 100
 
 @dataclass
 class Search:
-    """The counts of one test. ``check_time`` raises BudgetSpent."""
+    """One test. ``check_time`` raises BudgetSpent."""
 
     words: Vocabulary
     driver: Connection
     check_time: Callable[[], None]
-    runs: int = 0
-    inputs: int = 0
-    steps: int = 0
-    observations: int = 0
-    covered: Counter[object] = field(default_factory=Counter)
-    declined: set[object] = field(default_factory=set)
-    """The names of the inputs that the driver has declined."""
-    has_urgent: bool = False
-    outgrown: int = 0
-    """The runs that needed more elements than the spec has."""
-    lacking: str = ""
-    """The first such element, in words."""
+    counts: Counts = field(default_factory=Counts)
+    shortfall: Shortfall | None = None
     has_stalled: bool = False
     """Whether the test ended early, because runs no longer had a possible input."""
     is_isolated: bool = False
@@ -47,7 +38,8 @@ class Search:
 
     def explore(self, inputs: int, seed: int, progress: Callable[[int], None] | None) -> Run | None:
         """Send this many inputs, and return the first run that fails."""
-        generator = Generator(self.words, seed)
+        generator = Generator(self.words, self.counts, seed)
+        goals = Progress(self.words, self.counts)
         offered = 0
         empty_runs = 0
 
@@ -60,30 +52,21 @@ class Search:
         while offered < inputs:
             before, (run_seed, prefix) = offered, generator.beginning()
             run = self.play(run_seed, partial(choose, prefix), is_fresh=self.is_isolated)
-            self.count(run)
+            self.counts.add(run)
             if run.kind and not self._is_leftover(run):
                 return run
             if run.kind:
                 self.is_isolated = True
+            else:
+                goals.add(run)
             empty_runs = empty_runs + 1 if offered == before else 0
             if empty_runs == _EMPTY_RUNS:
                 self.has_stalled = offered > 0
                 break
             if progress:
-                progress(self.inputs)
+                progress(self.counts.inputs)
+        self.shortfall = goals.shortfall()
         return None
-
-    def count(self, run: Run) -> None:
-        """Add a run to the counts."""
-        self.runs += 1
-        self.inputs += len(run.exchanges)
-        self.steps += sum(len(each.steps) for each in run.exchanges)
-        self.observations += run.observations
-        self.declined |= run.declined
-        self.outgrown += bool(run.outgrown)
-        self.lacking = self.lacking or run.outgrown
-        self.has_urgent |= bool(run.urgent)
-        self.covered.update(pattern.action for record in run.records for pattern in record.patterns)
 
     def play(self, seed: int, choose: Callable[[Run], Iterable[Call]], *, is_fresh: bool) -> Run:
         """Send those of the inputs that are possible when their turn comes."""

@@ -9,12 +9,12 @@ from __future__ import annotations
 import functools
 import hashlib
 from collections import defaultdict
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
 
-from model.conform.tracking import Tracker
+from model.conform.tracking import Candidates, Tracker, least_state
 from model.explore.walks.stepper import Packed
 from model.language.components import Cell
 from model.language.types import BoolType, EnumType, domain_type
@@ -41,10 +41,17 @@ def salt(name: object) -> int:
     return int.from_bytes(hashlib.blake2b(repr(name).encode(), digest_size=8).digest())
 
 
+class _Summary(NamedTuple):
+    rough: list[int]
+    phases: list[int]
+
+
 class Situations:
     """Computes situations for many packed states at once. Each result has a row for each state."""
 
     def __init__(self, tracker: Tracker) -> None:
+        self._tracker: Final = tracker
+        self.summary: Final = functools.lru_cache(20_000)(self._summarise)
         cells = tracker.semantics.cells
         owned: defaultdict[_Element, list[tuple[int, int]]] = defaultdict(list)
         for number, cell in enumerate(cells):
@@ -94,12 +101,24 @@ class Situations:
         columns = (self._columns.get(argument) for argument in zip(domains, instance.values, strict=True))
         return next((column for column in columns if column is not None), self.scalars_column)
 
-    def keys(self, call: tuple[object, ...], rough: list[int]) -> list[int]:
+    def has_subject(self, call: tuple[object, ...]) -> bool:
+        """Whether an argument of the input is an element."""
+        return any(argument in self._columns_by_name for argument in call[1:])
+
+    def keys(self, call: tuple[object, ...], candidates: Candidates) -> list[int]:
         """Combine the name of an input with the situation of its subject, or without one with that of each element."""
-        for argument in call[1:]:
-            if argument in self._columns_by_name:
-                return [salt(call[0]) ^ rough[self._columns_by_name[argument]]]
-        return [salt(call[0]) ^ situation for situation in rough]
+        if self.has_subject(call):
+            return [self.key(call, candidates)]
+        return [salt(call[0]) ^ situation for situation in self.summary(candidates).rough]
+
+    def key(self, call: tuple[object, ...], candidates: Candidates) -> int:
+        """Like `keys`, but an input without a subject is combined only with the variables that have no index."""
+        columns = (self._columns_by_name[argument] for argument in call[1:] if argument in self._columns_by_name)
+        return salt(call[0]) ^ self.summary(candidates).rough[next(columns, self.scalars_column)]
+
+    def _summarise(self, candidates: Candidates) -> _Summary:
+        row = self._tracker.rows([least_state(candidates)])
+        return _Summary(self.rough(row)[0].tolist(), self.phases(row)[0].tolist())
 
     def _values(self, states: Packed) -> Hashes:
         return (states[:, self._words] >> self._shifts) & self._masks

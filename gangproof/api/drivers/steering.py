@@ -12,8 +12,10 @@ from collections.abc import Iterator
 from random import Random
 from typing import Final
 
+from gangproof.api.drivers.counts import Counts
 from gangproof.api.drivers.planning import Mask, Planner, Query, Step
 from gangproof.api.drivers.runs import Run
+from gangproof.api.drivers.setbacks import Setbacks
 from gangproof.api.drivers.situations import Situations
 from gangproof.api.drivers.vocabulary import Vocabulary
 from model.conform.tracking import Candidates
@@ -25,45 +27,38 @@ _WORK_PER_INPUT: Final = 30_000
 _OVERDRAFT: Final = 20_000_000
 """A run that has begun may exceed the allowance by this much, because its goal may be several searches away."""
 _MOST_KEYS: Final = 200_000
-# The next three are for the first round, and grow with each later one.
 _TIMES_TAKEN: Final = 2
-"""An action that was taken less often is a goal."""
-_STEP_PATIENCE: Final = 4
-"""A step is avoided after this many replies without it. An idle node, for example, is drained only after some loops."""
-_ACTION_PATIENCE: Final = 12
-"""An action is no goal after this many setbacks."""
-_FAILED_SEARCH: Final = 4
-"""A search that finds no path counts as this many setbacks."""
+"""An action that was taken less often for each round is a goal."""
 
 
 class Steering:
     """Learns from all runs, and chooses the inputs of some. Round n tests each situation n times."""
 
-    def __init__(self, words: Vocabulary, random: Random) -> None:
+    def __init__(self, words: Vocabulary, situations: Situations, counts: Counts, random: Random) -> None:
         self._words = words
         self._random = random
-        self._situations = Situations(words.tracker)
+        self._situations = situations
+        self._counts = counts
         self._planner = Planner(words, self._situations, random.getrandbits(32))
-        self._summary = functools.lru_cache(20_000)(self._summarise)
         self._actions = [each.action.name for each in words.tracker.semantics.instances]
         """By instance."""
         self._action_names = tuple(dict.fromkeys(self._actions))
         self._mask = functools.lru_cache(100)(self._mask_of)
-        self.round = 1
-        self._inputs = 0
         self._sent: Counter[int] = Counter()
         """By the key of an input in a situation."""
         self._settled: set[int] = set()
         """Those that are no goals in this round, because they were sent often enough or seem out of reach."""
-        self._missed: Counter[int] = Counter()
-        self._avoided: set[int] = set()
-        self._taken: Counter[object] = Counter()
-        self._setbacks: Counter[str] = Counter()
+        self._setbacks = Setbacks()
         self._events: Counter[object] = Counter()
         self._effects: Counter[tuple[object, object]] = Counter()
         """How often each event was followed by each action, or under None by any."""
         self._resting_phases: set[int] = set()
         self._is_overdue = False
+
+    @property
+    def round(self) -> int:
+        """A new round begins when nothing is left to test in this one."""
+        return self._setbacks.round
 
     @property
     def can_plan(self) -> bool:
@@ -72,28 +67,24 @@ class Steering:
 
     @property
     def _allowance(self) -> int:
-        return _WORK_PER_INPUT * self._inputs - self._planner.work
+        return _WORK_PER_INPUT * self._counts.inputs - self._planner.work
 
     def note(self, run: Run, before: Candidates, call: Call, *, is_declined: bool) -> None:
         """Learn from the latest input of any run."""
-        self._inputs += 1
-        keys = self._keys(call, before)
+        keys = self._situations.keys(call, before)
         for key in keys if len(self._sent) < _MOST_KEYS else ():
             self._sent[key] += 1
             if self._sent[key] >= self.round:
                 self._settled.add(key)
         if is_declined:
-            self._note_miss(keys[-1], self._avoided)
-            self._setbacks[str(call[0])] += 1
+            self._setbacks.miss_on_the_way(self._situations.key(call, before))
+            self._setbacks.add(str(call[0]))
             return
-        self._resting_phases.update(self._summary(_least(run.candidates))[1])
+        self._resting_phases.update(self._situations.summary(run.candidates).phases)
         actions = _reported(run)
-        if not all(self._taken[action] for action in actions):
-            self._setbacks.clear()  # plans may now use this action, and get further
-        self._taken.update(actions)
-        if call[0] in self._words.inputs:
-            self._taken[call[0]] += 1
-        else:
+        if any(0 < self._times_taken(action, run) <= actions.count(action) for action in actions):
+            self._setbacks.forgive_actions()  # plans may now use this new action, and get further
+        if call[0] not in self._words.inputs:
             self._events[call[0]] += 1
             self._effects.update((call[0], action) for action in actions)
             self._effects[call[0], None] += bool(actions)
@@ -105,15 +96,16 @@ class Steering:
         for _ in range(_RUN_LENGTH):
             if not run.offers or self._allowance < -_OVERDRAFT:
                 return
-            rare = self._rare_actions() if seeks_actions else ()
+            rare = self._rare_actions(run) if seeks_actions else ()
             if not rare and (untested := self._untested_offers(run)):
                 plan = []
                 yield self._random.choice(untested)
             elif plan := self._renewed(plan, run, rare):
-                yield from self._waiting(run)
-                if not self._is_at_start(plan, run):
-                    plan = []
-                    continue
+                if event := self._waiting_event(run):
+                    yield event
+                    if self._position(plan, run, self._possible_steps(run)) != 0:
+                        plan = []
+                        continue
                 yield self._next_input(plan, run)
                 self._note_expected_steps(plan, run)
                 if self._is_done(plan, run):
@@ -127,26 +119,25 @@ class Steering:
 
     def _renewed(self, old: list[Step], run: Run, rare: tuple[str, ...]) -> list[Step]:
         """Return the rest of the plan if the run is still on it, or else a new plan."""
-        states = {state for state, _ in run.candidates}
         first = self._possible_steps(run)
-        positions = [at for at, step in enumerate(old) if step.state in states and first[step.instance]]
-        new = old[positions[-1] :] if positions else []
-        if not new or any(step.key in self._avoided for step in new):
+        new = old[self._position(old, run, first) :]
+        if not new or any(step.key in self._setbacks.avoided for step in new):
             new = self._search(run, first, rare)
         if old and not 0 < len(new) < len(old):
             self._note_setback(old, run)
         return new
 
-    def _waiting(self, run: Run) -> Iterator[Call]:
-        """At times, send an event after a reply that lacked a step. That step may need time to pass."""
-        events = self._offered_events(run)
-        if self._is_overdue and events and self._random.random() < 0.5:
-            yield self._random.choice(events)
-        self._is_overdue = False
+    def _position(self, plan: list[Step], run: Run, possible: Mask) -> int:
+        """Return the position of the last step that can come next, or the plan's length if the run has left it."""
+        states = {state for state, _ in run.candidates}
+        positions = (at for at, step in enumerate(plan) if step.state in states and possible[step.instance])
+        return max(positions, default=len(plan))
 
-    def _is_at_start(self, plan: list[Step], run: Run) -> bool:
-        is_in_state = any(state == plan[0].state for state, _ in run.candidates)
-        return is_in_state and bool(self._possible_steps(run)[plan[0].instance])
+    def _waiting_event(self, run: Run) -> Call | None:
+        """At times, return an event after a reply that lacked a step. That step may need time to pass."""
+        events = self._offered_events(run) if self._is_overdue else []
+        self._is_overdue = False
+        return self._random.choice(events) if events and self._random.random() < 0.5 else None
 
     def _is_done(self, plan: list[Step], run: Run) -> bool:
         """Whether the goal was the latest input, or is in its reply."""
@@ -156,20 +147,20 @@ class Steering:
 
     def _search(self, run: Run, first: Mask, rare: tuple[str, ...]) -> list[Step]:
         words = self._words
-        seen = tuple(action for action in self._action_names if self._taken[action])
+        seen = tuple(action for action in self._action_names if self._times_taken(action, run))
         query = Query(
             sources={state for state, _ in run.candidates},
             first=first,
             usable=self._mask((*words.inputs, *words.unobserved, *seen)),
             wanted=self._mask(rare or words.inputs),
             settled=() if rare else self._settled,
-            avoided=self._avoided,
+            avoided=self._setbacks.avoided,
             urgent=self._mask(words.urgent),
             resting_phases=self._resting_phases,
         )
         plan = self._planner.plan(query)
         if not plan:
-            self._setbacks.update(dict.fromkeys(rare, _FAILED_SEARCH))
+            self._setbacks.add_failed_search(rare)
         return plan
 
     def _possible_steps(self, run: Run) -> Mask:
@@ -182,7 +173,7 @@ class Steering:
         if call := self._words.calls.get(plan[0].instance):
             return call
         action = self._actions[self._expected(plan)[0].instance]
-        effect = action if self._taken[action] else None
+        effect = action if self._times_taken(action, run) else None
         events = self._offered_events(run)
         # An event that has never caused the action keeps a small chance.
         chances = [(self._effects[event[0], effect] + 0.1) / (self._events[event[0]] + 1) for event in events]
@@ -200,44 +191,38 @@ class Steering:
         lacking = [step for step in self._expected(plan) if self._actions[step.instance] not in reported]
         later_inputs = [step for step in plan[1:-1] if step.instance in self._words.calls]
         if lacking and (lacking[0] is plan[0] or self._actions[lacking[0].instance] not in self._words.unobserved):
-            self._note_miss(lacking[0].key, self._avoided)
+            self._setbacks.miss_on_the_way(lacking[0].key)
             self._is_overdue = True
         elif later_inputs and not self._is_offered(later_inputs[0], run):
-            self._note_miss(later_inputs[0].key, self._avoided)
-        else:
-            self._note_miss(plan[-1].key, self._settled)
-        self._setbacks[self._actions[plan[-1].instance]] += 1
+            self._setbacks.miss_on_the_way(later_inputs[0].key)
+        elif self._setbacks.miss(plan[-1].key):
+            self._settled.add(plan[-1].key)
+        self._setbacks.add(self._actions[plan[-1].instance])
 
     def _is_offered(self, step: Step, run: Run) -> bool:
         """Whether the input is on offer in its planned situation. One without a subject fits any situation."""
         call = self._words.calls[step.instance]
-        keys = self._keys(call, run.candidates)
-        return len(keys) > 1 or (call in run.offers and step.key in keys)
-
-    def _note_miss(self, key: int, given_up: set[int]) -> None:
-        self._missed[key] += 1
-        if self._missed[key] >= _STEP_PATIENCE * self.round:
-            given_up.add(key)
+        if not self._situations.has_subject(call):
+            return True
+        return call in run.offers and step.key == self._situations.key(call, run.candidates)
 
     def _note_expected_steps(self, plan: list[Step], run: Run) -> None:
         reported = _reported(run)
         for step in self._expected(plan):
             if self._actions[step.instance] in reported:
-                del self._missed[step.key]
+                self._setbacks.forgive_step(step.key)
 
     def _begin_round(self) -> None:
-        self.round += 1
+        self._setbacks.begin_round()
         self._settled = {key for key, count in self._sent.items() if count >= self.round}
-        self._missed.clear()
-        self._avoided.clear()
 
-    def _rare_actions(self) -> tuple[str, ...]:
+    def _rare_actions(self, run: Run) -> tuple[str, ...]:
         return tuple(
             action
             for action in self._action_names
             if action not in self._words.unobserved
-            and self._taken[action] < _TIMES_TAKEN * self.round
-            and self._setbacks[action] < _ACTION_PATIENCE * self.round
+            and self._times_taken(action, run) < _TIMES_TAKEN * self.round
+            and not self._setbacks.is_given_up(action)
         )
 
     def _untested_offers(self, run: Run) -> list[Call]:
@@ -246,25 +231,16 @@ class Steering:
         return [call for call in untested if call[0] not in self._words.inputs] or untested
 
     def _times_sent(self, call: Call, run: Run) -> int:
-        return min(self._sent[key] for key in self._keys(call, run.candidates))
+        return min(self._sent[key] for key in self._situations.keys(call, run.candidates))
 
     def _offered_events(self, run: Run) -> list[Call]:
         return [call for call in run.offers if call[0] not in self._words.inputs]
 
-    def _keys(self, call: Call, candidates: Candidates) -> list[int]:
-        return self._situations.keys(call, self._summary(_least(candidates))[0])
-
-    def _summarise(self, state: int) -> tuple[list[int], list[int]]:
-        """Return the rough situations and the phases."""
-        row = self._words.tracker.rows([state])
-        return self._situations.rough(row)[0].tolist(), self._situations.phases(row)[0].tolist()
+    def _times_taken(self, action: str, run: Run) -> int:
+        return self._counts.covered[action] + run.covered[action]
 
     def _mask_of(self, actions: tuple[str, ...]) -> Mask:
         return self._planner.mask(self._words.instances(actions))
-
-
-def _least(candidates: Candidates) -> int:
-    return min(state for state, _ in candidates)
 
 
 def _reported(run: Run) -> list[str]:

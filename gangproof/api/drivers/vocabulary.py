@@ -9,7 +9,7 @@ from typing import Any, Final
 from gangproof.api.drivers.growth import Growth
 from model.conform import Pattern
 from model.conform.log import Told
-from model.conform.tracking import Tracker
+from model.conform.tracking import Tracker, least_state
 from model.errors import FileError
 from model.language import Machine
 from model.language.types import BOOL, INT, domain_type
@@ -18,6 +18,8 @@ from reference.errors import InputError, sample
 from reference.external.drivers import Call, Reply
 
 ANY: Final = "*"
+DISABLED: Final = "!"
+"""Before the name of a step, it says that the spec must not enable that step here."""
 
 
 def call_text(call: Call) -> str:
@@ -52,7 +54,7 @@ class Vocabulary:
     @functools.cached_property
     def growth(self) -> Growth:
         """Recognises the elements that a larger spec would have."""
-        start = self.tracker.unpacked(min(state for state, _ in self.tracker.initial))
+        start = self.tracker.unpacked(least_state(self.tracker.initial))
         return Growth(self.tracker.semantics, start, self.inputs)
 
     def _error(self, text: str) -> InputError:
@@ -78,10 +80,11 @@ class Vocabulary:
 
     def _step(self, call: Call) -> tuple[tuple[Pattern, ...], frozenset[int]]:
         """Return a step's patterns and instances. Raises Outgrown, or FileError for another unknown argument."""
-        names = str(call[0] if call else "").split("|")
+        head = str(call[0] if call else "")
+        names = head.removeprefix(DISABLED).split("|")
         self._check_actions(names)
         try:
-            patterns = tuple(self._pattern((name, *call[1:])) for name in names)
+            patterns = tuple(self._pattern((name, *call[1:]), is_partial=head.startswith(DISABLED)) for name in names)
         except FileError:
             for name in names:
                 for symbol, value in zip(self._actions[name].symbols, call[1:], strict=False):
@@ -89,9 +92,10 @@ class Vocabulary:
             raise
         return patterns, self.tracker.instances(patterns)
 
-    def _pattern(self, call: Call) -> Pattern:
+    def _pattern(self, call: Call, *, is_partial: bool) -> Pattern:
         action, arguments = self._actions[str(call[0])], {}
-        if not len(action.parameters) <= len(call) - 1 <= len(action.symbols):
+        least = 0 if is_partial else len(action.parameters)
+        if not least <= len(call) - 1 <= len(action.symbols):
             expected = call_text((action.name, *(each.name for each in action.symbols)))
             raise self._error(f"reports {call_text(call)}, expected {expected}")
         for symbol, value in zip(action.symbols, call[1:], strict=False):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from types import NotImplementedType
 
-from gangproof.api.drivers.reference.calls import Report, flat
+from gangproof.api.drivers.reference.calls import Report, disabled, flat
 from model.language import Machine
 from model.trace import Value
 from specs._support.walking import Call
@@ -26,8 +26,10 @@ class KubernetesDriver:
         self.unobserved = actions & {"post_filter", "place_pod", "fail_pod"}  # of a preemption that fails
 
     def events(self) -> list[Report]:
-        """Return what the subject may do next."""
-        return [(f"own_{name}", *arguments) for name, arguments in self.subject.events()]
+        """Return what the subject may do next. A flush ends all backoffs, as the queue's timer does."""
+        events = self.subject.events()
+        flushes: list[Report] = [("flush",)] if any(name == "backoff_expires" for name, _ in events) else []
+        return [*((f"own_{name}", *arguments) for name, arguments in events), *flushes]
 
     def urgent(self) -> Collection[str]:
         """Between two cycles, no step of a cycle may be enabled."""
@@ -35,6 +37,9 @@ class KubernetesDriver:
 
     def perform(self, name: str, *arguments: str) -> list[Report] | NotImplementedType:
         """Apply one event, and return the steps of the spec that follow from it."""
+        if name == "flush":
+            activated = self.subject.scheduler.advance(0).activated
+            return [*(("backoff_expires", group) for group in activated), disabled(["backoff_expires"])]
         event = name.removeprefix("own_"), arguments
         if name == "victims_leave" and self.subject.is_alone(*arguments):
             return NotImplemented  # type: ignore[no-any-return]

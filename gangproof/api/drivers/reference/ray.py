@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from types import NotImplementedType
 
-from gangproof.api.drivers.reference.calls import Report
+from gangproof.api.drivers.reference.calls import Report, disabled
 from model.language import Machine
 from model.trace import Value
 from specs.ray.conformance.binding import PAUSE_MS, Change, World, scope_of
 from specs.ray.conformance.following import JUMP_MS
-from specs.ray.conformance.steps import actions_for
-from specs.ray.design import Status
+from specs.ray.conformance.steps import actions_for, phase_of
+from specs.ray.design import Loop, Node, Status
 from specs.ray.parameters import Timers
 
 
@@ -28,6 +29,7 @@ class RayDriver:
         self._actions = {action.name for action in machine.actions}
         self.inputs = {name for name in self._actions if hasattr(World, f"_{name}") or name.endswith("_autoscaler")}
         self._has_free_timers = scope_of(machine).timers is Timers.FREE
+        self._timeouts = sorted(name for name in self._actions if phase_of(name) is Loop.STUCK)
         self._has_looped = False
         self._is_down = False
         self._earlier_rows: dict[str | None, str] = {}
@@ -88,10 +90,37 @@ class RayDriver:
         launched = [row for row in tries if orders[f"order[{row}]"] == "NONE"]
         done = self.world.loop(pause_ms, idle=None if idle else ())
         self._has_looped = True
-        steps: list[Report] = [("begin_loop",), *(self._step(change, tries, launched) for change in done.changes)]
-        return [*steps, ("abort_loop",)] if done.error else steps
+        steps = [self._step(change, tries, launched) for change in done.changes]
+        if done.error:
+            return [("begin_loop",), *steps, ("abort_loop",)]
+        return [("begin_loop",), *self._with_due_steps(steps, is_late=pause_ms == JUMP_MS, idle=idle)]
 
-    def _step(self, change: Change, tries: dict[str, Value], launched: list[str]) -> Report:
+    def _with_due_steps(self, steps: list[tuple[str, str]], *, is_late: bool, idle: bool) -> Iterator[Report]:
+        """The spec has no clock, so its timeouts, idle drains and installations are optional. Require those due."""
+        phases = [[phase_of(action).value for action in names.split("|")] for names, _ in steps]
+        scaling = next((at for at, own in enumerate(phases) if max(own) >= Loop.SCALE.value), len(steps))
+        requesting = next((at for at, own in enumerate(phases) if min(own) > Loop.SCALE.value), len(steps))
+        changed = {row for _, row in steps}
+        yield from steps[:scaling]
+        if is_late and self._timeouts:
+            yield {"loop": "STUCK"}
+            yield from (disabled(self._timeouts, row) for row in self.world.names if row not in changed)
+        yield from steps[scaling:requesting]
+        if idle and self._has_spare_node():
+            yield {"loop": "SCALE"}
+            yield disabled(["terminate_idle"])
+        yield from steps[requesting:]
+        if not self.world.config.disable_node_updaters:
+            yield {"loop": "INSTALL"}
+            yield disabled(["install"])
+
+    def _has_spare_node(self) -> bool:
+        """A pending job keeps an idle node, even if the spec could give it one that is still starting."""
+        world = self.world
+        running = [instance for instance in world.instances.values() if instance.status.value == "RAY_RUNNING"]
+        return sum(world.shown_node(instance) is Node.IDLE for instance in running) > world.pending
+
+    def _step(self, change: Change, tries: dict[str, Value], launched: list[str]) -> tuple[str, str]:
         """Give the changed instance its row of the spec, and return the step. It takes its row out of ``launched``."""
         world = self.world
         fitting = [row for row in world.names if world.may_be(change.instance, row)]
@@ -100,7 +129,7 @@ class RayDriver:
                 world.row[change.instance] = self._earlier_rows.pop(cloud)
                 return ("readopt", world.row[change.instance])
             free = [row for row in fitting if row not in (*world.row.values(), *self._earlier_rows.values())]
-            world.row[change.instance] = free[0] if free else f"instance{len(world.names) + len(world.row)}"
+            world.row[change.instance] = free[0] if free else f"instance{max(len(world.names), len(world.row)) + 1}"
             if change.target is Status.ALLOCATED:
                 return ("adopt", world.row[change.instance])
         elif change.target is Status.ALLOCATED:

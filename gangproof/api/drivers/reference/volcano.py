@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from gangproof.api.drivers.reference.calls import Report
+from gangproof.api.drivers.reference.calls import Report, disabled
 from gangproof.api.drivers.reference.volcano_events import Environment
 from model.language import Machine
 from reference.schedulers.volcano import Record, Scheduler, TaskStatus
@@ -21,9 +21,14 @@ class _SessionDriver:
         self._reports: list[object] = []
         scheduler.observer = lambda step: self._reports.extend(reporter.of_step(step))
 
-    def urgent(self) -> tuple[str, ...]:
-        """The reporter leaves out a session without pending tasks, so the spec must not open one."""
-        return ("open_session",) if self._is_idle() else ()
+    def events(self) -> list[Report]:
+        """Return a session, and what may happen between two sessions."""
+        raise NotImplementedError
+
+    def urgent(self) -> list[str]:
+        """A session runs to its end, and the tasks that it binds run, so that their job can finish."""
+        can_finish = any(isinstance(event, tuple) and event[0] == "finish" for event in self.events())
+        return ["pop_job", "allocate", "commit", "discard", "close_session", *([] if can_finish else ["finish"])]
 
     def _is_idle(self) -> bool:
         valid = (job for job in self.scheduler.jobs.values() if len(job.tasks) >= job.min_available)
@@ -35,6 +40,8 @@ class _SessionDriver:
         if name == "session":
             self._reporter.is_idle = self._is_idle()
             self.scheduler.run_session()
+            if ("open_session",) not in self._reports:  # the reporter leaves out a session without pending tasks
+                self._reports.append(disabled(["open_session"]))
         elif record := self._apply(name, *arguments):
             self._reports += self._reporter.of_record(record)
         assert self.scheduler.check_invariants() == []
@@ -66,6 +73,11 @@ class VolcanoDriver(_SessionDriver):
             tasks = self.scheduler.tasks.items()
             found += [("fail_bind", name) for name, task in tasks if task.status is TaskStatus.PENDING]
         return found
+
+    def observed(self) -> dict[str, str]:
+        """Return the phase of each job that runs its gang. The reporter has the other cells."""
+        ready = (job for job in self.scheduler.jobs.values() if job.counts[TaskStatus.RUNNING] >= job.min_available)
+        return {f"phase[{job.name.replace('/', ', ')}]": job.phase.name for job in ready}
 
     def _apply(self, name: str, *arguments: Any) -> Record | None:
         if name != "fail_bind":

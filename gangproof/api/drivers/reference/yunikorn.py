@@ -3,15 +3,35 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import replace
 from types import NotImplementedType
-from typing import Any
+from typing import Any, Final
 
-from gangproof.api.drivers.reference.calls import Report, flat
+from gangproof.api.drivers.reference.calls import Report, disabled, flat
+from gangproof.api.drivers.vocabulary import ANY
 from model.language import Machine
 from model.trace import Value
 from reference.schedulers.yunikorn import ApplicationState, Core, Event, EventName
 from specs.yunikorn.conformance.binding import GROUP, calls, environment_for, observed, subject_for
+
+_SUBMISSIONS: Final = (EventName.SUBMIT, EventName.ASK_PLACEHOLDERS)
+_CONFIRMATIONS: Final = (EventName.CONFIRM_RELEASE, EventName.CONFIRM_ASK_RELEASE)
+_CAUSES: Final = {
+    "submit": _SUBMISSIONS,
+    "reject_fair": _SUBMISSIONS,
+    "reject_oversized": _SUBMISSIONS,
+    "replace": (EventName.ASK_REAL, EventName.START_REPLACEMENT),
+    "confirm_on_same_node": (EventName.CONFIRM_RELEASE,),
+    "confirm_release": (EventName.CONFIRM_RELEASE,),
+    "confirm_ask_release": (EventName.CONFIRM_ASK_RELEASE,),
+    "finish_pod": (EventName.FINISH_POD,),
+    "placeholder_timeout": (EventName.PLACEHOLDER_TIMEOUT,),
+    "clean_up": (EventName.WAITING_TIMEOUT,),
+    "complete": (EventName.WAITING_TIMEOUT,),
+}
+"""If the spec enables one of these actions for an application, the core must offer one of its events."""
+_DECISIONS: Final = ("allocate_placeholder", "allocate_real", "replace_pending")
 
 
 class YuniKornDriver:
@@ -31,10 +51,12 @@ class YuniKornDriver:
         self._has_timers = machine.parameters["timers"] != "off"
         self._unseen = Counter[str]()
         """By application, the real asks that the spec sees only when they replace a placeholder."""
+        self._actions = {action.name for action in machine.actions}
+        self._enabled = self._core.enabled_events(self._environment)
 
     def events(self) -> list[Report]:
         """Return what the core may do next."""
-        possible = filter(self._is_modelled, self._core.enabled_events(self._environment))
+        possible = filter(self._is_modelled, self._enabled)
         return [(event.name.name, event.application, event.task_group, event.node, event.key) for event in possible]
 
     def _is_modelled(self, event: Event) -> bool:
@@ -58,18 +80,50 @@ class YuniKornDriver:
     def perform(self, name: str, app: str, *rest: Any) -> list[Report] | NotImplementedType:
         """Apply one event, and return the steps of the spec that it is."""
         event = Event(EventName.ASK_REAL, app, GROUP) if name == "ask_late" else Event(EventName[name], app, *rest)
-        if name == "ask_late" and event not in self._core.enabled_events(self._environment):
+        if name == "ask_late" and event not in self._enabled:
             return NotImplemented  # type: ignore[no-any-return]
-        steps = flat(calls(self._core.apply(event)))
+        steps = self._apply(event, is_late=name == "ask_late")
         assert self._core.check_invariants() == []
+        self._enabled = self._core.enabled_events(self._environment)
+        # An event that takes no step and stays on offer is as good as none. Only asks are repeated unseen.
+        futile = None if steps or event.name is EventName.ASK_REAL else event
+        useful = [offer for offer in self._enabled if offer != futile]
+        return [*steps, *self._without_event(useful), *self._without_decision(useful)]
+
+    def _apply(self, event: Event, *, is_late: bool) -> list[Report]:
+        app = event.application
+        steps = flat(calls(self._core.apply(event)))
         if event.name is EventName.ASK_REAL:
-            self._unseen[app] += name != "ask_late"
+            self._unseen[app] += not is_late
             return []
         if event.name is EventName.START_REPLACEMENT:
             if not self._unseen[app]:
                 return [("replace_pending", app, event.node)]
             self._unseen[app] -= 1
         return steps
+
+    def _without_event(self, events: list[Event]) -> Iterator[Report]:
+        """Rule out the steps of each application for which the core has no event."""
+        is_in_flight = any(event.name in _CONFIRMATIONS for event in events)
+        for app in self._core.cluster.applications:
+            offered = {event.name for event in events if event.application == app.name}
+            # The timer waits for messages, and an unseen ask has stopped it.
+            if is_in_flight or self._unseen[app.name]:
+                offered.add(EventName.WAITING_TIMEOUT)
+            if self._core.nodes.cordoned:  # the spec has no cordons
+                offered.add(EventName.START_REPLACEMENT)
+            lacking = (action for action, causes in _CAUSES.items() if offered.isdisjoint(causes))
+            yield disabled((action for action in lacking if action in self._actions), app.name)
+
+    def _without_decision(self, events: list[Event]) -> Iterator[Report]:
+        """If a cycle would decide nothing, rule out every decision for a node that is not cordoned."""
+        core = self._core
+        if core.next_decision() in events:
+            return
+        for node in core.cluster.nodes:
+            if node.name not in core.nodes.cordoned:
+                yield disabled((action for action in _DECISIONS if action in self._actions), ANY, node.name)
+                yield from (disabled(["replace"], app, node.name) for app in +self._unseen)
 
     def observed(self) -> dict[str, Value]:
         """Return the core's state, without the unseen asks."""
