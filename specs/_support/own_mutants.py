@@ -20,7 +20,7 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
     """
     if isinstance(spec, str) and spec in SHIPPED:
         return mutants(spec)
-    function = find_function(spec) if isinstance(spec, str) else spec
+    function = find_function(spec)
     if shipped := [
         name
         for name, package in SHIPPED.items()
@@ -28,7 +28,7 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
     ]:
         return mutants(shipped[0])
     path = (inspect.getsourcefile(inspect.unwrap(function)) or spec) if isinstance(spec, str) else function.__name__
-    own = [mutant for mutant in _listed(path, function) if mutant.build is function]
+    own = [mutant for mutant in _listed(path, function) if inspect.unwrap(mutant.build) is inspect.unwrap(function)]
     if not own:
         raise SpecLoadError(f"{path}: no entry of MUTANTS builds {function.__name__}")
     names = [mutant.name for mutant in own]
