@@ -50,6 +50,8 @@ _ADDED_PROPERTIES: Final = (
     "only_busy_nodes_refuse_drains",
     "placed_jobs_are_not_pending",
     "kuberay_installs_nothing",
+    "inputs_are_current",
+    "launches_are_counted",
 )
 _OUTSIDE: Final = {"_outside(s)": "between_loops"}
 _REST: Final = {"s.loop == Loop.REST": "between_loops"}

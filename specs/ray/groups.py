@@ -94,7 +94,7 @@ def two_groups(base: Machine, max_nodes: int) -> Machine:
 
 def _restate_limits(new: Variation, max_nodes: int) -> None:
     s = new.state
-    new.replace_helper("is_too_few", lambda number, old: old(number) | (number < 2 * s.min_workers))
+    new.replace_helper("fewest_workers", lambda: 2 * s.min_workers)
     new.weaken("only_the_maximum_forces_drains", unless=lambda: s.workers() > max_nodes)
 
     def in_group(i: Instance, condition: Callable[[Instance], Expr]) -> Expr:
@@ -106,23 +106,26 @@ def _restate_limits(new: Variation, max_nodes: int) -> None:
     def is_staying(i: Instance) -> Expr:
         return s.is_worker(i) & (s.status[i] != S.RAY_STOP_REQUESTED)
 
+    def launches(i: Instance) -> Expr:
+        return ite(s.second[i] == 1, s.chosen_second, s.chosen - s.chosen_second)
+
     def lacks_minimum(i: Instance) -> Expr:
         return in_group(i, s.is_worker) < s.min_workers
 
     @new.step
     def queued_within_maximum() -> Expr:
         """An instance is queued only while its worker group is below its maximum (R1, R9)."""
-        return all_(implies(s.is_new(i), in_group(i, s.is_worker) < s.most) for i in Instance)
+        return all_(implies(s.is_new(i), after(in_group(i, s.is_worker)) <= s.most) for i in Instance)
 
     @new.step
     def queued_within_maximum_of_all() -> Expr:
         """An instance is queued only while the cluster is below its maximum (R9)."""
-        return all_(implies(s.is_new(i), s.workers() < max_nodes) for i in Instance)
+        return all_(implies(s.is_new(i), after(s.workers()) <= max_nodes) for i in Instance)
 
     @new.step
     def queued_for_a_need() -> Expr:
         """An instance is queued only if jobs, min_workers or request_resources need more instances (R5)."""
-        return all_(implies(s.is_new(i), s.is_too_few(s.workers()) | lacks_minimum(i)) for i in Instance)
+        return all_(implies(s.is_new(i), s.is_too_few(after(s.workers()) - 1) | lacks_minimum(i)) for i in Instance)
 
     @new.step
     def needs_are_met() -> Expr:
@@ -138,13 +141,23 @@ def _restate_limits(new: Variation, max_nodes: int) -> None:
     @new.always
     def launches_within_speed() -> Expr:
         """One loop launches no more instances in a group than upscaling_speed allows (R13)."""
-
-        def launches(i: Instance) -> Expr:
-            return ite(s.second[i] == 1, s.chosen_second, s.chosen - s.chosen_second)
-
         return implies(
             s.loop == Loop.LAUNCH, all_(s.is_within_speed(launches(i), in_group(i, is_running)) for i in Instance)
         )
+
+    @new.step
+    def launches_are_counted() -> Expr:
+        """The counter of a group misses no launch that could exceed upscaling_speed (R13)."""
+
+        def is_counted(i: Instance) -> Expr:
+            return after(launches(i)) >= launches(i) + in_group(i, lambda j: s.enters(j, S.REQUESTED))
+
+        def is_harmless(i: Instance) -> Expr:
+            requested = in_group(i, lambda j: s.status[j] == S.REQUESTED)
+            return s.is_within_speed(after(requested), in_group(i, is_running))
+
+        is_launching = (s.loop == Loop.LAUNCH) & (after(s.loop) == Loop.LAUNCH)
+        return implies(is_launching, all_(is_counted(i) | is_harmless(i) for i in Instance))
 
     @new.step
     def maximum_is_enforced() -> Expr:
@@ -168,5 +181,6 @@ def _restate_limits(new: Variation, max_nodes: int) -> None:
         is_granted = (s.constraint > 2 * s.min_workers) & (s.records(S.RAY_RUNNING) >= s.constraint)
         return is_granted & (s.pending + s.running_jobs() == 0)
 
+    new.excuse("a_busy_cluster_shrinks", unless=min(max_nodes, s.jobs) > max(1, 2 * s.min_workers))
     new.excuse(idle_termination_keeps_minimum, unless=s.min_workers > 0)
     new.excuse(a_request_is_granted, unless=s.largest_request > 0)

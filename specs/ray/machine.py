@@ -12,7 +12,7 @@ from specs.ray.current import current, current_timeouts
 from specs.ray.design import design
 from specs.ray.former import with_former_names
 from specs.ray.groups import two_groups
-from specs.ray.parameters import Edition, Scope, Timers
+from specs.ray.parameters import CALM, Edition, Scope, Timers
 from specs.ray.picture import picture
 from specs.ray.snapshots import snapshots
 from specs.ray.state import Phases as Phases  # released name
@@ -103,9 +103,21 @@ def ray(
         m = repairs.only_running_workers_are_drained(m)
         m = repairs.installation_ignores_drains(m)
     released = with_former_names(m, scope)
+    _adapt_scopes(released)
     released.base = document
     released.picture(partial(picture, scope))
     return released
+
+
+def _adapt_scopes(m: Machine) -> None:
+    """Declare the design's scopes again, with the parameters of `ray`."""
+    for scope in tuple(m.scopes):
+        parameters = dict(scope.parameters)
+        if request := parameters.pop("largest_request", 0):
+            parameters["request_resources"] = parameters.get("max_workers", request)  # `ray` allows no larger one
+        if parameters["instances"] == 3:
+            parameters |= {**CALM, "forget": False, "retries": 0}  # with these faults, there are a million states
+        m.scope(scope.name, scope.doc, **parameters)
 
 
 def _autoscaler(m: Machine, scope: Scope) -> Machine:

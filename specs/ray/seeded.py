@@ -218,6 +218,13 @@ _LOOP = (
 
 _TRIGGERS = (
     _mutant(
+        "demand_is_not_read",
+        "R4: a loop keeps the pending jobs of an earlier snapshot",
+        "inputs_are_current",
+        without_update("begin_loop", "seen_pending"),
+        parameters={**_ONE_NODE, "timers": Timers.OFF, "split": True},
+    ),
+    _mutant(
         "error_skips_the_sync",
         "R6: after an error, the loop goes on with its decisions",
         "phases_run_in_order",
@@ -283,6 +290,12 @@ _TRIGGERS = (
 )
 
 _LIMITS = (
+    _mutant(
+        "launch_not_counted",
+        "R13: a launch does not count toward upscaling_speed",
+        "launches_are_counted",
+        without_update("launch", "chosen"),
+    ),
     _mutant(
         "decisions_end_early",
         "R9: bin packing stops although demand is left and the maximum allows more",
@@ -352,6 +365,12 @@ _ONE_MORE = (
 )
 
 _REACHABLE = (
+    _mutant(
+        "idle_nodes_stay",
+        "R5: no idle node is released while a job runs",
+        "a_busy_cluster_shrinks",
+        disabled("terminate_idle"),
+    ),
     _mutant(
         "cloud_never_terminates",
         "R16: the cloud keeps every instance",

@@ -265,6 +265,7 @@ _LAUNCHES = (
         consequences=(
             "everything_can_end",
             "a_drain_finds_a_job",
+            "a_busy_cluster_shrinks",
             "a_launch_is_tried_again",
             "the_maximum_runs",
         ),

@@ -131,6 +131,48 @@ def test_a_property_of_a_rule_fails_without_its_enforcement(rule, sizes, add, re
     assert explore(new)[name].outcome is Outcome.VIOLATED
 
 
+def request_overrides_the_maximum(new):
+    s = new.state
+    new.replace_guard("queue_instance", "below_maximum", lambda old: old | (s.counted() < s.constraint))
+
+
+def drains_are_not_counted(new):
+    new.replace_helper("count_drain", lambda: None)
+
+
+def speed_applies_to_an_empty_cluster(new):
+    new.replace_helper("launch_limit", lambda: max(1, new.state.upscaling_speed))
+
+
+def one_launch_too_many(new):
+    s = new.state
+    new.replace_helper("launch_limit", lambda i: 1 + s.upscaling_speed * s.running_in_group(i))
+
+
+def concurrency_is_read_once(new):
+    s = new.state
+    new.replace_guard("launch", "within_concurrency", lambda: s.requested() - s.chosen < s.max_concurrent_launches)
+
+
+@pytest.mark.parametrize(
+    ("name", "slip", "broken"),
+    [
+        ("maximum", request_overrides_the_maximum, "queued_within_maximum"),
+        ("minimum", drains_are_not_counted, "needed_nodes_are_not_idle"),
+        ("cold_start", speed_applies_to_an_empty_cluster, "launches_within_speed"),
+        ("speed", one_launch_too_many, "launches_within_speed"),
+        ("concurrency", concurrency_is_read_once, "launches_within_concurrency"),
+    ],
+)
+def test_a_scope_notices_a_slip_in_its_limit(name, slip, broken):
+    (scope,) = (scope for scope in design().scopes if scope.name == name)
+    new = Variation(design(**scope.parameters))
+    findings = {"releases_before_launches", *(["idle_termination_keeps_minimum"] if name == "minimum" else [])}
+    assert set(violated(explore(new))) == findings
+    slip(new)
+    assert broken in violated(explore(new))
+
+
 def overtaken(scope, rows, *answers):
     """Request ``rows`` instances, one in each loop. After the cloud's ``answers``, the oldest request is served."""
     walk = SpecWalk(load("ray", f"instances={rows} max_workers={rows} jobs={rows} max_concurrent_launches=3 {scope}"))
