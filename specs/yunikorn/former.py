@@ -22,6 +22,11 @@ _ADDED_PROPERTIES: Final = (
     "running_is_busy",
     "timers_release_all_placeholders",
     "asks_are_released_first",
+    "gangs_start_whole",
+    "same_node_is_tried",
+    "timers_can_expire",
+    "asks_that_fit_are_scheduled",
+    "placeholders_can_be_replaced",
 )
 _IS_NEXT: Final = {"_is_next_to_submit(s, a)": "is_next"}
 _ACCEPTS_GANGS: Final = {"require(**{name: False})": "accepts_gangs"}

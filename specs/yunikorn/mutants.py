@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from model.language import Machine, first, require
-from model.language.mutation import Body, disabled, drop_guard, rewritten, with_update, without_update
+from model.language.mutation import Body, disabled, drop_guard, rewritten, with_action, with_update, without_update
 from specs.mutant import Faults
 from specs.yunikorn.current.mutants import MUTANTS as CURRENT
 from specs.yunikorn.design import App, AppState, Node, Policy
@@ -33,6 +33,41 @@ def _runs_at_once(m: Machine) -> Body:
         s.state[a] = AppState.RUNNING
 
     return allocate_placeholder
+
+
+def _drops_asks(m: Machine) -> Body:
+    s = m.attached(State)
+
+    def confirm_ask_release(a: App) -> None:
+        require(s.asks[a] > 0, s.allocated(a) > 0)
+        s.asks[a] -= 1
+        s.released[a] += 1
+
+    return confirm_ask_release
+
+
+def _times_out_in_the_queue(m: Machine) -> Body:
+    s = m.attached(State)
+
+    def time_out_in_the_queue(a: App) -> None:
+        require(s.asks[a] == s.size[a])
+        s.asks[a] = 0
+        s.released[a] = s.size[a]
+        s.state[a] = AppState.KILLED
+
+    return time_out_in_the_queue
+
+
+def _resumes(m: Machine) -> Body:
+    s = m.attached(State)
+
+    def resume(a: App) -> None:
+        require(s.asks[a] == s.size[a])
+        s.asks[a] = 0
+        s.released[a] = s.size[a]
+        s.real_asks[a] = s.size[a]
+
+    return resume
 
 
 _ADMISSION = (
@@ -122,6 +157,18 @@ _RESOURCES = (
 
 _GANGS = (
     _mutant(
+        "asks_dropped",
+        "Y1: pending placeholder asks are released without a timeout",
+        "no_partial_gang_runs",
+        rewritten("confirm_ask_release", _drops_asks, "asks are released once any placeholder is allocated"),
+    ),
+    _mutant(
+        "starts_without_placeholders",
+        "Y1: a waiting gang is scheduled pod by pod",
+        "gangs_start_whole",
+        with_action("submit", _resumes, "a gang exchanges its placeholder asks for real ones"),
+    ),
+    _mutant(
         "real_pods_at_once",
         "Y1, Y14: a real ask is scheduled while placeholder asks are pending",
         "no_partial_gang_runs",
@@ -167,6 +214,24 @@ _GANGS = (
 
 _REPLACEMENT = (
     _mutant(
+        "same_node_skipped",
+        "Y18: the real pod never gets its placeholder's node",
+        "same_node_is_tried",
+        disabled("confirm_on_same_node"),
+    ),
+    _mutant(
+        "pending_ask_gets_no_placeholder",
+        "Y16: a pending real ask is not parked behind a placeholder that is left",
+        "placeholders_can_be_replaced",
+        disabled("replace_pending"),
+    ),
+    _mutant(
+        "room_left_unused",
+        "Y16: a real ask waits although the nodes and the quota have room",
+        "asks_that_fit_are_scheduled",
+        disabled("allocate_real"),
+    ),
+    _mutant(
         "asks_beyond_the_gang",
         "Y10: real asks arrive although the whole gang has been asked for",
         "gangs_do_not_grow",
@@ -200,6 +265,18 @@ _REPLACEMENT = (
 )
 
 _RELEASES = (
+    _mutant(
+        "timer_starts_at_submission",
+        "Y22: a queued application is killed before its first placeholder",
+        "only_partial_gangs_time_out",
+        with_action("submit", _times_out_in_the_queue, "the timeout also kills a gang that holds nothing"),
+    ),
+    _mutant(
+        "leftovers_stay",
+        "Y21: the unused placeholders of a Waiting application are never released",
+        "timers_can_expire",
+        disabled("clean_up"),
+    ),
     _mutant(
         "runs_without_pods",
         "Y20: the application stays Running after its last pod",

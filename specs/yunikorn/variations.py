@@ -119,6 +119,7 @@ def without_gate(base: Machine) -> Variation:
 def without_timeout(base: Machine) -> Variation:
     """The placeholder timeout never fires, against Y23."""
     new = Variation(base).remove("placeholder_timeout")
+    new.weaken("timers_can_expire", unless=lambda a: new.state.is_partly_reserved(a)).excuse("timers_can_expire")
     return new.excuse("confirm_ask_release", "only_partial_gangs_time_out", "an_application_is_killed")
 
 

@@ -30,15 +30,20 @@ def declare(m: Machine, s: State) -> None:
     @m.always
     def no_partial_gang_runs() -> Expr:
         """No application runs, or has a pending, parked or allocated real pod, before all its placeholders are
-        allocated.
+        allocated. One that can get its first real pod holds a placeholder for every member.
 
         Design rules: Y1, Y14.
         """
+
+        def can_start(a: App) -> Expr:
+            return (s.life[a] == Life.ACCEPTED) & (s.asks[a] + s.asked(a) == 0)
+
         return all_(
             implies(
                 (s.life[a] == Life.RUNNING) | (s.asked(a) > 0),
                 (s.asks[a] == 0) & among(s.life[a], Life.ACCEPTED, Life.RUNNING),
             )
+            & (~can_start(a) | (sum_(s.placeholders[a, n] for n in Node) >= s.size))
             for a in App
         )
 

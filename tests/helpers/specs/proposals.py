@@ -21,6 +21,7 @@ def cancel_application(new, s):
     @new.action
     def cancel(a: s.App):
         require(s.state[a] == s.AppState.ACCEPTED)
+        require(s.asks[a] > 0, s.allocated(a) > 0)  # Y23 lets no other application be killed
         s.state[a] = s.AppState.KILLED
         s.released[a] = s.size[a]
         s.asks[a] = 0
@@ -77,6 +78,71 @@ def preempt_placeholder(new, s):
         require(s.state[a] == s.AppState.RUNNING, s.placeholders[a, n] > 0)
         s.placeholders[a, n] -= 1
         s.releasing[a, n] += 1
+
+
+def move_placeholder(new, s):
+    happen = _once(new)
+
+    @new.action
+    def move(a: s.App, n: s.Node, other: s.Node):
+        require(s.placeholders[a, n] > 0, n != other, s.used(other) < s.capacity[other])
+        happen()
+        s.placeholders[a, n] -= 1
+        s.placeholders[a, other] += 1
+
+
+def preempt_leftover(new, s):
+    @new.action
+    def preempt(a: s.App, n: s.Node):
+        require(s.state[a] == s.AppState.WAITING, s.placeholders[a, n] > 0)
+        s.placeholders[a, n] -= 1
+        s.releasing[a, n] += 1
+
+
+def lose_parked_placeholder(new, s):
+    @new.action
+    def lose(a: s.App, n: s.Node):
+        require(s.state[a] == s.AppState.RUNNING, s.replacing[a, n] > 0)
+        s.replacing[a, n] -= 1
+        s.released[a] += 1
+        s.real_asks[a] += 1
+
+
+def reserve_the_rest_at_once(new, s):
+    @new.action
+    def reserve(a: s.App, n: s.Node):
+        require(s.reserves(a), s.used(n) + s.asks[a] <= s.capacity[n], s.fits_leaf(a, s.asks[a]))
+        s.placeholders[a, n] += s.asks[a]
+        s.asks[a] = 0
+
+
+def grow_in_one_step(new, s):
+    happen = _once(new)
+
+    @new.action
+    def grow(a: s.App, n: s.Node):
+        require(s.running(a) > 0, s.unreleased(a) == 0, s.used(n) < s.capacity[n], s.fits_leaf(a, 1))
+        happen()
+        s.reals[a, n] += 1
+
+
+def spread_placeholders(new, s):
+    new.add_guard("allocate_placeholder", lambda n: all_(s.used(n) <= s.used(k) for k in s.Node))
+
+
+def ask_one_at_a_time(new, s):
+    new.add_guard("replace", lambda a: s.parked(a) + s.real_asks[a] == 0)
+
+
+def count_down_to_the_timeout(new, s):
+    expired = new.variable("expired", s.App, bool, init=False)
+
+    @new.action
+    def tick(a: s.App):
+        require(s.reserves(a), ~expired[a])
+        expired[a] = True
+
+    new.add_guard("placeholder_timeout", lambda a: expired[a])
 
 
 def without_unschedulable_pods(new, s):
@@ -220,6 +286,18 @@ def move_job(new, s):
         s.node[other] = s.Node.BUSY
 
 
+def forget_records_at_once(new, s):
+    @new.action
+    def forget(i: s.Instance):
+        require(s.loop == s.Loop.SYNC, s.status[i] == s.Status.TERMINATED)
+        s.status[i] = s.Status.ABSENT
+
+
+def launch_without_a_counter(new, s):
+    new.drop_write("launch", "chosen")
+    new.add_guard("launch", lambda: all_(s.status[j] != s.Status.REQUESTED for j in s.Instance))
+
+
 def cancel_pending_job(new, s):
     @new.action
     def cancel():
@@ -238,6 +316,14 @@ PROPOSALS = [
     ("yunikorn", {}, move_pod),
     ("yunikorn", {}, restart_pod),
     ("yunikorn", {}, preempt_placeholder),
+    ("yunikorn", {}, move_placeholder),
+    ("yunikorn", {}, preempt_leftover),
+    ("yunikorn", {}, lose_parked_placeholder),
+    ("yunikorn", {}, reserve_the_rest_at_once),
+    ("yunikorn", {}, grow_in_one_step),
+    ("yunikorn", {}, spread_placeholders),
+    ("yunikorn", {}, ask_one_at_a_time),
+    ("yunikorn", {}, count_down_to_the_timeout),
     ("yunikorn", {}, without_unschedulable_pods),
     ("kubernetes", _SMALL, restart_scheduler),
     ("kubernetes", _SMALL, plugin_error),
@@ -253,5 +339,7 @@ PROPOSALS = [
     ("predicate_cache", {}, taint_blocks_master),
     ("ray", _CALM, drain_request_fails),
     ("ray", _CALM, move_job),
+    ("ray", _CALM, forget_records_at_once),
+    ("ray", _CALM, launch_without_a_counter),
     ("ray", _CALM, cancel_pending_job),
 ]

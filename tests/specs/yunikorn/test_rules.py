@@ -11,10 +11,11 @@ import pytest
 import gangproof
 import specs.yunikorn
 from model.explore import explore
-from model.language import combine
+from model.language import combine, sum_
 from model.language.digest import digest
 from model.verdict import Outcome
-from specs.yunikorn import variations
+from specs._support.trials import Fate
+from specs.yunikorn import extensions, variations
 from specs.yunikorn.design import Policy, design
 from specs.yunikorn.machine import yunikorn_seed
 from specs.yunikorn.mutants import DESIGN
@@ -31,6 +32,7 @@ RULES = Rules(
         yunikorn_seed(policy=Policy.FAIR),
         yunikorn_seed(size=(3, 5)),
         yunikorn_seed(queues=Queues.TWO_LEAVES),
+        *(mutant.base() for mutant in extensions.MUTANTS),
     ),
 )
 
@@ -49,9 +51,9 @@ def test_every_action_says_which_rule_it_follows() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("rule", [rule for rule, row in RULES.rows.items() if not re.match("left out|.*no test", row)])
+@pytest.mark.parametrize("rule", [rule for rule, row in RULES.rows.items() if not row.startswith("left out")])
 def test_a_property_of_a_rule_fails_without_its_enforcement(rule: str) -> None:
-    candidates = (each for each in DESIGN if re.search(rf"\b{rule}\b", each.source))
+    candidates = (mutant for mutant in (*DESIGN, *extensions.MUTANTS) if re.search(rf"\b{rule}\b", mutant.source))
     mutant = next(each for each in candidates if each.violated in RULES.cited[rule])
     assert explore(mutant.base())[mutant.violated].outcome is Outcome.HOLDS
     assert explore(mutant.make())[mutant.violated].outcome is not Outcome.HOLDS
@@ -68,7 +70,7 @@ def test_a_copy_of_the_design_holds(tmp_path: Path) -> None:
     copy = shutil.copy(Path(specs.yunikorn.__file__).with_name("design.py"), tmp_path)
     machine = gangproof.machine(f"{copy}:design")
     assert digest(machine) == digest(design())
-    assert gangproof.check(machine).outcome is Outcome.HOLDS
+    assert gangproof.check(f"{copy}:design", scopes=True).outcome is Outcome.HOLDS
 
 
 @pytest.mark.extended
@@ -76,6 +78,75 @@ def test_a_copy_of_the_design_holds(tmp_path: Path) -> None:
 def test_each_limit_can_be_the_tightest_at_the_default_sizes(guard: str) -> None:
     new = gangproof.vary(design).drop_guard("allocate_placeholder", guard).drop_guard("allocate_real", guard)
     assert gangproof.check(new).outcome is Outcome.VIOLATED
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("action", "guard", "invariant"),
+    [
+        ("allocate_placeholder", "queue_has_room", "quota_never_exceeded"),
+        ("allocate_real", "queue_has_room", "quota_never_exceeded"),
+        ("replace", "is_reserved", "no_partial_gang_runs"),
+        ("confirm_ask_release", "is_timed_out", "no_partial_gang_runs"),
+    ],
+)
+def test_both_invariants_can_fail_in_the_first_check(action: str, guard: str, invariant: str) -> None:
+    new = gangproof.vary("yunikorn", quota=3).drop_guard(action, guard)
+    assert gangproof.check(new, only=[invariant])[invariant].outcome is Outcome.VIOLATED
+
+
+def test_the_slice_notices_a_gang_that_lacks_a_placeholder() -> None:
+    new = gangproof.vary("yunikorn:slice", apps=1).replace_write("submit", "asks", lambda old: old - 1)
+    assert explore(new)["no_partial_gang_runs"].outcome is Outcome.VIOLATED
+
+
+# A scope, a helper, a slip in it, and the property that then fails.
+SLIPS = [
+    ("tight_quota", "is_oversized", lambda s: lambda a: s.size[a] >= s.quota, "other_gangs_are_accepted"),
+    (
+        "tight_nodes",
+        "may_start",
+        lambda s: lambda a: s.claimed(a) == sum_(s.used(n) for n in s.Node),
+        "gate_blocks_no_other_gang",
+    ),
+    ("unequal_nodes", "has_room", lambda s: lambda n: s.used(n) < max(s.capacities), "node_capacity"),
+    (
+        "passing",
+        "blocks",
+        lambda s: lambda old, b, a: old(b, a) & (s.has_turn(b) | (s.size[b] <= s.size[a])),
+        "order_is_kept",
+    ),
+    ("stateaware", "is_in_line", lambda s: lambda a: s.asks[a] > 0, "order_is_kept"),
+    ("fair", "accepts_gangs", lambda s: lambda: True, "fair_gangs_are_rejected"),
+]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("name", "helper", "slip", "violated"), SLIPS, ids=[row[0] for row in SLIPS])
+def test_a_scope_notices_a_slip(name, helper, slip, violated) -> None:
+    (scope,) = (scope for scope in design().scopes if scope.name == name)
+    new = gangproof.vary(design, **scope.parameters)
+    new.replace_helper(helper, slip(new.state))
+    assert explore(new)[violated].outcome is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize(
+    "scopes", [pytest.param(False, marks=pytest.mark.extended), pytest.param(True, marks=pytest.mark.slow)]
+)
+@pytest.mark.parametrize("mutant", extensions.MUTANTS, ids=lambda mutant: mutant.build.__name__)
+def test_an_extension_holds_and_notices_its_mutant(mutant, scopes) -> None:
+    spec = f"{extensions.__file__}:{mutant.build.__name__}"
+    assert gangproof.check(spec, scopes=scopes).outcome is Outcome.HOLDS
+    assert [trial.fate for trial in gangproof.mutants(spec, workers=1).trials] == [Fate.CAUGHT]
+
+
+def test_refused_pods_can_use_up_a_reservation() -> None:
+    run = gangproof.run(design(apps=1, size=2, nodes=1)).do("submit", "app1")
+    reservation = ["allocate_placeholder"] * 2
+    for action in (*reservation, "replace", "confirm_unschedulable", "replace_pending", "confirm_on_same_node"):
+        run = run.do(action, "app1", "node1")
+    run.expect("state[app1] == RUNNING and held(app1) == 1")
+    assert run.violated == ()
 
 
 @pytest.mark.extended
