@@ -13,7 +13,7 @@ from specs._support.legacy import versioned
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
 from specs.composite.picture import picture
-from specs.composite.properties import declare_decision, declare_placements, declare_progress
+from specs.composite.properties import declare_cycle, declare_decision, declare_placements, declare_progress
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.design import Queue
 
@@ -64,6 +64,7 @@ def composite(
     _decide(m, t)
     _bind(m, t, failures, busy)
     declare_placements(m, t)
+    declare_cycle(m, t)
     declare_decision(m, t, changes)
     declare_progress(m, t, failures, busy)
     return m

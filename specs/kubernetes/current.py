@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from model.language import Expr, Machine, Variation, after, all_, implies, ite, require
+from model.language import Machine, Variation, ite, require
 from specs.kubernetes.design import Node, PodGroup, Queue
 from specs.kubernetes.faults import forget_pod
 
@@ -17,20 +17,8 @@ def quorum_before_the_queue(base: Machine) -> Variation:
     new = Variation(base)
     s = new.state
     new.replace_helper("has_enough_pods", lambda g: s.seen[g] >= s.min_count)
-    new.remove("one_pod_is_enough_to_be_queued")
-
-    @new.step
-    def gate_is_passed() -> Expr:
-        """A group enters the queue only when its object and minCount pods are observed (K2)."""
-        return all_(
-            implies(
-                (s.queue[g] == Queue.OUTSIDE) & (after(s.queue[g]) == Queue.ACTIVE),
-                s.object[g] & (s.seen[g] >= s.min_count),
-            )
-            for g in PodGroup
-        )
-
-    return new
+    new.replace_helper("may_be_active", lambda g: s.seen[g] >= s.min_count)
+    return new.remove("one_pod_is_enough_to_be_queued")
 
 
 def the_rest_backs_off(base: Machine) -> Variation:
