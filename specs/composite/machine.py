@@ -67,7 +67,44 @@ def composite(
     declare_cycle(m, t)
     declare_decision(m, t, changes)
     declare_progress(m, t, failures, busy)
+    _scopes(m)
     return m
+
+
+def _scopes(m: Machine) -> None:
+    m.scope(
+        "scores",
+        "Several blocks and racks fit, with different numbers of pods.",
+        pods=(3, 2),
+        min_groups=1,
+        slots=(2, 3, 4, 1),
+        busy=0,
+        changes=0,
+    )
+    m.scope(
+        "spare_child",
+        "The root needs two of three children, and no rack holds a spare pod.",
+        children=3,
+        pods=(3, 3, 2),
+        blocks=1,
+        slots=(2, 2),
+        failures=0,
+        changes=0,
+    )
+    m.scope(
+        "nested",
+        "Composites on two levels fail and are rolled back.",
+        children=4,
+        pods=1,
+        min_count=1,
+        min_groups=1,
+        middles=(2, 4),
+        middle_min=(2, 1),
+        slots=(2, 3),
+        busy=0,
+        failures=0,
+        changes=0,
+    )
 
 
 def _queue(m: Machine, t: Tree, changes: int) -> None:

@@ -239,6 +239,36 @@ MUTANTS: Final = (
         parameters=_MORE_PODS,
     ),
     _mutant(
+        "results_outlive_the_cycle",
+        "K4: a cycle begins with the results of one that failed",
+        "a_cycle_has_one_snapshot",
+        without_update("decide_unschedulable", "outcome"),
+    ),
+    _mutant(
+        "child_is_passed_over",
+        "K17: a child fails although a rack takes it",
+        "children_are_judged_in_turn",
+        drop_guard("fail_child", "t.fits(c, r)"),
+    ),
+    _mutant(
+        "block_is_given_up_early",
+        "K17: a block is rolled back although the root can still succeed in it",
+        "the_policy_decides_a_block",
+        drop_guard("revert_block", "t.can_succeed(b)"),
+    ),
+    _mutant(
+        "bound_without_a_decision",
+        "K19: a pod stays assumed after its binding, and is bound again",
+        "success_binds_one_block",
+        without_update("bind", "assumed"),
+    ),
+    _mutant(
+        "runs_without_its_children",
+        "K19: the workload finishes with too few children",
+        "no_partial_hierarchy_runs",
+        drop_guard("finish", "t.runs()"),
+    ),
+    _mutant(
         "no_quorum",
         "K14: the root is queued with its first pod",
         "quorum_comes_first",

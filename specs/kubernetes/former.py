@@ -22,6 +22,7 @@ _ADDED_PROPERTIES: Final = (
     "failure_tries_preemption",
     "preemptor_backs_off",
     "the_rest_is_tried_at_once",
+    "gangs_run_and_leave_whole",
 )
 _CREATES: Final = {"s.seen[g] < scope.pods": "has_more_pods", "~s.done[g]": "is_not_done"}
 _IS_NEXT: Final = {"s.no_cycle()": "no_cycle", "s.comes_first(g)": "comes_first"}

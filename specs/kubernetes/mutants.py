@@ -338,6 +338,12 @@ _CYCLE = (
         parameters={**_DESIGN, "pods": 3, "failures": 0},
     ),
     _mutant(
+        "runs_without_its_gang",
+        "K1: a workload finishes with fewer than minCount bound pods",
+        "gangs_run_and_leave_whole",
+        drop_guard("finish", "runs"),
+    ),
+    _mutant(
         "nobody_finishes",
         "bound gangs never end",
         "all_groups_finish",

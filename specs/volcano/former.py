@@ -13,6 +13,7 @@ from specs.volcano.parameters import Edition, Events, Scope
 _ADDED_PROPERTIES: Final = (
     "turns_follow_job_shares",
     "turns_stop_at_readiness",
+    "a_ready_job_ends_its_turn",
     "jobs_are_pushed_back_while_they_fit",
     "every_session_tries_every_job",
     "one_job_at_a_time",

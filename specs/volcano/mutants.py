@@ -223,6 +223,14 @@ _SEEDED = (
         {"queues": 1, "capacity": 3},
     ),
     Mutant(
+        "keeps_its_turn",
+        "V6: a job that is ready keeps the turn, so the orders are not evaluated again",
+        "a_ready_job_ends_its_turn",
+        volcano,
+        (without_update("commit", "turn"),),
+        {"queues": 1},
+    ),
+    Mutant(
         "not_pushed_back",
         "V6: a job has one turn in a session, so its further tasks wait although they fit",
         "jobs_are_pushed_back_while_they_fit",
