@@ -79,6 +79,10 @@ def volcano(
         m = _with_findings(m, events)
     released = Variation(m)  # made here, so that its `state` has the names of this function too
     released.base = document
+    if checked.static:  # the layout fixes all sizes
+        released.scopes = []
+    elif edition is Edition.CURRENT:  # it has no weights
+        released.scopes = [declared for declared in released.scopes if "namespace_weight" not in declared.parameters]
     released.picture(partial(picture, checked))
     keep_former_names(released, checked, edition, repaired, events)
     return released

@@ -146,11 +146,9 @@ def a_discarded_statement_evicts(new, s):
 # ---- predicate_cache
 
 
-@slip(predicate_cache, "shared_nodes", "no_partial_gang_is_bound", pytest.mark.extended)
+@slip(predicate_cache, "partial_room", "no_partial_gang_is_bound", pytest.mark.extended)
 def a_failed_job_keeps_its_nodes(new, s):
     new.drop_write("discard", "placed")
-    # The nodes have room for two whole jobs, so the third places a pod only if they hold more workers.
-    new.replace_helper("passes_predicate", lambda r, n, old: old(r, n) | ((s.needs_gpu[r] == 1) & (s.has_gpu[n] == 1)))
 
 
 @slip(predicate_cache, "shared_nodes", "errors_are_stored_by_key")

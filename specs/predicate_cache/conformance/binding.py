@@ -71,7 +71,9 @@ def subject_for(machine: Machine) -> Subject:
         raise ValueError("the binding requires repaired=false")
     annotation, first = Annotation(p["annotation"]), First(p["first"])
     edition = SpecEdition(p["edition"])
-    hosts, templates = cluster(Workload(p["workload"]), Constraint(p["constraint"]), p["workers"])
+    hosts, templates = cluster(
+        Workload(p["workload"]), Constraint(p["constraint"]), p["workers"], p.get("spare_nodes", 0)
+    )
     jobs = tuple(
         JobSpec(name, QUEUE, len(tasks), tasks, phase=PodGroupPhase.INQUEUE)
         for name in machine.sorts[spec.Job].names
