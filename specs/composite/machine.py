@@ -7,8 +7,10 @@ a fixed order, without backtracking. Each candidate's result is kept on its own 
 from __future__ import annotations
 
 from functools import partial
+from typing import Final
 
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
+from model.language.released.former import excuse_added
 from specs._support.legacy import versioned
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
@@ -16,6 +18,14 @@ from specs.composite.picture import picture
 from specs.composite.properties import declare_cycle, declare_decision, declare_placements, declare_progress
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.design import Queue
+
+_ADDED_PROPERTIES: Final = (
+    "a_cycle_has_one_snapshot",
+    "children_are_judged_in_turn",
+    "the_policy_decides_a_block",
+    "success_binds_one_block",
+    "no_partial_hierarchy_runs",
+)
 
 
 @versioned
@@ -67,6 +77,7 @@ def composite(
     declare_cycle(m, t)
     declare_decision(m, t, changes)
     declare_progress(m, t, failures, busy)
+    excuse_added(m, _ADDED_PROPERTIES)
     _scopes(m)
     return m
 
@@ -100,9 +111,29 @@ def _scopes(m: Machine) -> None:
         min_groups=1,
         middles=(2, 4),
         middle_min=(2, 1),
-        slots=(2, 3),
+        slots=(3, 4),
         busy=0,
         failures=0,
+        changes=0,
+    )
+    m.scope(
+        "spare_leaves",
+        "The root needs both composites, and each needs one child.",
+        children=4,
+        pods=1,
+        min_count=1,
+        middles=2,
+        slots=(2, 3),
+        busy=2,
+        failures=0,
+        changes=0,
+    )
+    m.scope(
+        "shared_rack",
+        "No gang fits the first block, and both must share a rack of the second.",
+        pods=3,
+        min_count=3,
+        slots=(2, 2, 2, 6),
         changes=0,
     )
 

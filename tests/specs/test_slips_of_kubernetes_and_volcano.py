@@ -82,6 +82,11 @@ def an_event_skips_preemption(new, s):
     new.replace_guard("decide_unschedulable", "tried_preemption", lambda old: old | s.event_seen)
 
 
+@slip(kubernetes, "equal_gangs", "failure_tries_preemption")
+def a_failed_cycle_waits_for_its_equal(new, s):
+    new.replace_helper("has_victim", lambda g: any_((v != g) & s.can_be_evicted(v) for v in s.PodGroup))
+
+
 # ---- volcano
 
 
