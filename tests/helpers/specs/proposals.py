@@ -202,6 +202,72 @@ def without_preemption(new, s):
     new.remove("eviction_makes_the_group_feasible", "no_eviction_while_victims_leave")
 
 
+def move_bound_pod(new, s):
+    happen = _once(new)
+
+    @new.action
+    def move(g: s.PodGroup, n: s.Node, other: s.Node):
+        is_free = all_(s.assumed[b, other] + s.bound[b, other] + s.nominated[b, other] == 0 for b in s.PodGroup)
+        require(s.no_cycle(), s.bound[g, n] > 0, is_free)
+        happen()
+        s.bound[g, n] -= 1
+        s.bound[g, other] += 1
+
+
+def victims_terminate_one_by_one(new, s):
+    @new.action
+    def terminate(v: s.PodGroup, n: s.Node):
+        require(s.no_cycle(), s.disrupted[v], s.bound[v, n] > 0, s.running(v) > 1)
+        s.bound[v, n] -= 1
+        s.scheduled[v] -= 1
+        s.seen[v] -= 1
+
+
+def admit_before_the_queue(new, s):
+    admitted = new.variable("admitted", s.PodGroup, bool, init=False)
+    new.add_guard("pre_enqueue", lambda g: admitted[g])
+
+    @new.action
+    def admit(g: s.PodGroup):
+        require(~admitted[g])
+        admitted[g] = True
+
+
+# ---- composite
+
+
+def interrupt_the_root(new, s):
+    happen = _once(new)
+
+    @new.action
+    def interrupt():
+        require(s.cycles())
+        happen()
+        s.queue.next = s.Queue.BACKOFF
+        s.end_cycle()
+
+
+def admit_the_root(new, s):
+    admitted = new.scalar("admitted", bool, init=False)
+    new.add_guard("reach_quorum", lambda: admitted)
+
+    @new.action
+    def admit():
+        require(~admitted)
+        admitted.next = True
+
+
+def lose_a_bound_pod(new, s):
+    happen = _once(new)
+
+    @new.action
+    def lose(c: s.Child, r: s.Rack):
+        require(~s.cycles(), s.bound[c, r] > 0)
+        happen()
+        s.bound[c, r] -= 1
+        s.seen[c] -= 1
+
+
 # ---- volcano
 
 
@@ -330,6 +396,12 @@ PROPOSALS = [
     ("kubernetes", _SMALL, suspend_group),
     ("kubernetes", _SMALL, protect_victims),
     ("kubernetes", _SMALL, without_preemption),
+    ("kubernetes", {**_SMALL, "nodes": 3}, move_bound_pod),
+    ("kubernetes", _SMALL, victims_terminate_one_by_one),
+    ("kubernetes", _SMALL, admit_before_the_queue),
+    ("composite", {}, interrupt_the_root),
+    ("composite", {}, admit_the_root),
+    ("composite", {}, lose_a_bound_pod),
     ("volcano", {}, cancel_job),
     ("volcano", {}, suspend_job),
     ("volcano", {}, predicate_refuses_extra_task),
