@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import copy
+import dis
 import enum
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
@@ -251,7 +252,7 @@ def _other_variables(read: Read, confusions: Confusions) -> Iterator[_Slip]:
 def _other_helpers(result: Expr, confusions: Confusions) -> Iterator[_Slip]:
     for use in confusions.calls.get(id(result), ()):
         if use.call.caller is not None and (other := confusions.other_helper(use)) is not None:
-            key = (use.call.caller.code, use.call.offset), "helper", use.name
+            key = _instruction_at(use.call.caller.code, use.call.offset), "helper", use.name
             description = f"call `{other.name}` for `{use.name}`"
             yield _Slip(key, MutationKind.HELPER, description, result, partial(other.in_place_of, use), use.call)
 
@@ -320,7 +321,14 @@ def _mutation(kind: MutationKind, function: str, change: str, at: Location) -> M
 
 
 def _instruction(site: Site | None) -> tuple[CodeType, int] | None:
-    return None if site is None else (site.call.code, site.offset)
+    return None if site is None else _instruction_at(site.call.code, site.offset)
+
+
+def _instruction_at(code: CodeType, offset: int) -> tuple[CodeType, int]:
+    """Once Python has specialized an instruction, a frame's offset points into the cache entries that follow it."""
+    while code.co_code[offset] == dis.opmap["CACHE"]:
+        offset -= 2  # an entry has two bytes
+    return code, offset
 
 
 def _function(site: Site | None, action: str) -> str:

@@ -9,7 +9,7 @@ import pytest
 import gangproof
 from gangproof.cli import run
 from model.difference.comparing import difference
-from model.mutants.generation import generate
+from model.mutants.generation import generate, generate_in_scopes
 from model.mutants.result import MutantFate
 from model.semantics import Semantics
 from model.verdict import Outcome
@@ -237,3 +237,10 @@ def test_a_confused_name_equals_the_edited_source(tmp_path):
         edited = gangproof.machine(saved(tmp_path, NAMES.replace(old, new), f"edited{number}.py"))
         found = difference(edited, mutant.applied_to(spec))
         assert (found.only_old.trace, found.only_new.trace) == (None, None)
+
+
+def test_a_mutant_is_the_same_after_python_has_specialized_the_code(tmp_path):
+    saved(tmp_path, NAMES)
+    pool = runpy.run_path(str(tmp_path / "pool.py"))["pool"]
+    machines = [pool() for _ in range(12)]
+    assert {len(by_scope) for by_scope in generate_in_scopes(machines)} == {len(machines)}
