@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -18,7 +18,7 @@ from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
-from model.language.released.history import earlier_versions
+from model.language.released.carried import stored_forms
 from model.language.released.versions import earlier_spec_warning
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
@@ -51,12 +51,20 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
 
 def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
     """Return the answer for the spec of an earlier release, if the trace is a run of it."""
-    for old, release in earlier_versions(built):
+    for old, release in _earlier_forms(built, itf):
         with contextlib.suppress(FileError):
             if (result := _replay(old, itf)).problem is None:
                 warning = earlier_spec_warning("the trace", release, "the trace is not a run of it")
                 return replace(result, warnings=(warning,))
     return None
+
+
+def _earlier_forms(built: Machine, itf: object) -> Iterator[tuple[Machine, str]]:
+    meta = itf.get("#meta") if isinstance(itf, Mapping) else None
+    try:
+        yield from stored_forms(built, meta.get("carried") if isinstance(meta, Mapping) else None)
+    except ValueError:
+        raise FileError("the trace carries a machine that this version of gangproof cannot read") from None
 
 
 def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:

@@ -22,7 +22,14 @@ with explain_platform("a sweep"):
     import fcntl
 
 _HEADER: Final = b'{"gangproof": "sweep/v1"}\n'
-_TYPES: Final = {name: type(value) for name, value in asdict(Point({}, "", "")).items()}
+
+
+def _fields(point: Point) -> dict[str, object]:
+    """``earlier_spec`` is left out, because it depends on the release that reads the file."""
+    return {name: value for name, value in asdict(point).items() if name != "earlier_spec"}
+
+
+_TYPES: Final = {name: type(value) for name, value in _fields(Point({}, "", "")).items()}
 
 
 class Journal:
@@ -41,7 +48,7 @@ class Journal:
 
     def add(self, point: Point) -> None:
         """Append ``point``. Raises FileError."""
-        self._append(json.dumps(asdict(point)).encode() + b"\n")
+        self._append(json.dumps(_fields(point)).encode() + b"\n")
 
     def _append(self, data: bytes) -> None:
         try:
@@ -58,7 +65,7 @@ class Journal:
         except (ValueError, RecursionError):
             found = None
         if isinstance(found, dict):
-            found.setdefault("changes", "")  # earlier releases did not write it
+            found = {"changes": "", "wording": "", "release": "", **found}  # earlier releases did not write these
         if not (
             isinstance(found, dict)
             and {name: type(value) for name, value in found.items()} == _TYPES

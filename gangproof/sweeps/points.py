@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
-from importlib.metadata import version
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
@@ -15,7 +14,7 @@ from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
 from model.language.digest import accepted_digests
-from model.language.lineage import changes_digest
+from model.language.lineage import Stamp, present_release
 from model.language.released.history import earlier_versions
 from model.language.released.versions import Release
 from model.lowering.trivial import is_audited
@@ -25,6 +24,7 @@ from specs._support.loading import SpecLoadError
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
 _FIRST_VERSION: Final = "0.1.0"
+_UNSTAMPED_VERSIONS: Final = (Release.THIRD.value, Release.SECOND.value, _FIRST_VERSION)
 _SAMPLED_STATES: Final = 100_000
 
 
@@ -43,6 +43,7 @@ class Point:
     """The verdict at one point: holds, violated, unknown, vacuous or invalid.
 
     ``complete`` means that no limit was reached. ``digest`` identifies the machine that was checked.
+    ``earlier_spec`` is None, unless the answer is about the bundled spec of that release and not about today's.
     """
 
     parameters: Mapping[str, str]
@@ -56,7 +57,10 @@ class Point:
     complete: bool = False
     digest: str = ""
     changes: str = field(default="", metadata={"json": False})
-    """Identifies the user's changes to a bundled spec. Only the results file has it."""
+    wording: str = field(default="", metadata={"json": False})
+    release: str = field(default="", metadata={"json": False})
+    """With the two before it, the fields of a `Stamp`. Only the results file has them."""
+    earlier_spec: str | None = None
 
     @property
     def states_text(self) -> str:
@@ -64,10 +68,14 @@ class Point:
         return "" if self.verdict == "invalid" else f"{self.distinct_states:,}{'' if self.complete else '+'}"
 
 
-def digests_of(machine: Machine, options: Options) -> Iterator[str]:
+def digests_of(machine: Machine, options: Options, releases: Iterable[str] = ()) -> Iterator[str]:
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
-    for release in dict.fromkeys((version("gangproof"), Release.THIRD.value, Release.SECOND.value, _FIRST_VERSION)):
-        yield from accepted_digests(machine, f"{release} {options.symmetry} {_audited(machine)}")
+    for release in dict.fromkeys((present_release(), *releases, *_UNSTAMPED_VERSIONS)):
+        yield from _digests_in(release, machine, options)
+
+
+def _digests_in(release: str, machine: Machine, options: Options) -> Iterator[str]:
+    return accepted_digests(machine, f"{release} {options.symmetry} {_audited(machine)}")
 
 
 def _audited(machine: Machine) -> str:
@@ -82,35 +90,40 @@ def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Poi
     point = _with_digest(machine, options, by_digest)
     if point is None or (machine.warnings and "holds" in point.properties.values()):
         return None
-    # Earlier releases called a property vacuous if it follows from the ranges of its variables.
+    # Releases before 0.3.0 called a property vacuous if it follows from the ranges of its variables.
     is_vacuous = any(is_audited(each) and point.properties.get(each.name) == "vacuous" for each in machine.properties)
-    return None if is_vacuous and point.digest != next(digests_of(machine, options)) else point
+    is_judged_alike = point.release or point.digest == next(_digests_in(Release.THIRD.value, machine, options))
+    return None if is_vacuous and not is_judged_alike else point
 
 
-def earlier_point(
-    machine: Machine, options: Options, by_digest: Mapping[str, Point]
-) -> tuple[Point, Release | None] | None:
-    """Return the stored answer for ``machine`` on an earlier release of its bundled spec, and the release."""
-    if machine.bundled is None:
+def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
+    """Return the stored answer for ``machine`` on an earlier release of its bundled spec."""
+    if (today := _stamp(machine, options)) is None:
         return None
-    changes = _changes(machine, options)
     for point in reversed(list(by_digest.values())):
-        if point.changes == changes and not machine.warnings:
-            return point, None
-    for old, release in earlier_versions(machine):
-        if (found := stored_point(old, options, by_digest)) is not None:
-            return found, release
+        stamp = Stamp(point.changes, point.wording, point.release)
+        if stamp.has_changes_of(today):
+            if machine.warnings or not stamp.is_earlier_form_of(today):
+                return None
+            return replace(point, earlier_spec=point.release or Release.THIRD.value)
+    if unstamped := {digest: point for digest, point in by_digest.items() if not point.release}:
+        for old, release in earlier_versions(machine):
+            if (found := stored_point(old, options, unstamped)) is not None:
+                return replace(found, earlier_spec=release.value)
     return None
 
 
-def _changes(machine: Machine, options: Options) -> str:
-    changes = changes_digest(machine)
-    return "" if changes is None else changes + " symmetry" * options.symmetry
+def _stamp(machine: Machine, options: Options) -> Stamp | None:
+    stamp = Stamp.of(machine)
+    if stamp is None or not options.symmetry:
+        return stamp
+    return Stamp(f"{stamp.changes} symmetry", f"{stamp.wording} symmetry", stamp.release)
 
 
 def _with_digest(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
     """Return the point of ``machine``. One that predates the audit needs a short search to confirm it."""
-    if digest := next(filter(by_digest.__contains__, digests_of(machine, options)), None):
+    releases = [point.release for point in by_digest.values() if point.release]
+    if digest := next(filter(by_digest.__contains__, digests_of(machine, options, releases)), None):
         return by_digest[digest]
     if not all(each.must_fire for each in machine.actions):
         return None
@@ -135,6 +148,7 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         return Point(parameters, "invalid", str(error))
     covered, properties = verdict.coverage, {p.name: p.outcome.value for p in verdict.properties}
     undecided = covered.budget or next((p.how for p in verdict.properties if p.outcome is Outcome.UNKNOWN), "")
+    stamp = _stamp(machine, options) or Stamp("", "", present_release())
     return Point(
         parameters,
         verdict.outcome.value,
@@ -146,7 +160,9 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         round(covered.seconds + covered.compile_seconds, 3),
         covered.complete and "unknown" not in properties.values() and verdict.never_entered is not None,
         next(digests_of(machine, options)),
-        _changes(machine, options),
+        stamp.changes,
+        stamp.wording,
+        stamp.release,
     )
 
 

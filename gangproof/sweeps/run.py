@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Final, NamedTuple
+from typing import Any, Final
 
 from joblib import Parallel, cpu_count, delayed
 
@@ -21,7 +21,7 @@ from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, ea
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
-from model.language.released.versions import Release, earlier_spec_warning
+from model.language.released.versions import earlier_spec_warning
 from specs._support.legacy import LEGACY
 from specs._support.loading import SpecLoadError, find_function
 from specs._support.parameters import ParameterError, parameters_of
@@ -80,8 +80,8 @@ def sweep(
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
         found = list(_reusable(journal.points if journal else [], source, wanted, options))
-        done = {_key(each.point.parameters): each.point for each in found}
-        notes = tuple(_warnings([each for each in found if each.is_earlier], grid, results))
+        done = {_key(point.parameters): point for point in found}
+        notes = tuple(_warnings(found, grid, results))
         reused = len(done)
         progress(reused, len(wanted))
         if left := [each for each in wanted if _key(each) not in done]:
@@ -110,17 +110,9 @@ def _key_in_any_version(parameters: Mapping[str, str]) -> frozenset[tuple[str, s
     return _key({name: value for name, value in parameters.items() if name != LEGACY})
 
 
-class _Reused(NamedTuple):
-    """A stored point. If it ``is_earlier`` than today's bundled spec, ``release`` is its release, if frozen."""
-
-    point: Point
-    is_earlier: bool = False
-    release: Release | None = None
-
-
 def _reusable(
     kept: Sequence[Point], source: Source, wanted: Sequence[Mapping[str, str]], options: Options
-) -> Iterator[_Reused]:
+) -> Iterator[Point]:
     known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}
     for point in kept:
         if point.complete:
@@ -133,20 +125,19 @@ def _reusable(
         except SpecLoadError:
             continue  # a worker will report it as invalid
         if (stored := stored_point(machine, options, by_digest)) is not None:
-            yield _Reused(replace(stored, parameters=parameters))
+            yield replace(stored, parameters=parameters)
             continue
         # A point that was stored with legacy=true answers only that question.
         unforced = {digest: each for digest, each in by_digest.items() if each.parameters.get(LEGACY) != "true"}
         if earlier := earlier_point(machine, options, unforced):
-            stored, release = earlier
-            yield _Reused(replace(stored, parameters=parameters), is_earlier=True, release=release)
+            yield replace(earlier, parameters=parameters)
 
 
-def _warnings(earlier: Sequence[_Reused], grid: Grid, results: object) -> Iterator[str]:
+def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[str]:
     """Name the points that are about an earlier spec. All others are about today's."""
     varying = [name for name, values in grid.values.items() if len(values) > 1] or list(grid.values)
-    for release in dict.fromkeys(each.release for each in earlier):
-        points = [each.point for each in earlier if each.release is release]
+    for release in dict.fromkeys(point.earlier_spec for point in reused if point.earlier_spec):
+        points = [point for point in reused if point.earlier_spec == release]
         named = [" ".join(f"{name}={point.parameters[name]}" for name in varying) for point in points[:_MAX_NAMED]]
         if len(points) > _MAX_NAMED:
             named.append(f"{len(points) - _MAX_NAMED:,} more")

@@ -12,6 +12,7 @@ from typing import Any
 
 from model.language import Machine
 from model.language.data.shown import BagText, Compound, Message, QueueText, SetText
+from model.language.released.carried import pack_machine
 from model.trace import NamedState, Step, Trace, Value
 
 _UNKNOWN = "?"  # becomes a type variable
@@ -21,7 +22,8 @@ _FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html"
 def itf(machine: Machine, trace: Trace, about: str = "") -> dict[str, Any]:
     """``trace`` as an ITF object. ``loop`` is the index of the state that the last one repeats.
 
-    A faulty step repeats the state before it, with ``fault`` in its ``#meta``.
+    A faulty step repeats the state before it, with ``fault`` in its ``#meta``. A trace of a bundled spec carries
+    its machine, so that it replays after an upgrade.
     """
     states = [_state(trace.initial, {"index": 0})]
     for number, step in enumerate(trace.steps, 1):
@@ -42,6 +44,8 @@ def itf(machine: Machine, trace: Trace, about: str = "") -> dict[str, Any]:
         "vars": list(types),
         "states": states,
     }
+    if carried := pack_machine(machine):
+        whole["#meta"]["carried"] = carried
     if trace.loop_start is not None:
         whole["loop"] = trace.loop_start
     return whole

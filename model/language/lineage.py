@@ -1,7 +1,8 @@
 """Tells a user's changes from the bundled spec that they were made to.
 
 A stored file is refused if the user's changes differ from those that it was written with. If only the bundled spec
-differs, it opens.
+differs, and another release wrote it, it opens. Changes count as the same if they have the same effect, or the same
+wording. The effect of a replaced helper or a weakened property includes bundled code, and some edits have no wording.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from gangproof import __version__
 from model.language.components import Action
 from model.language.expressions import Expr
 from model.language.fairness import Fairness
@@ -38,20 +40,72 @@ class Bundled:
     @classmethod
     def of(cls, call: str, machine: Machine, *, is_frozen: bool) -> Bundled:
         """Record ``machine`` as it is now."""
-        unchanged = copy.copy(machine)
-        for each in dataclasses.fields(Machine):
-            if isinstance(value := getattr(machine, each.name), list | dict):
-                setattr(unchanged, each.name, value.copy())
-        return cls(call, unchanged, is_frozen)
+        return cls(call, snapshot(machine), is_frozen)
 
 
-def changes_digest(machine: Machine) -> str | None:
-    """Return a hash of the call of the bundled spec and of the user's changes, or None if no such spec can change."""
-    if machine.bundled is None or machine.bundled.is_frozen:
-        return None
-    base = machine.bundled.machine
+@dataclass(frozen=True)
+class WordedEdit:
+    """A user's edit as it was written, with a `snapshot` from before and after it."""
+
+    wording: str
+    before: Machine
+    after: Machine
+
+
+@dataclass(frozen=True)
+class Stamp:
+    """What a stored file says about its machine. Version 0.3.0 wrote only ``changes``."""
+
+    changes: str
+    wording: str = ""
+    release: str = ""
+
+    @classmethod
+    def of(cls, machine: Machine) -> Stamp | None:
+        """Return None if no bundled spec that can change is behind ``machine``."""
+        bundled = machine.bundled
+        if bundled is None or bundled.is_frozen:
+            return None
+        call = [machine.name, bundled.call]
+        steps: list[object] = []
+        latest = bundled.machine
+        for edit in machine._edits:
+            steps += [_effect(latest, edit.before), edit.wording]
+            latest = edit.after
+        steps.append(_effect(latest, machine))
+        return cls(_hash([*call, *_effect(bundled.machine, machine)]), _hash([*call, *steps]), present_release())
+
+    def has_changes_of(self, other: Stamp) -> bool:
+        """Return whether both are of the same call of a bundled spec, with the same changes by the user."""
+        return self.changes == other.changes or self.wording == other.wording
+
+    def is_earlier_form_of(self, today: Stamp | None) -> bool:
+        """Return whether only an upgrade lies between the two. Within a release, the user has edited a bundled file."""
+        return today is not None and self.release != today.release and self.has_changes_of(today)
+
+
+def present_release() -> str:
+    """Return the version that stored files name."""
+    return __version__
+
+
+def snapshot(machine: Machine) -> Machine:
+    """Return a copy that no later edit of ``machine`` changes."""
+    unchanged = copy.copy(machine)
+    for field in dataclasses.fields(Machine):
+        if isinstance(value := getattr(machine, field.name), list | dict):
+            setattr(unchanged, field.name, value.copy())
+    return unchanged
+
+
+def _hash(data: object) -> str:
+    return hashlib.sha256(json.dumps(data).encode()).hexdigest()
+
+
+def _effect(base: Machine, machine: Machine) -> list[object]:
+    """Return the removed parts, and then the changed ones. Stored files have a hash of this form."""
     before, after = _parts(base), _parts(machine)
-    changes: list[object] = [machine.name, machine.bundled.call, sorted(before.keys() - after.keys())]
+    changes: list[object] = [sorted(before.keys() - after.keys())]
     for name, part in sorted(after.items()):
         old = before.get(name)
         if old is part:
@@ -63,7 +117,7 @@ def changes_digest(machine: Machine) -> str | None:
             removed = [label or shape for label, shape in Counter(was) - Counter(now)]
             added = [shape for _, shape in (Counter(now) - Counter(was)).elements()]
             changes.append([name, removed, added])
-    return hashlib.sha256(json.dumps(changes).encode()).hexdigest()
+    return changes
 
 
 def _parts(machine: Machine) -> dict[str, Any]:
@@ -77,19 +131,20 @@ def _parts(machine: Machine) -> dict[str, Any]:
 def _pieces(part: Any, machine: Machine) -> Iterator[tuple[str, str]]:
     """Yield the label, if any, and the shape of each piece that an edit can change separately."""
     if not isinstance(part, Action):
-        yield "itself", _shape(part, machine)
+        yield "itself", shape_of(part, machine)
         return
-    yield "header", _shape((part.parameters, part.choices, part.must_fire), machine)
+    yield "header", shape_of((part.parameters, part.choices, part.must_fire), machine)
     for guard in part.guards:
-        yield guard.name, _shape(guard, machine)
+        yield guard.name, shape_of(guard, machine)
     for number, (_, updates) in enumerate(part.stages):
         for update in updates:
-            yield "", _shape((number, update), machine)
+            yield "", shape_of((number, update), machine)
     for block in part.blocks:
-        yield "", _shape(block, machine)
+        yield "", shape_of(block, machine)
 
 
-def _shape(piece: Any, machine: Machine) -> str:
+def shape_of(piece: Any, machine: Machine) -> str:
+    """Return a text that identifies a piece of ``machine``."""
     writer = _ShapeWriter(piece, machine)
     return json.dumps([writer.value(piece), writer.nodes])
 

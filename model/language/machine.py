@@ -36,7 +36,7 @@ from model.notebook import Displayed
 from model.scene import Scene
 
 if TYPE_CHECKING:
-    from model.language.lineage import Bundled
+    from model.language.lineage import Bundled, WordedEdit
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -78,6 +78,7 @@ class Machine(DataDeclarations, Displayed):
     """Calls the spec's function again, on the bundled specs of a release or on today's. None if the call fails."""
     bundled: Bundled | None = field(default=None, init=False)
     """The bundled spec behind this machine, before the user's changes."""
+    _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
 

@@ -2,6 +2,7 @@
 
 import functools
 import inspect
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -37,7 +38,12 @@ def release(monkeypatch):
 
     # Files of this release cannot be opened with a frozen spec.
     change_to(lambda new: new.scalar("spare", bool, init=False))
-    return lambda change: change_to(lambda new: change(new, new.scalar("spare", bool, init=False)))
+
+    def publish(change, version="99.0.0"):
+        monkeypatch.setattr("model.language.lineage.__version__", version)
+        change_to(lambda new: change(new, new.scalar("spare", bool, init=False)))
+
+    return publish
 
 
 def add_property(new, spare):
@@ -121,7 +127,11 @@ def test_a_sweep(spec, release):
     first = sweep(sized, "nodes=1")
     release(add_property)
     second = sweep(sized, "nodes=1,2")
-    assert (second.reused, is_told(second), second.points[0]) == (1, True, first.points[0])
+    kept = replace(first.points[0], earlier_spec=gangproof.__version__)
+    assert (second.reused, is_told(second), second.points[0]) == (1, True, kept)
+    answer = second.to_json()
+    assert [point["earlier_spec"] for point in answer["points"]] == [gangproof.__version__, None]
+    assert answer["warnings"] == list(second.warnings)
     assert "nothing_is_spare" in second.points[1].properties
 
     def sized(nodes: int = 1, most: int = 2):
@@ -152,3 +162,27 @@ def test_a_trace(release):
     stored = itf(without_guard(), gangproof.check(without_guard()).first_violation.trace)
     release(add_property)
     assert gangproof.replay(without_guard(), stored).problem is None
+
+
+def forbid_allocations(new, spare):
+    new.add_guard("allocate", lambda: spare)
+
+
+def test_an_edit_of_a_bundled_spec_is_no_upgrade(release):
+    trace = itf(without_guard(), gangproof.check(without_guard()).first_violation.trace)
+    gangproof.check(unchanged(), max_states=10, checkpoint="run")
+    gangproof.sweep(unchanged, ["most=1"], workers=1, results="results")
+    release(forbid_allocations, gangproof.__version__)
+    assert gangproof.sweep(unchanged, ["most=1"], workers=1, results="results").reused == 0
+    assert gangproof.replay(without_guard(), trace).problem is not None
+    with pytest.raises(FileError, match="stale"):
+        gangproof.check(unchanged(), resume="run")
+
+
+def test_a_trace_with_a_damaged_machine(release):
+    trace = itf(without_guard(), gangproof.check(without_guard()).first_violation.trace)
+    release(forbid_allocations)
+    assert is_told(gangproof.replay(without_guard(), trace))
+    trace["#meta"]["carried"]["nodes"] = "AAAA"
+    with pytest.raises(FileError, match="cannot read"):
+        gangproof.replay(without_guard(), trace)

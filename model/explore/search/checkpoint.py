@@ -34,13 +34,12 @@ from gangproof.errors import explain_platform
 from model.errors import FileError
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
-from model.explore.search.carried import pack_machine, unpack_machine, was_unpacked_from
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
 from model.language import digest as digests
-from model.language.released.history import earlier_versions
+from model.language.released.carried import pack_machine, stored_forms, was_unpacked_from
 from model.language.released.versions import earlier_spec_warning
 
 with explain_platform("the model checker"):
@@ -251,15 +250,12 @@ def machine_to_resume(path: Path, machine: Machine) -> tuple[Machine, tuple[str,
         return machine, ()
     if _is_of(header, machine):
         return machine, ()
-    advice = "check it without the checkpoint"
     try:
-        if header.get("carried") and (old := unpack_machine(header["carried"], machine)):
-            return old, (earlier_spec_warning(path, None, advice),)
+        for old, release in stored_forms(machine, header.get("carried")):
+            if _is_of(header, old):
+                return old, (earlier_spec_warning(path, release, "check it without the checkpoint"),)
     except ValueError:
         raise CheckpointError(f"{path} has a machine that this version of gangproof cannot read") from None
-    for old, release in earlier_versions(machine):
-        if _is_of(header, old):
-            return old, (earlier_spec_warning(path, release, advice),)
     return machine, ()
 
 

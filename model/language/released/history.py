@@ -11,15 +11,18 @@ import contextlib
 import copy
 import functools
 from collections.abc import Callable, Iterator
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from model.language.digest import digest
 from model.language.errors import SpecError
+from model.language.lineage import WordedEdit, snapshot
 from model.language.marks import BUNDLED, is_bundled
 from model.language.released.closures import held, identity, restored
 from model.language.released.versions import Release
+from model.language.released.wording import wording_of
 
 if TYPE_CHECKING:
     from model.language.fairness import Fairness
@@ -36,6 +39,8 @@ _EDITS: Final = (
     *("replace_write", "replace_helper", "add_members", "weaken", "add_fairness", "replace_fairness"),
     *("excuse", "expect", "break_symmetry"),
 )
+_DECLARATIONS: Final = ("variable", "scalar")  # their effect lists the members of a bundled enum, which may grow
+_EDITING: Final[ContextVar[Machine | None]] = ContextVar("the variation whose edit is being recorded", default=None)
 _LISTS: Final = ("variables", "tables", "actions", "properties", "auxiliaries", "terminals", "initial_constraints")
 
 
@@ -232,7 +237,6 @@ class History:
 
     names: set[tuple[str, object]]
     steps: list[Call | Additions] = field(default_factory=list)
-    is_editing: bool = False
 
     @classmethod
     def of(cls, base: Machine) -> History | None:
@@ -241,8 +245,8 @@ class History:
 
 
 def keeps_history(cls: C) -> C:
-    """Make the edits of a variation add themselves to its history."""
-    for name in _EDITS:
+    """Make the edits of a variation record themselves: to be repeated on a frozen spec, and for `Stamp`."""
+    for name in (*_EDITS, *_DECLARATIONS):
         setattr(cls, name, _recording(name, getattr(cls, name)))
     return cls
 
@@ -250,22 +254,27 @@ def keeps_history(cls: C) -> C:
 def _recording(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
     @functools.wraps(method)
     def edit(self: Variation, /, *arguments: Any, **keywords: Any) -> Any:
-        history = self._history
-        if history is None or history.is_editing:
+        if self.bundled is None or self.bundled.is_frozen or _EDITING.get() is self:
             return method(self, *arguments, **keywords)
 
         def recorded(run: Callable[[], Any], body: object = None) -> Any:
-            additions = Additions.between(history.names, self)
-            history.is_editing = True
+            before = snapshot(self)
+            self._note_scope()
+            wording = wording_of(self, (name, arguments, keywords, body))
+            token = _EDITING.set(self)
             try:
                 result = run()
             finally:
-                history.is_editing = False
-            if body is None and isinstance(result, FunctionType) and not any(result is each for each in given):
+                _EDITING.reset(token)
+            if body is None and isinstance(result, FunctionType) and not any(result is value for value in given):
                 return lambda function: recorded(lambda: result(function), function)  # it has made a decorator
-            by_name = {key: held(each) for key, each in keywords.items()}
-            history.steps += [additions, Call(name, list(map(held, arguments)), by_name, held(body))]
-            history.names = _names(self)
+            if wording is not None:
+                self._edits += (WordedEdit(wording, before, snapshot(self)),)
+            if (history := self._history) is not None and name in _EDITS:
+                by_name = {key: held(value) for key, value in keywords.items()}
+                call = Call(name, list(map(held, arguments)), by_name, held(body))
+                history.steps += [Additions.between(history.names, before), call]
+                history.names = _names(self)
             return result
 
         given = (*arguments, *keywords.values())

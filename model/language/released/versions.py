@@ -30,11 +30,10 @@ def is_recent(machine: Machine, kind: str, name: str) -> bool:
     return old is not None and all(each.name != name for each in getattr(old, kind))
 
 
-def earlier_spec_warning(subject: object, release: Release | None, advice: str) -> str:
-    """Tell the user that ``subject``, a file, has selected an earlier spec. ``release`` is None if it is not frozen."""
-    name = "gangproof 0.1" if release is Release.FIRST else "an earlier release"
-    parameter = " (legacy=true)" if release is Release.FIRST else ""
+def earlier_spec_warning(subject: object, release: str, advice: str) -> str:
+    """Tell the user that ``subject``, a file, has selected the spec of an earlier ``release``."""
+    parameter = " (legacy=true)" if release == Release.FIRST.value else ""
     return (
-        f"{subject} was written for the bundled spec of {name}, so this answer is about that spec{parameter}. "
-        f"A newer spec exists, and its answer may differ: {advice}."
+        f"{subject} was written for the bundled spec of gangproof {release}, so this answer is about that "
+        f"spec{parameter}. A newer spec exists, and its answer may differ: {advice}."
     )

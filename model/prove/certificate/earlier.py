@@ -34,19 +34,20 @@ def check_in_any_release(certified: Certified, machine: Machine, time_limit: flo
 
 
 def _check_earlier(certified: Certified, machine: Machine, time_limit: float | None) -> Checked | None:
-    for old, release in earlier_versions(machine):
-        if is_certificate_of(certified, old):
-            warning = earlier_spec_warning(certified.path, release, "prove it again")
-            return replace(check_certificate(certified, old, time_limit), warnings=(warning,))
     stated, today = certified.lineage, lineage_of(machine)
-    if stated and today and stated.changes == today.changes and stated.bundled != today.bundled:
+    is_of_frozen_release = stated is None or not stated.stamp.release
+    for old, release in earlier_versions(machine) if is_of_frozen_release else ():
+        if is_certificate_of(certified, old):
+            warning = earlier_spec_warning(certified.path, release.value, "prove it again")
+            return replace(check_certificate(certified, old, time_limit), warnings=(warning,))
+    if stated and today and stated.stamp.has_changes_of(today.stamp) and stated.bundled != today.bundled:
         return _check_lemmas(certified, machine, Deadline(time_limit))
     return None
 
 
 def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline) -> Checked:
     """Check the lemmas against today's spec. If they fail, that says nothing about the spec that they were made for."""
-    earlier = f"{certified.path} was written for the bundled spec of an earlier release"
+    earlier = f"{certified.path} was written for an earlier form of the bundled spec"
 
     def unknown(problem: str | None) -> Checked:
         text = f"{earlier}, and does not prove the newer spec; prove it again ({problem})"

@@ -10,6 +10,7 @@ from typing import Final
 
 from model.errors import FileError
 from model.language import Machine
+from model.language.lineage import Stamp
 from model.limits import LONGEST_K
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one_line, symbol, symbols_in, unquoted
@@ -20,7 +21,10 @@ LARGEST: Final = 16 * 2**20
 MAX_LEMMAS: Final = 10_000
 _NUMERAL = re.compile(r"0|[1-9][0-9]{0,18}")
 _LEMMA = re.compile(r"\|lemma ([1-9][0-9]*)\|")
-_LINEAGE = re.compile(r"^; Bundled spec (\w+), with the changes (\w+)\.$", re.MULTILINE)
+_LINEAGE = re.compile(
+    r"^; Bundled spec (\w+), with the changes (\w+)\.$" r"(?:\n; Their wording is (\w+), in gangproof (\S+)\.$)?",
+    re.MULTILINE,
+)
 _ONCE = (":gangproof-certificate", ":spec", ":k")
 _INFO = (*_ONCE, ":parameter", ":claim")
 
@@ -79,7 +83,7 @@ def read_certificate(path: Path) -> Certified:
         raise FileError(f"{path}:1: unsupported certificate version {version}; this gangproof reads version {VERSION}")
     if not _NUMERAL.fullmatch(k) or not 1 <= int(k) <= LONGEST_K:
         raise FileError(f"{path}:1: the induction depth must be from 1 to {LONGEST_K}, not {k}")
-    lineage = Lineage(*stated.groups()) if (stated := _LINEAGE.search(source)) else None
+    lineage = Lineage(stated[1], Stamp(*stated.groups("")[1:])) if (stated := _LINEAGE.search(source)) else None
     parameters, claims = tuple(found[":parameter"]), tuple(found[":claim"])
     return Certified(path, found[":spec"][0], parameters, claims, int(k), read, lineage)
 

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from model.language import Const, Machine
 from model.language.digest import digest
-from model.language.lineage import changes_digest
+from model.language.lineage import Stamp
 from model.lowering.ground import Node, parts
 from model.lowering.lower import Instance, Program
 from model.prove.certificate.cells import CellNames
@@ -29,14 +29,15 @@ class Lineage(NamedTuple):
     """Short digests of the bundled spec behind a machine, and of the user's changes to it."""
 
     bundled: str
-    changes: str
+    stamp: Stamp
 
 
 def lineage_of(machine: Machine) -> Lineage | None:
     """Return None if no bundled spec is behind ``machine``."""
-    if machine.bundled is None or (changes := changes_digest(machine)) is None:
+    if machine.bundled is None or (stamp := Stamp.of(machine)) is None:
         return None
-    return Lineage(digest(machine.bundled.machine.with_auxiliary())[:16], changes[:16])
+    short = Stamp(stamp.changes[:16], stamp.wording[:16], stamp.release)
+    return Lineage(digest(machine.bundled.machine.with_auxiliary())[:16], short)
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,7 +151,8 @@ class _Writer:
             "the states, steps and properties from the spec, and compares them. Comments are not checked.",
         ]
         if lineage := lineage_of(self.machine):
-            comments += ["", f"Bundled spec {lineage.bundled}, with the changes {lineage.changes}."]
+            comments += ["", f"Bundled spec {lineage.bundled}, with the changes {lineage.stamp.changes}."]
+            comments += [f"Their wording is {lineage.stamp.wording}, in gangproof {lineage.stamp.release}."]
         linear = is_linear(parts(self.roots))
         yield Part("the logic", ("set-logic", "QF_LIA" if linear else "QF_NIA"), tuple(comments))
         yield Part("the version", ("set-info", ":gangproof-certificate", quoted(VERSION)))

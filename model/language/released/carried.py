@@ -1,0 +1,75 @@
+"""The machine inside a checkpoint or a trace. With it, the file opens after the bundled spec has changed."""
+
+from __future__ import annotations
+
+import base64
+import json
+import zlib
+from collections.abc import Iterator
+from typing import Final, NotRequired, TypedDict
+
+from model.language.errors import SpecError
+from model.language.lineage import Stamp
+from model.language.machine import Machine
+from model.language.released.history import earlier_versions, with_warnings_of
+from model.language.released.versions import Release
+from model.language.serializing import from_nodes, to_nodes
+
+_MAX_BYTES: Final = 1 << 30
+
+
+class Carried(TypedDict):
+    """The fields of a `Stamp`, and in ``nodes`` the machine as compressed JSON."""
+
+    changes: str
+    wording: NotRequired[str]
+    release: NotRequired[str]
+    nodes: str
+
+
+class _CarriedMachine(Machine):
+    """It is written again as it was read, since it has lost its bundled spec."""
+
+    carried: Carried
+
+
+def pack_machine(machine: Machine) -> Carried | None:
+    """Return what a file of ``machine`` carries. A spec that is all the user's needs nothing."""
+    if isinstance(machine, _CarriedMachine):
+        return machine.carried
+    if (stamp := Stamp.of(machine)) is None:
+        return None
+    text = json.dumps(to_nodes(machine), separators=(",", ":"))
+    nodes = base64.b64encode(zlib.compress(text.encode())).decode()
+    return {"changes": stamp.changes, "wording": stamp.wording, "release": stamp.release, "nodes": nodes}
+
+
+def was_unpacked_from(machine: Machine, carried: Carried | None) -> bool:
+    """Return whether `stored_forms` made ``machine`` of ``carried``."""
+    return isinstance(machine, _CarriedMachine) and machine.carried == carried
+
+
+def stored_forms(today: Machine, carried: Carried | None) -> Iterator[tuple[Machine, str]]:
+    """Yield the earlier forms of ``today`` that a file with ``carried`` may be about, each with its release.
+
+    Raises ValueError if ``carried`` is damaged.
+    """
+    if carried and (old := _unpack(carried, today)):
+        yield old, str(carried.get("release", Release.THIRD.value))
+    if not carried or "release" not in carried:
+        for old, release in earlier_versions(today):
+            yield old, release.value
+
+
+def _unpack(carried: Carried, today: Machine) -> Machine | None:
+    try:
+        stamp = Stamp(carried["changes"], carried.get("wording", ""), carried.get("release", ""))
+        if not stamp.is_earlier_form_of(Stamp.of(today)):
+            return None
+        text = zlib.decompressobj().decompress(base64.b64decode(carried["nodes"]), _MAX_BYTES)
+        read = from_nodes(json.loads(text), today)
+    except (LookupError, TypeError, AttributeError, RecursionError, SpecError, zlib.error) as error:
+        raise ValueError(str(error)) from None
+    machine = _CarriedMachine(read.name)
+    vars(machine).update(vars(read), parameters=dict(today.parameters), carried=carried)
+    return with_warnings_of(today, machine)

@@ -1,0 +1,101 @@
+"""A later release may change a design in any way that keeps its names, and needs no new frozen copy."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.helpers.house.sources import PACKAGES, imported, modules
+from tests.helpers.paths import ROOT
+from tests.helpers.specs import stored_variations
+
+DATA = Path(__file__).parent / "data"
+ADDED = """
+    pauses = m.variable("pauses", App, range(2), init=0)
+
+    @m.action
+    def pause(a: App) -> None:
+        require(state[a] == AppState.NEW, pauses[a] == 0, any_(has_room(n) & (load(n) == 0) for n in Node))
+        state[a] = AppState.PAUSED
+        pauses[a] += 1
+
+    @m.always
+    def few_pauses() -> Expr:
+        return all_(pauses[a] <= 1 for a in App)
+
+    return m
+"""
+
+
+def rewrite(file, pattern, replacement):
+    text, count = re.subn(pattern, replacement, file.read_text(), count=1, flags=re.DOTALL)
+    assert count, f"{file.name} no longer has {pattern}; adapt this test"
+    file.write_text(text)
+
+
+def run(root, folder, *arguments):
+    environment = os.environ | {"PYTHONPATH": str(root)}
+    done = subprocess.run([sys.executable, *arguments], cwd=folder, env=environment, capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+def answers(root, folder, command):
+    return run(root, folder, "-P", stored_variations.__file__, command)
+
+
+def changed_copy(source, target):
+    for package in PACKAGES:
+        shutil.copytree(source / package, target / package)
+    return target / "specs" / "yunikorn" / "design.py"
+
+
+@pytest.fixture(scope="module")
+def present(tmp_path_factory):
+    """A release whose design no frozen copy has."""
+    root = tmp_path_factory.mktemp("present")
+    rewrite(changed_copy(ROOT, root), r"\n    return m\n", '\n    m.scalar("spare", bool, init=False)\n    return m\n')
+    return root
+
+
+@pytest.fixture(scope="module")
+def later(present, tmp_path_factory):
+    """It has a new state, variable, action and property, and rewrites a helper and a property that users edit."""
+    root = tmp_path_factory.mktemp("later")
+    design = changed_copy(present, root)
+    rewrite(design, r"    REJECTED = 6\n", r"\g<0>    PAUSED = 99\n")
+    rewrite(design, r"\n    return m\n", ADDED)
+    rewrite(design, r"def used\(.*?return ", r"\g<0>sum_(0 * asks[a] for a in App) + ")
+    rewrite(design, r"def accepted_runs_or_is_killed\(.*?AppState.KILLED", r"\g<0>, AppState.PAUSED")
+    rewrite(root / "gangproof" / "__init__.py", r'__version__ = ".*?"', '__version__ = "99.0.0"')
+    return root
+
+
+@pytest.mark.extended
+def test_files_of_the_present_release(present, later, tmp_path):
+    stored = answers(present, tmp_path, "store")
+    assert answers(later, tmp_path, "open") == stored
+
+
+@pytest.mark.extended
+def test_files_of_the_third_release(later, tmp_path):
+    folder = shutil.copytree(DATA / "v0.3", tmp_path / "stored")
+    assert answers(later, folder, "open") == json.loads((folder / "answers.json").read_text())
+
+
+@pytest.mark.extended
+def test_a_file_of_the_first_release(later):
+    command = "-m gangproof check yunikorn apps=3 size=2,3,1 --resume yunikorn.checkpoint --json"
+    assert run(later, DATA / "v0.1", *command.split())["distinct_states"] == 18_542
+
+
+def test_the_frozen_specs_import_no_live_spec():
+    frozen = [(path, text) for path, text in modules(ROOT, "specs") if path.parts[1] == "_released"]
+    names = {name for path, text in frozen for _, name in imported(path, text)}
+    assert "model.language" in names
+    assert [name for name in names if re.match(r"specs\.[a-z]", name)] == []
