@@ -25,7 +25,7 @@
 #   mutants          Check that every mutant violates its property
 #   lint             Run ruff and mypy
 #   format           Fix and format the code with ruff
-#   generated        Rewrite the JSON schemas and the API reference
+#   generated        Rewrite all derived tables, outputs, schemas and notebooks; ONLY=specs/ray selects by path
 #   notebooks        Run the notebooks and store their outputs
 #   small-scope      Recompute docs/designers/small-scope.md
 #   docs             Build the site in build/site and check its links
@@ -217,7 +217,7 @@ test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)
 	$(BIN)/python -m bench.live score $(RECORDING)
 
 notebooks: $(READY)
-	$(BIN)/python -m tests.helpers.notebooks.executed notebooks/*.ipynb
+	$(BIN)/python -m tests.helpers.generated ./notebooks/
 
 # Ray brings versions of its own of what it needs; 2.48 does not run with the protobuf of today.
 peer-ray: $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready
@@ -320,8 +320,7 @@ bench-place: $(READY)
 	$(BIN)/python bench/vector_packing.py --orlib
 
 generated: $(READY)
-	$(BIN)/python -m gangproof.render.answers.schemas
-	$(BIN)/python docs/site/api_reference.py
+	$(BIN)/python -m tests.helpers.generated $(ONLY) $(addprefix --max-states=,$(MAX_STATES))
 
 lint: $(READY)
 	$(BIN)/ruff check .

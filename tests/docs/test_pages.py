@@ -25,7 +25,9 @@ def test_every_command_prints_what_the_page_shows(page) -> None:
     assert commands
     outputs = run(steps, in_process=page.name != "README.md")
     for command, printed in zip(commands, outputs, strict=True):
-        assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"
+        assert steady(printed) == steady(command.printed), (
+            f"$ {command.line}\n{printed}\nIf this is right, run: make generated"
+        )
 
 
 def test_every_tutorial_and_how_to_has_an_example_that_is_run() -> None:

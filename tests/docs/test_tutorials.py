@@ -93,7 +93,7 @@ def test_a_changed_output_is_detected() -> None:
     printed = run(blocks(wrong))
     wanted = [step.printed for step in blocks(wrong) if isinstance(step, Command)]
     assert [steady(a) == steady(b) for a, b in zip(printed, wanted, strict=True)] == [False, True, True, True]
-    assert renewed(wrong) == DOCUMENT.replace("3.50", "1.25")
+    assert renewed(wrong) == DOCUMENT
 
 
 def test_a_block_appends_to_a_file() -> None:

@@ -81,7 +81,7 @@ def test_notebook_shows_what_is_stored(path: Path, shared_kernel) -> None:
     stored = nbformat.read(path, as_version=4)
     nbformat.validate(stored)
     for number, (now, before) in enumerate(zip(shown(executed(stored, shared_kernel)), shown(stored), strict=True), 1):
-        assert now == before, f"code cell {number}"
+        assert now == before, f"code cell {number}; if it is right, run: make generated ONLY={path.name}"
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.no_cover
     [pytest.param(spec, marks=pytest.mark.slow) if spec in ("yunikorn", "ray", "volcano") else spec for spec in SCOPES],
 )
 def test_the_editions_page_is_current(spec: str) -> None:
-    """Written anew by ``python -m tests.helpers.specs.edition_pages``."""
+    """Written anew by ``make generated``."""
     assert page(spec).read_text(encoding="utf-8") == written(spec)
 
 

@@ -128,4 +128,4 @@ def test_a_variation_that_outgrows_a_range_does_not_hold():
 def test_a_released_variation_may_still_name_a_variable_waiting():
     new = gangproof.vary("kubernetes", pods=2, nodes=2, misfits=0)
     new.scalar("waiting", bool, init=False)
-    assert explore(new).coverage.distinct_states == 1394
+    assert explore(new).coverage.distinct_states == explore(new.base).coverage.distinct_states

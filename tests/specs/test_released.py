@@ -118,7 +118,9 @@ def assert_unchanged(scope):
         )
 
     found = [f"{key}  ->  {text}" for key, text in differences(scope).items() if not is_corrected(key)]
-    assert not found, "\n".join(found)
+    assert not found, "\n".join(
+        [*found, "If this is deliberate, add it to CORRECTIONS in tests/specs/test_released.py"]
+    )
 
 
 @pytest.mark.extended

@@ -24,4 +24,5 @@ def test_a_variation_that_keeps_the_rules_holds(spec, parameters, change):
 def test_the_premise_of_an_added_property_need_not_occur(spec):
     released = {claim.name for claim in frozen_function(spec)().properties}
     added = [claim for claim in gangproof.machine(spec).properties if claim.name not in released]
-    assert [claim.name for claim in added if claim.must_apply and claim.kind is not PropertyKind.SOMETIMES] == []
+    required = [claim.name for claim in added if claim.must_apply and claim.kind is not PropertyKind.SOMETIMES]
+    assert required == [], f"add them to _ADDED_PROPERTIES in specs/{spec}/former.py"

@@ -8,6 +8,7 @@ import pytest
 
 from gangproof.cli import run
 from tests.helpers.gangproof.command_line import answer
+from tests.helpers.specs.derived import documented_refinement
 
 
 @pytest.mark.extended
@@ -16,8 +17,10 @@ def test_the_command_reports_a_refinement(capsys: pytest.CaptureFixture[str]) ->
     text = capsys.readouterr().out
     assert text.startswith(
         "HOLDS: volcano refines volcano_slice queues=2 jobs=2 size=3 minimum=2 capacity=3\n  drains=0\n"
-        "All 2,439 steps compared; 1,023 leave the slice unchanged. 1,700 states, 61 for\n  the slice.\n"
     )
+    states, seen, steps, stutters = documented_refinement("volcano", "capacity=3")
+    counts = f"All {steps} steps compared; {stutters} leave the slice unchanged. {states} states, {seen} for the slice."
+    assert counts in " ".join(text.split())
     assert re.search(r"^pop_job +pop_job$", text, re.MULTILINE)
     assert re.search(r"^tried +a job may be popped any number of times$", text, re.MULTILINE)
     assert run(["slice", "gang"]) == 2

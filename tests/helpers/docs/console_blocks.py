@@ -5,7 +5,7 @@ prints, standard output and errors together. A fenced ``python NAME.py`` block w
 ``python NAME.py FUNCTION`` replaces that function in it, and ``python NAME.py +`` appends to it. All
 blocks of a document run in order, in one shell and one empty directory with the repository's ``examples`` beside it.
 
-``python -m tests.helpers.docs.console_blocks README.md`` updates the outputs in the document.
+``make generated`` updates the outputs.
 """
 
 from __future__ import annotations
@@ -138,13 +138,17 @@ def _serve(script: str) -> None:
 
 
 def renewed(document: str) -> str:
-    """Return the document with current outputs."""
-    answers = iter(run(blocks(document), in_process=False))
+    """Return the document with current outputs. One that differs only in its times stays."""
+    answers = iter(run(blocks(document)))
+
+    def current(command: Command) -> str:
+        printed = _ended(next(answers))
+        return command.printed if steady(printed) == steady(command.printed) else printed
 
     def updated(block: re.Match[str]) -> str:
         if block["info"].strip() != "console":
             return block[0]
-        lines = [f"$ {command.line}\n{_ended(next(answers))}" for command in _commands(block["body"])]
+        lines = [f"$ {command.line}\n{current(command)}" for command in _commands(block["body"])]
         return "```console\n" + "".join(lines) + "```"
 
     return _BLOCK.sub(updated, document)
@@ -153,9 +157,3 @@ def renewed(document: str) -> str:
 def _ended(text: str) -> str:
     text = "\n".join(line.rstrip() for line in text.rstrip().splitlines())
     return text + "\n" if text else ""
-
-
-if __name__ == "__main__":
-    for name in sys.argv[1:]:
-        path = Path(name)
-        path.write_text(renewed(path.read_text(encoding="utf-8")), encoding="utf-8")

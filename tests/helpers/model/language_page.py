@@ -215,7 +215,3 @@ def _paragraph(text: str) -> str:
 
 def _first_line(word: object) -> str:
     return (inspect.getdoc(word) or "").splitlines()[0]
-
-
-if __name__ == "__main__":
-    PAGE.write_text(page(), encoding="utf-8")

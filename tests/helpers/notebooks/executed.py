@@ -1,14 +1,10 @@
-"""Runs a notebook from top to bottom.
-
-``python -m tests.helpers.notebooks.executed NOTEBOOK...`` updates the stored outputs.
-"""
+"""Runs a notebook from top to bottom. ``make generated`` updates the stored outputs."""
 
 from __future__ import annotations
 
 import copy
 import os
 import re
-import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -82,7 +78,7 @@ def shown(notebook: Any) -> list[list[Any]]:
     return cells
 
 
-if __name__ == "__main__":
-    for name in sys.argv[1:]:
-        with kernel() as running:
-            nbformat.write(executed(nbformat.read(name, as_version=4), running), name)
+def renewed(text: str) -> str:
+    """Return the text of a notebook with current outputs."""
+    with kernel() as running:
+        return nbformat.writes(executed(nbformat.reads(text, as_version=4), running)) + "\n"

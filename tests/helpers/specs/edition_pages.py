@@ -101,7 +101,7 @@ def written(spec: str) -> str:
         f"# {spec}: differences between editions",
         f"The tables list the properties that `gangproof check {spec}` answers differently by edition. A number "
         "is the\nlength of the shortest counterexample or witness. "
-        "`python -m tests.helpers.specs.edition_pages` writes this page.",
+        "`make generated` writes this page.",
     ]
     for scope in SCOPES[spec]:
         parts.append(_answers(scope, {e: explore(_load(spec, e, scope.of(e))) for e in names}))
@@ -139,8 +139,3 @@ def _answer(p: PropertyVerdict | None) -> str:
 def _table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
     lines = [head, ["---"] * len(head), *rows]
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
-
-
-if __name__ == "__main__":
-    for each in SCOPES:
-        page(each).write_text(written(each), encoding="utf-8")

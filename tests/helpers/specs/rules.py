@@ -38,10 +38,12 @@ class Rules:
     def assert_followed_or_left_out(self, rule: str) -> None:
         """Assert that the rule's row names exactly what cites it, or gives a reason why nothing does."""
         named = set(re.findall(r"`(\w+)`", self.rows[rule]))
-        assert named == self.cited[rule]
+        assert named == self.cited[rule], "run: make generated ONLY=reference.md"
         if not named:
             assert re.fullmatch(r"left out: .{20,}", self.rows[rule])
 
     def assert_every_action_cites_one(self) -> None:
         """No action is without a rule."""
-        assert {a.name for m in self.machines for a in m.actions} <= set().union(*self.cited.values())
+        actions = {action.name for machine in self.machines for action in machine.actions}
+        without = actions.difference(*self.cited.values())
+        assert not without, f"cite a rule such as ({self._letter}1) in the docstring of {without}, in design.py"

@@ -27,13 +27,12 @@ from specs.mutant import Mutant
 from specs.registry import SHIPPED, SLICED, mutants, slice_of
 from specs.volcano import Edition
 from specs.yunikorn import Queues, yunikorn
+from tests.helpers.specs.derived import REFINEMENT
 from tests.helpers.specs.edition_pages import CITED
 from tests.helpers.specs.tables import assert_same_counts, vacuous
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover
-
-ROW = re.compile(r"^\| (\(default\)|[a-z_]+=[^|]+) \| ([\d,]+) \| ([\d,]+) \| ([\d,]+) \| ([\d,]+) \|$", re.MULTILINE)
 
 
 def readme(spec: str) -> str:
@@ -41,7 +40,7 @@ def readme(spec: str) -> str:
     return (folder / "README.md").read_text(encoding="utf-8")
 
 
-ROWS = [pytest.param(spec, *row, id=f"{spec}-{row[0]}") for spec in SLICED for row in ROW.findall(readme(spec))]
+ROWS = [pytest.param(spec, *row, id=f"{spec}-{row[0]}") for spec in SLICED for row in REFINEMENT.findall(readme(spec))]
 # Together they have every variable and every action of which the slices speak.
 NAMED = {
     "yunikorn": ("", "policy=fair", "size=5"),
@@ -70,9 +69,9 @@ def test_every_step_is_one_of_the_slice(
 ) -> None:
     full, small = machines(spec, "" if scope == "(default)" else scope)
     report = compare(slice_of(spec), full, small)
-    assert report.first_bad is None, report.first_bad.text
+    assert report.first_bad is None, f"{report.first_bad.text}; edit specs/{spec}/slice/view.py"
     counts = (report.states, report.slice_states, report.steps, report.stutters)
-    assert tuple(f"{count:,}" for count in counts) == (states, seen, steps, stutters)
+    assert tuple(f"{count:,}" for count in counts) == (states, seen, steps, stutters), "run: make generated"
     if spec == "volcano":
         found = explore(full).coverage
         assert (report.states, report.steps) == (found.distinct_states, found.transitions)
