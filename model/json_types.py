@@ -166,6 +166,7 @@ class VerdictJson(SpecJson, TraceJson):
     actions: dict[str, int]
     never_fired: list[str]
     never_entered: list[str]
+    not_tested: list[str]
     coverage: CoverageJson | None
     vacuity: VacuityJson | None
     seconds: float

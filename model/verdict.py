@@ -175,6 +175,8 @@ class Verdict(Displayed):
     """The actions that are declared with ``must_fire=False``."""
     defaults: Mapping[str, Any] = field(default_factory=dict, kw_only=True, repr=False, compare=False)
     """The default of each of ``parameters``."""
+    added: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False, compare=False)
+    """The properties that need no case only because an earlier release lacked them."""
     selected: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties that the option ``only`` asked for."""
     left_out: tuple[PropertyVerdict, ...] = field(default=(), kw_only=True, repr=False)
@@ -208,16 +210,25 @@ class Verdict(Displayed):
         return changed(self.parameters, self.defaults)
 
     @property
+    def not_tested(self) -> tuple[str, ...]:
+        """The properties that would be VACUOUS, had they not been added after variations were written."""
+        caseless = (result.name for result in self.properties if result.how == DOES_NOT_APPLY)
+        return tuple(name for name in caseless if name in self.added)
+
+    @property
     def little_checked(self) -> str:
-        """A caution if most properties, or any that ``only`` names, hold merely because they have no case."""
+        """A caution if properties hold merely because they have no case: most, selected ones, or `not_tested`."""
+        names = ", ".join(name for name in self.not_tested if name not in self.selected)
+        untested = f"Not tested, because no run reaches a case: {names}." if names else ""
         caseless = [p.name for p in self.properties if p.outcome is Outcome.HOLDS and p.how == DOES_NOT_APPLY]
         if named := [name for name in caseless if name in self.selected]:
             subject = ", ".join(named)
         elif 2 * len(caseless) > len(self.properties):
             subject = f"{len(caseless)} of the {len(self.properties)} properties"
         else:
-            return ""
-        return f"Little was checked: with these parameters, no run reaches a case of {subject}. Try other sizes."
+            return untested
+        little = f"Little was checked: with these parameters, no run reaches a case of {subject}. Try other sizes."
+        return f"{little} {untested}".strip()
 
     @property
     def never_fired(self) -> tuple[str, ...]:
@@ -289,6 +300,7 @@ class Verdict(Displayed):
             "actions": dict(self.coverage.actions),
             "never_fired": list(self.never_fired) if self.coverage.complete else [],
             "never_entered": list(map(str, self.never_entered or ())),
+            "not_tested": list(self.not_tested),
             "coverage": None if self.unseen is None else self.unseen.to_json(),
             "vacuity": None if self.vacuity is None else self.vacuity.to_json(),
             "seconds": round(self.coverage.seconds, 3),

@@ -229,6 +229,7 @@ class Exploration:
             coverage,
             warnings,
             need_not_fire=excused,
+            added=machine._added,
             defaults=machine.defaults,
         )
 
@@ -243,7 +244,8 @@ class Exploration:
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
             return self._undecided(p.name, p.kind.value) or self._liveness.verdict(p)
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
-        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), p.must_apply)
+        must_apply = self.program.machine._needs_a_case(p)
+        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), must_apply)
 
     def _universal(
         self, name: str, kind: str, event: EventKind, premises: list[tuple[int, Expr]], must_apply: bool = True

@@ -78,6 +78,8 @@ class Machine(DataDeclarations, Displayed):
     """Calls the spec's function again, on the bundled specs of a release or on today's. None if the call fails."""
     bundled: Bundled | None = field(default=None, init=False)
     """The bundled spec behind this machine, before the user's changes."""
+    _added: frozenset[str] = field(default=frozenset(), init=False)
+    """Bundled properties that a release lacked. A variation may leave them without a case, and is then told so."""
     _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
@@ -543,6 +545,10 @@ class Machine(DataDeclarations, Displayed):
         self._set_expected(self._names_of(parts), True)
         return self
 
+    def _needs_a_case(self, claim: Property) -> bool:
+        """Return whether ``claim`` is vacuous if its premise never occurs."""
+        return claim.must_apply
+
     def _names_of(self, parts: Sequence[Callable[..., Any] | Action | str]) -> list[str]:
         closed("a change")
         known = [*(action.name for action in self.actions), *(claim.name for claim in self._claims())]
@@ -554,6 +560,7 @@ class Machine(DataDeclarations, Displayed):
 
     def _set_expected(self, names: Collection[str], is_expected: bool) -> None:
         self._set_must_fire(names, is_expected)
+        self._added = self._added.difference(names)
         claims = [*self.properties, *self.omitted_goals]
         claims = [replace(claim, must_apply=is_expected) if claim.name in names else claim for claim in claims]
         omitted = [claim for claim in claims if claim.kind is PropertyKind.SOMETIMES and not claim.must_apply]

@@ -58,6 +58,7 @@ class Judge:
         states = self.verdict.coverage.distinct_states
         try:
             machine = mutant.applied_to(self._machine)
+            machine._added = frozenset()  # a mutant was not written for an earlier release
             machine.properties = [claim for claim in machine.properties if claim.name in self.catchers]
             explored = self._explore(machine, _QUICK_FACTOR * states)
             if not explored.search.complete and not self._failed_properties(explored.verdict):

@@ -62,7 +62,9 @@ def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
             m = spec(*arguments, **keywords) if release is None else _frozen(spec, given, release)
         finally:
             _IS_BUILDING.reset(token)
-        if not is_design:
+        if is_design:
+            m._added = _added_properties(spec, m)
+        else:
             m.origin = m.origin or functools.partial(spec, *arguments, **keywords)
         m.rebuild = functools.partial(rebuild, functools.partial(build, *arguments, **keywords))
         if isinstance(m, Variation):
@@ -71,6 +73,13 @@ def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
         return m
 
     return checked_parameters(build)
+
+
+def _added_properties(design: Callable[..., Machine], machine: Machine) -> frozenset[str]:
+    """Return those that the first release of ``design`` lacked. Each is a local function, so nothing is built."""
+    code = inspect.unwrap(_function_in(Release.THIRD, design)).__code__
+    expected = frozenset(claim.name for claim in machine.properties if claim.must_apply)
+    return expected.difference(code.co_varnames, code.co_cellvars)
 
 
 def _file_of(spec: Callable[..., Machine]) -> Path:

@@ -120,7 +120,7 @@ class Liveness:
         if worst is not None:
             return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _describe(worst), worst.trace, _note(worst, doubts))
         if p.trigger is not None and not triggered:
-            if not p.must_apply:
+            if not self._machine._needs_a_case(p):
                 return PropertyVerdict(p.name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
             how = f"premise never true: {premise_text(self._machine, p.premises[0])}"
             return PropertyVerdict(p.name, kind, Outcome.VACUOUS, how)

@@ -39,9 +39,12 @@ def keep_former(machine: Machine, *, state: object = None, guards: Mapping[str, 
 def excuse_added(machine: Machine, names: Collection[str]) -> None:
     """Excuse the properties ``names``, which a release did not have. Those that ``machine`` lacks are skipped.
 
-    A variation that removes an action also removes the properties that need it, but it cannot name later ones.
+    A variation that removes an action also removes the properties that need it, but it cannot name later ones. A
+    verdict names those that were not tested, unless the spec has excused them itself.
     """
+    expected = {claim.name for claim in machine.properties if claim.name in names and claim.must_apply}
     machine.excuse(*(claim.name for claim in machine.properties if claim.name in names))
+    machine._added |= expected
 
 
 def call_helper(machine: Machine, helper: Callable[..., Any], *arguments: object) -> Any:

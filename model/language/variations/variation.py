@@ -16,6 +16,7 @@ from model.language.errors import Location, SpecError, definition, where
 from model.language.expressions import Expr, Operand
 from model.language.fairness import Fairness, check_fairness
 from model.language.machine import Action, Machine
+from model.language.marks import is_bundled
 from model.language.mutation import Edit
 from model.language.properties import Property
 from model.language.released.history import History, keeps_history
@@ -331,6 +332,9 @@ class Variation(Machine):
         """Let one or several liveness properties assume this fairness, and no other."""
         assumed = check_fairness(fairness, self, "leads_to", where())
         return self._edit_claims(properties, lambda old: with_fairness(old, assumed), is_additive=False)
+
+    def _needs_a_case(self, claim: Property) -> bool:
+        return claim.must_apply and not (claim.name in self._added and is_bundled(claim.at))
 
     def _edit_claims(self, names: Names, change: Callable[[Property], Property], *, is_additive: bool = True) -> Self:
         closed("a change")
