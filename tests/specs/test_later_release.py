@@ -27,8 +27,6 @@ ADDED = """
     @m.always
     def few_pauses() -> Expr:
         return all_(pauses[a] <= 1 for a in App)
-
-    return m
 """
 
 
@@ -69,7 +67,7 @@ def later(present, tmp_path_factory):
     root = tmp_path_factory.mktemp("later")
     design = changed_copy(present, root)
     rewrite(design, r"    REJECTED = 6\n", r"\g<0>    PAUSED = 99\n")
-    rewrite(design, r"\n    return m\n", ADDED)
+    rewrite(design, r"(?=\n    @m.always\n)", ADDED)
     rewrite(design, r"def used\(.*?return ", r"\g<0>sum_(0 * asks[a] for a in App) + ")
     rewrite(design, r"def accepted_runs_or_is_killed\(.*?AppState.KILLED", r"\g<0>, AppState.PAUSED")
     rewrite(root / "gangproof" / "__init__.py", r'__version__ = ".*?"', '__version__ = "99.0.0"')
