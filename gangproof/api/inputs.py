@@ -34,7 +34,9 @@ _RAY_KEY = re.compile(
     r'(?s:.*?)"(gangs|requests|instances|constraints)"\s*:\s*\[',
     re.MULTILINE,
 )
-_LAUNCHER_KEY = re.compile(r"^available_node_types:", re.MULTILINE)
+_LAUNCHER_KEY = re.compile(
+    r"^available_node_types:|^provider:.*(?:\n(?:[ #].*)?)*?\b(?:head_ip|coordinator_address):", re.MULTILINE
+)
 _KUBERNETES_NODE = re.compile(r"""\bkind"?\s*:\s*["']?Node(List)?\b""")
 _OTHER_KEY = re.compile(
     r'"(\$schema|apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE

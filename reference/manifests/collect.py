@@ -24,6 +24,8 @@ from reference.manifests.native.read import MARK, read_native
 from reference.manifests.scheduler_names import rename_schedulers
 from reference.manifests.skipped_kinds import SkippedKinds
 from reference.manifests.systems import QUEUE_SYSTEMS
+from reference.manifests.volcano.configuration import OVERRIDE, volcano_values
+from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.workloads.app_wrapper import wrapped_groups
 from reference.manifests.yunikorn.dump import read_dump_node
@@ -73,6 +75,7 @@ class Collection(Contents):
         self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
         self._skipped_kinds = SkippedKinds(self.index)
         self._fragments: list[Field] = []
+        self._volcano_fragments: list[Field] = []
         self._events: Field | None = None
         self._groups: dict[str, list[str]] = {}
         for group, kind in known_kinds():
@@ -147,11 +150,23 @@ class Collection(Contents):
                 self.configs += embedded_yaml(text)
             else:
                 self._fragments.append(text)
+        elif values := volcano_values(root):
+            self._add_volcano_values(values, is_named)
         elif content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content or is_kueue_configuration(root):
             self.scheduler_configs.append(root)
         else:
             return False
         return True
+
+    def _add_volcano_values(self, values: Field, is_named: bool) -> None:
+        text = at(values, "custom", OVERRIDE)
+        if text is None or text.value == "":
+            hint = "pass the output of `helm template`, or the chart's volcano-scheduler.conf"
+            self.notices.add(values, f"these values of Volcano's chart do not set custom.{OVERRIDE}: {hint}")
+        elif is_named:
+            self.scheduler_configs += embedded_yaml(text)
+        else:
+            self._volcano_fragments.append(text)
 
     def _add_objects(self, root: Field, is_named: bool) -> None:
         """Add a Kubernetes object, or the items of a list."""
@@ -164,7 +179,7 @@ class Collection(Contents):
             self._events = root
 
     def finish(self) -> None:
-        """Report the skipped kinds, unwrap PodGroups, and use a lone queues.yaml fragment if there is no other."""
+        """Report the skipped kinds, unwrap PodGroups, and use the configurations in the Helm values of a folder."""
         self._skipped_kinds.report()
         rename_schedulers(self.index)
         karpenter.note_pools(self.index)
@@ -172,11 +187,17 @@ class Collection(Contents):
             self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
             self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO, effects=Effect.ASSUMES))
-        for each in self._fragments:
-            if len(self._fragments) == 1 and not self.configs and not self.config_maps and "{{" not in each.string():
-                self.configs += embedded_yaml(each)
-            else:
-                self.notices.add(each, "skipping this queues.yaml: name its file to use it")
+        self.configs += self._lone_fragment(self._fragments, KEY, has_other=bool(self.configs or self.config_maps))
+        if fragments := self._volcano_fragments:
+            self.scheduler_configs += self._lone_fragment(fragments, OVERRIDE, has_other=VOLCANO.is_configured(self))
+
+    def _lone_fragment(self, fragments: Sequence[Field], name: str, *, has_other: bool) -> list[Field]:
+        """A folder may have values for several clusters, so they count only if there is no other configuration."""
+        if len(fragments) == 1 and not has_other and "{{" not in fragments[0].string():
+            return embedded_yaml(fragments[0])
+        for fragment in fragments:
+            self.notices.add(fragment, f"skipping this {name}: name its file to use it")
+        return []
 
     def _read_list_metadata(self, root: Field) -> None:
         metadata = root.get("metadata")

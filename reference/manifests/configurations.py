@@ -10,7 +10,7 @@ from reference.cluster import Caveat, Cluster, Effect
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.settings.volcano import TIER_LABEL, VolcanoSettings
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.errors import InputError, sample
+from reference.errors import InputError, sample, series
 from reference.manifests.assembly.claims import VOLCANO_SWITCHES
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection
@@ -93,9 +93,10 @@ class Replacement:
 
     def __init__(self, path: Path | str, system: System) -> None:
         self._file = str(path)
+        self._row = f"{system.value}:config={path}"
         self._contents = Collection()
         with Progress() as progress:
-            read_files(find_files([path]), self._contents, progress)
+            read_files(find_files([path], with_output=True), self._contents, progress)
         # kube-scheduler places the pods that Kueue admits.
         usable = {system, System.KUBERNETES} if system is System.KUEUE else {system}
         self._systems = [each for each in systems_with_settings(self._contents) if each in usable]
@@ -177,7 +178,31 @@ class Replacement:
             profile = new.kubernetes.profile
             kubernetes = replace(old.kubernetes or KubernetesSettings(), profile=profile, is_configured=True)
             return replace(cluster, settings=replace(old, kubernetes=kubernetes))
-        raise InputError("these settings do not apply: no profile is for default-scheduler", "", self._file)
+        raise InputError(self._without_profile([DEFAULT_SCHEDULER]), "", self._file)
+
+    def note_missing_profiles(self, cluster: Cluster, contents: Contents) -> Cluster:
+        """Add a caveat if the file configures kube-scheduler, but not under the name that the waiting pods ask for."""
+        if System.KUBERNETES not in self._systems or System.KUBERNETES not in _configured_systems(self._contents):
+            return cluster
+        pods = (pod for members in contents.members.values() for pod in members if pod.is_waiting)
+        wanted = {pod.scheduler or DEFAULT_SCHEDULER for pod in pods} or {DEFAULT_SCHEDULER}
+        if not (missing := wanted - self._profiles()):
+            return cluster
+        text = self._without_profile(sorted(missing))
+        if missing == wanted:
+            text += ", so it runs with the stock profile"
+        contents.notices.add_general(text, self._file)
+        caveat = Caveat(SCHEDULER_CONFIGURATION, text, effects=Effect.ASSUMES)
+        return replace(cluster, caveats=(*cluster.caveats, caveat))
+
+    def _profiles(self) -> set[str]:
+        return profile_names(self._contents) or {DEFAULT_SCHEDULER}
+
+    def _without_profile(self, missing: list[str]) -> str:
+        return (
+            f"{self._row} has no profile for {series(missing)}, which the waiting pods ask for "
+            f"(it has {series(sorted(self._profiles()))})"
+        )
 
     def is_read_into(self, cluster: Cluster, contents: Contents) -> bool:
         """Return whether the reader has used what ``apply_to_contents`` gave it."""

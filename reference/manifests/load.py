@@ -86,6 +86,8 @@ def load(
             )
         if replacement and not replacement.is_read_into(cluster, collection):
             cluster = replacement.apply_to_cluster(cluster)
+        elif replacement:
+            cluster = replacement.note_missing_profiles(cluster, collection)
         if require_nodes and not cluster.nodes:
             raise ManifestError("the input has no nodes: add the output of `kubectl get nodes -o yaml`", "", first)
         if require_applications and not cluster.applications:

@@ -9,6 +9,7 @@ from typing import Final
 
 from reference.cluster import Caveat, Effect
 from reference.errors import sample
+from reference.manifests.admission_policies import POLICY_KINDS
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
 from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError
@@ -20,13 +21,15 @@ from reference.parsing.reading import format_of_bytes, read_documents
 _KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
 _ELEMENT_KIND: Final = re.compile(rb"^  kind: (\w+)", re.MULTILINE)
 _INPUT_KEY: Final = re.compile(
-    rb"""^(items:\s*-|partitions:|tiers:)|"(partition|gangproof|nodeID|applicationID|queuename)"\s*:"""
+    rb"""^(items:\s*-|partitions:|tiers:|apiVersion: *config\.kueue)"""
+    rb"""|"(partition|gangproof|nodeID|applicationID|queuename)"\s*:"""
     rb"""|"(partitions|tiers)"\s*:\s*\[|"items"\s*:\s*\[\s*\{\s*"(apiVersion|kind|metadata)\x22""",
     re.MULTILINE,
 )
 _MANIFEST_START: Final = re.compile(rb"""\A\s*[\[{]|^(- )?["']?(apiVersion|kind|metadata)["']?\s*:""", re.MULTILINE)
 _FOREIGN: Final = re.compile(rb"^(AWSTemplateFormatVersion|Resources|site_name|services|stages|jobs):", re.MULTILINE)
 """The files of CloudFormation, MkDocs, Compose and CI systems, which often have custom tags."""
+_CONFIGURING_VALUES: Final = re.compile(rb"""^ +(scheduler_config_override|queues\.yaml): *[|>"']""", re.MULTILINE)
 _NOT_OBJECTS: Final = {
     re.compile(rb"\s*(NAME(SPACE)?  +[A-Z]|Name:  +\S+\r?\n(Namespace|Roles|Labels):  )"): (
         "this is a table or a description from kubectl; use `kubectl get -o yaml`"
@@ -55,7 +58,7 @@ class _Reader:
     def __init__(self, collection: Collection, folders: Folders, progress: Progress) -> None:
         self._collection, self._notices = collection, collection.notices
         self._folders, self._progress = folders, progress
-        self._kinds = {SCHEDULER_CONFIGURATION, "List", *(kind for _, kind in known_kinds())}
+        self._kinds = {SCHEDULER_CONFIGURATION, "List", *POLICY_KINDS, *(kind for _, kind in known_kinds())}
         self._skipped: dict[Unrendered, list[str]] = {}
         self._relevant: set[Unrendered] = set()
 
@@ -81,7 +84,8 @@ class _Reader:
     def _read(self, path: Path, data: bytes, is_named: bool) -> bool:
         file = str(path)
         if not is_named and (why := self._folders.classify(path, data)):
-            return self._skip(file, data, why)
+            if not (why is Unrendered.HELM_CHART and _CONFIGURING_VALUES.search(data)):
+                return self._skip(file, data, why)
         for pattern, message in _NOT_OBJECTS.items():
             if pattern.match(data):
                 if is_named:
@@ -90,8 +94,9 @@ class _Reader:
                     Caveat("skipped files", f"skipping {path.name}: {message}", effects=Effect.ASSUMES), file
                 )
                 return False
-        if not is_named and not has_input_suffix(path.name):
-            return self._skip_output(path, data)
+        if not is_named and not has_input_suffix(path.name) and not self._may_matter(data):
+            self._notices.add_general(f"skipping {path.name}, which has no objects that are read", file)
+            return False
         if format_of_bytes(path, data) == "csv":
             is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may have any encoding
             return self._read_table(file, decode(data, file) if is_ours else "", is_named)
@@ -113,14 +118,6 @@ class _Reader:
         for root in roots:
             self._collection.add_document(root, is_named)
         return True
-
-    def _skip_output(self, path: Path, data: bytes) -> bool:
-        if self._may_matter(data):
-            text = f"skipping {path.name} because of its suffix: name the file to read it"
-            self._notices.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES), str(path))
-        else:
-            self._notices.add_general(f"skipping {path.name}, which has no objects that are read", str(path))
-        return False
 
     def _skip_unreadable(self, path: Path, why: str, may_matter: bool = True) -> bool:
         self._notices.add_general(f"skipping a file that does not parse: {why}")

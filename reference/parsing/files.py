@@ -22,12 +22,16 @@ SUFFIXES: Final = (".yaml", ".yml", ".json", ".csv", ".yaml.gz", ".yml.gz", ".js
 STDIN: Final = Path("-")
 LOG_START: Final = b"==== START logs for "
 
-_TEXT_SUFFIXES: Final = (".txt", ".out", "")
-_COMMAND_OUTPUT: Final = re.compile(
-    rb"""^=+ (Autoscaler status|List): |\A\s*(---\s+|\{\s*")?(apiVersion|kind)"?:|\A\s*NAME(SPACE)?  +[A-Z]""",
+_TEXT_SUFFIXES: Final = (".txt", ".out", ".conf", ".config", ".cfg", "")
+_INPUT_START: Final = re.compile(
+    rb"""^=+ (Autoscaler status|List): |\A(?:\s|#.*\n)*+(---\s+|\{\s*")?(apiVersion|kind)"?:"""
+    rb"""|\A\s*NAME(SPACE)?  +[A-Z]"""
+    rb"""|\A(?:\s|#.*\n|---)*+(\{\s*")?(actions|tiers|configurations|metrics|partitions)"?:""",
     re.MULTILINE,
 )
-"""The start of what ``ray status``, ``ray list`` and ``kubectl get`` print."""
+"""The start of what ``ray status``, ``ray list`` and ``kubectl get`` print, or of a scheduler's configuration."""
+_HEAD_BYTES: Final = 4096
+"""Enough to see past a licence header."""
 _SMALL_BYTES: Final = 2**24
 _ENCODINGS: Final = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
@@ -50,7 +54,7 @@ def find_files(paths: Sequence[Path | str], *, with_output: bool = False) -> lis
     """Return each file once, with whether the user named it. Raise ManifestError.
 
     Directories and named archives are searched recursively, in sorted order. Hidden entries are skipped.
-    ``with_output`` also finds the text files that hold the output of Ray's commands or of kubectl.
+    ``with_output`` also finds the text files that hold a configuration, or the output of Ray or kubectl.
     """
     found: dict[Path, tuple[Path, bool]] = {}
     for path in map(Path, paths):
@@ -97,7 +101,7 @@ def _files_in(folder: Path, with_output: bool) -> list[Path]:
     else:
         # Each wanted member is held in memory, and one without a suffix may be a large program.
         files = members(folder, lambda name: is_wanted(name) and bool(Path(name).suffix))
-    return [file for file in files if has_input_suffix(file.name) or _is_command_output(file)]
+    return [file for file in files if has_input_suffix(file.name) or _starts_like_input(file)]
 
 
 def _may_be_output(name: str) -> bool:
@@ -105,16 +109,16 @@ def _may_be_output(name: str) -> bool:
     return Path(name).suffix.lower() in _TEXT_SUFFIXES and Path(name).name != "logs.txt"
 
 
-def _is_command_output(file: Path) -> bool:
+def _starts_like_input(file: Path) -> bool:
     head = b""
     if isinstance(file, Member):
-        head = file.content[:1024]
+        head = file.content[:_HEAD_BYTES]
     elif file.is_file():
         with contextlib.suppress(OSError), file.open("rb") as stream:
-            head = stream.read(1024)
+            head = stream.read(_HEAD_BYTES)
     with contextlib.suppress(ManifestError):
         head = _as_utf8(head, str(file))
-    return _COMMAND_OUTPUT.search(head) is not None
+    return _INPUT_START.search(head) is not None
 
 
 def _walk(directory: Path, is_wanted: Callable[[str], bool]) -> list[Path]:

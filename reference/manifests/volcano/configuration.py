@@ -47,6 +47,22 @@ _TRUTH: Final = {
     **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
 }
 _LARGEST: Final = 2**63
+OVERRIDE: Final = "scheduler_config_override"
+"""The key under ``custom``, in the values of Volcano's Helm chart, that replaces volcano-scheduler.conf."""
+
+
+def volcano_values(root: Field) -> Field | None:
+    """Return the values of Volcano's Helm chart, if the document has them. Those of a subchart are under its name."""
+    if not isinstance(root.value, dict) or "kind" in root.value:
+        return None
+    for values in filter(None, (root, root.get("volcano"))):
+        if not isinstance(values.value, dict):
+            continue
+        sections = (values.peek("basic"), values.peek("custom"))
+        keys = (str(key) for section in sections if isinstance(section, dict) for key in section)
+        if any(key.startswith(("scheduler_", "admission_", "image_tag_version")) for key in keys):
+            return values
+    return None
 
 
 def scheduler_conf(config_map: Field) -> Field | None:

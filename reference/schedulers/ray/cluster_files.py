@@ -72,6 +72,10 @@ _TPUS: Final = {
 }
 """The generation and the cores per chip of each GKE accelerator."""
 _EMBEDDED: Final = {"RayJob": "rayClusterSpec", "RayService": "rayClusterConfig"}
+_LOCAL_NEEDS_STATUS: Final = (
+    "the local provider does not state the resources of its machines: "
+    "run `ray status -v > status.txt` on the head node, and pass status.txt too"
+)
 _EXPECTED: Final = "a RayCluster (kind), a cluster YAML (available_node_types) or the JSON of a request"
 
 
@@ -109,6 +113,8 @@ class RayFiles:
     prices: Field | None = None
     is_cluster_replaced: bool = False
     """Whether ``cluster`` takes the place of the one in the other files."""
+    local: Field | None = None
+    """A cluster YAML with the local provider. It lists machines, whose resources only a running Ray knows."""
 
     @property
     def release(self) -> str:
@@ -174,12 +180,34 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES, co
     for text, file in statuses:
         if found.cluster is None:
             status = read_status(text, file, None, "", found.notices)
-            found.cluster = _Reader(arithmetic, found.notices).fixed_cluster(status)
+            found.cluster = _Reader(arithmetic, found.notices).fixed_cluster(status, found.local)
             _take(status, found, arithmetic)
             continue
         head = found.cluster.instances[0].node_type
         _take(read_status(text, file, found.cluster.node_types, head, found.notices), found, arithmetic)
+    if found.local and not _knows_nodes(found):
+        raise found.local.need("provider", "a provider").invalid(_LOCAL_NEEDS_STATUS)
     return found
+
+
+def _knows_nodes(found: RayFiles) -> bool:
+    return bool(
+        "cluster" in found.parts or found.cluster or found.tables.rows or (found.request and is_snapshot(found.request))
+    )
+
+
+def _is_local(root: Field) -> bool:
+    provider = root.mapping().get("provider")
+    return isinstance(provider, dict) and provider.get("type") == "local" and not root.peek("available_node_types")
+
+
+def _local_size(local: Field) -> int:
+    """Return how many nodes the local provider may use. With a coordinator, it has no list of machines."""
+    provider = local.need("provider", "a provider")
+    if provider.get("coordinator_address") is not None:
+        return 1 + _count(local.need("max_workers", "the number of workers"))
+    machines = len(provider.list_of("worker_ips"))
+    return 1 + min(local.optional("max_workers", _count, machines), machines)
 
 
 def _take_file(path: Path, text: str, found: RayFiles, arithmetic: Arithmetic, *, is_named: bool) -> None:
@@ -200,7 +228,7 @@ def _is_input(root: Field) -> bool:
     if not isinstance(root.value, dict):
         return False
     marks = {SNAPSHOT, "kind", "available_node_types", PRICES, *REQUEST_KEYS}
-    return not marks.isdisjoint(root.value) or is_snapshot(root)
+    return not marks.isdisjoint(root.value) or is_snapshot(root) or _is_local(root)
 
 
 def _items(root: Field) -> list[Field]:
@@ -226,6 +254,8 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
             if not found.tables.take(table):
                 raise table.error("rows with an ID and a state")
         _take(root.need("status", "the state of the GCS"), found, arithmetic)
+    elif _is_local(root):
+        found.local = root
     elif members.get("kind") == "RayCluster" or "available_node_types" in members:
         if found.is_cluster_replaced:
             return
@@ -251,7 +281,7 @@ class _Reader:
     def __init__(self, arithmetic: Arithmetic, notices: Notices) -> None:
         self._arithmetic, self._notices = arithmetic, notices
 
-    def fixed_cluster(self, status: Field) -> RayNodes:
+    def fixed_cluster(self, status: Field, local: Field | None = None) -> RayNodes:
         """Return the nodes of ``ray status -v`` as a cluster that cannot grow."""
         listed = status.list_of("instances")
         if not listed:
@@ -262,13 +292,15 @@ class _Reader:
         for each in listed:
             name = each.need("type", "a node type").string()
             if (total := each.get("total")) is None:
-                raise each.error(
-                    "a RayCluster or cluster YAML beside it", "a pending node, whose resources are not shown"
-                )
+                wanted = "a status after the node has joined" if local else "a RayCluster or cluster YAML beside it"
+                raise each.error(wanted, "a pending node, whose resources are not shown")
             count = types[name].max_workers + 1 if name in types else 1
             types[name] = NodeTypeConfig(name, self._amounts(total), count, count)
         text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
-        self._notices.general_caveat(Caveat("fixed size", text), status.document.file)
+        if local:
+            text = f"the local provider may use {_local_size(local)} nodes, but only {len(listed)} are known"
+        if local is None or len(listed) < _local_size(local):
+            self._notices.general_caveat(Caveat("fixed size", text), status.document.file)
         instances = tuple(self._node(kind, number) for kind in types.values() for number in range(kind.max_workers))
         return RayNodes(types, len(listed), 300.0, instances, status, autoscales=False, is_inferred=True)
 

@@ -87,3 +87,9 @@ def test_a_reader_of_kubernetes_names_the_output_that_it_skips(folder):
     assert {"status.txt", "pods.txt"} <= {word.rstrip(",") for each in loaded.warnings for word in each.text.split()}
     assert "notes.txt" not in str(loaded.warnings)
     assert [caveat for caveat in loaded.cluster.caveats if "pods.txt" in caveat.text]
+
+
+@pytest.mark.parametrize(("workers", "outlook"), [([], "never"), (["unused"], "unknown")])
+def test_a_local_cluster_has_a_fixed_size_once_all_its_machines_run(workers, outlook, folder):
+    (folder / "cluster.yaml").write_text(f"provider: {{type: local, head_ip: head, worker_ips: {workers}}}\n")
+    assert [gang.outlook.value for gang in gangproof.explain_pending(folder).pending] == [outlook]
