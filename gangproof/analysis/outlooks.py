@@ -302,7 +302,7 @@ class Outlooks:
             if doubt := self._support.against_refusal(name, cause, is_hopeless=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
             ending = advice.end_of_wait(self._timers_of(name), self._first[name].definition.style)
-            if ending and name not in answer.after_timeouts:
+            if ending and name not in (*answer.after_timeouts, *self._model.overdue):
                 answer = replace(answer, advice=f"{answer.advice} {ending}", times_out=True)
         for each in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
             if outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
@@ -433,6 +433,8 @@ class Outlooks:
         if not fired and name in timers and holders(self._model, bad)[1:]:  # a timeout ends the deadlock
             fired = (min(timers.values(), key=lambda each: (each.remaining, each.gang)).gang,)
         fired = fired or blockers.timeouts_if_served_first(name, bad)
+        if self._model.overdue.intersection(fired):
+            fired = ()
         text = f"{advice.capitalised(blockers.in_words(name, bad, cause))}."
         if not fired or name not in starts.decided:
             return replace(self._refused(name, Outlook.STUCK, text), after_timeouts=fired)

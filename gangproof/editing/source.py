@@ -102,7 +102,7 @@ class Documents:
     ) -> Documents:
         """Return the input after changes, and with ``more`` documents. Raises InputError and NotEditable."""
         collection, named = Collection(), self.collection.named_files
-        collection.refused_pod_sets |= self.collection.refused_pod_sets
+        collection.continue_from(self.collection)
         documents = edited(self.collection.documents, self.with_released_quota(edits))
         last = {root.document.file: root for root in documents}
         with collector_paused():
@@ -152,7 +152,7 @@ class Source(Documents):
 
     def reloaded(self, texts: Mapping[Path, str]) -> Cluster | None:
         """Load a copy of the input in which these files have new texts. Return None if some input is a pipe."""
-        files = [file for file, _ in find_files([str(each) for each in self.paths])]
+        files = [file for file, _ in find_files([str(each) for each in self.paths], with_output=True)]
         if not all(file.is_file() for file in files):
             return None
         with tempfile.TemporaryDirectory(prefix="gangproof-fix-") as folder:
@@ -168,5 +168,5 @@ class Source(Documents):
                 else:
                     shutil.copyfile(file, copy_of(file))
             copy = Documents.parse([str(copy_of(each)) for each in self.paths])
-            copy.collection.refused_pod_sets |= self.collection.refused_pod_sets
+            copy.collection.continue_from(self.collection)
             return copy.assembled(self.system).cluster

@@ -42,10 +42,12 @@ def _gang_named(cluster: Cluster, name: str) -> str:
 def _blocked_gangs(before: Forecast, named: Collection[str]) -> Iterator[Goal]:
     """Yield the other gangs that cannot start, by priority. Those that are held on purpose come last."""
     gangs = before.cluster.gangs()
+    has_leftovers = bool(before.source.collection.leftovers.found)
+    behind = before.result(Question.NEVER_STARTS).doubtful if has_leftovers else ()
     blocked = [
         each
         for name, each in before.diagnoses.items()
-        if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in before.leaks)
+        if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in before.leaks or name in behind)
     ]
     blocked.sort(key=lambda each: (each.reason.code in ON_PURPOSE, -gangs[each.gang].definition.priority))
     return (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)

@@ -33,6 +33,7 @@ from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, Runni
 from reference.cluster.progress import partly_placed
 from reference.dynamics import Model
 from reference.errors import InputError, sample
+from reference.manifests.yunikorn.labels import is_placeholder
 
 _MAX_CACHED: Final = 50_000
 """The most nodes and pods to keep in the clusters of earlier trials."""
@@ -442,6 +443,8 @@ class Trials:
         before, after = self.before.cluster, trial.after.cluster
         kept = {pod.name for pod in (*after.running, *after.foreign)}
         evicted = {name for each in trial.plan.changes for name in each.evicts}
+        leftovers = (pod for leftover in self.before.source.collection.leftovers.found for pod in leftover.pods)
+        kept.update(pod.full_name for pod in leftovers if is_placeholder(pod))  # they run no work
         real = (pod for pod in (*before.running, *before.foreign) if not (pod.is_placeholder or pod.is_terminating))
         return [pod for pod in real if pod.name not in kept or pod.application in evicted]
 

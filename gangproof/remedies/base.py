@@ -40,6 +40,7 @@ class Remedies:
         """Yield the remedies that the problem's causes suggest. Some may be empty."""
         scope, short = self.scope, self.short_groups
         groups = [group for _, group in short]
+        yield list(workloads.leftovers(scope))
         yield from self.own()
         limits = [*self.limits(), *namespaces.namespace_quotas(scope, self.has_placeholders)]
         is_unseen = scope.gangs and len(list(scope.with_cause(*_BEFORE_NODES))) == len(scope.gangs)
@@ -69,6 +70,8 @@ class Remedies:
             yield list(workloads.blockers(scope))
         if scope.question is not Question.QUOTA:
             yield self.with_restarts(list(workloads.whole_gangs(scope)))
+        if scope.question is Question.DEADLOCK and scope.is_present:
+            yield from self._requeues()
         if scope.question is None:
             yield [each for name, each in self.restarts.items() if name not in scope.causes]
         yield limits
@@ -117,9 +120,26 @@ class Remedies:
 
     @cached_property
     def restarts(self) -> dict[str, Setting]:
-        """A restart of each gang that holds a part of what it needs, oldest first."""
+        """A restart of each gang that holds a part of what it needs. The one with the least to lose comes last."""
+        bound = self.scope.cluster.pods_by_gang()
         holders = [each.name for each in self.scope.holders if each.hold is None][:_MAX_RESTARTS]
+        holders.sort(key=lambda name: len(bound.get(name, ())))
         return {name: one_of(change) for name in reversed(holders) if (change := self.restart(name))}
+
+    def _requeues(self) -> Iterator[Remedy]:
+        """Yield the ways to end a deadlock by taking gangs out of it. The search keeps only those that must go."""
+        scope = self.scope
+        bound = scope.cluster.pods_by_gang()
+        oldest_first = [gang.name for gang in reversed(scope.holders) if gang.name in scope.causes]
+        largest_first = sorted(oldest_first, key=lambda name: -len(bound.get(name, ())))
+        others = largest_first[1:][-_MAX_RESTARTS:]
+        is_placed_singly = self.has_placeholders or scope.cluster.settings.kueue is not None
+        if is_placed_singly or not all(gang.is_gang for gang in scope.gangs):
+            # The new pods could take the freed room back one by one, so they must come later.
+            yield [one_of(workloads.postponement(work)) for work in map(scope.work, others) if work.owners]
+        else:
+            for names in (others, largest_first[:1]):
+                yield [self.restarts[name] for name in names if name in self.restarts]
 
     def with_restarts(self, settings: Sequence[Setting]) -> Remedy:
         """Add the restarts to settings that affect only the gangs that are admitted afterwards."""

@@ -33,6 +33,7 @@ _MINIMUM_KEYS: Final = (
     "kueue.x-k8s.io/pod-group-total-count",
 )  # fmt: skip
 _MAX_BLOCKERS: Final = 8
+_STUCK_POD: Final = "Check that the containers of the pod have stopped. If it has finalizers, remove those too."
 SPARK_FLAG: Final = " (the Spark operator needs --enable-batch-scheduler)"
 
 
@@ -276,6 +277,32 @@ def leaked_groups(scope: Scope) -> Iterator[Setting]:
             yield one_of(Change(text, Risk.CAUSE, steps=(step,), effects=(delete(group.field),), deletes=(gang.name,)))
 
 
+def leftovers(scope: Scope) -> Iterator[Setting]:
+    """Yield the deletion of what a timeout or a clean-up should have removed long ago."""
+    source = scope.source
+    members = source.collection.members
+    gang_of = {pod: name for name, pods in members.items() for pod in pods if pod.is_left_over}
+    for leftover in source.collection.leftovers.found:
+        pods = list(filter(None, (source.object_at(pod.source) for pod in leftover.pods)))
+        objects = [leftover.owner] if leftover.owner else pods
+        gone = {obj.number: obj for top in objects for obj in (top, *source.dependents(top))}
+        gone |= {pod.number: pod for pod in pods}
+        is_stuck = all(pod.is_terminating for pod in leftover.pods)
+        flags = ("--force", "--grace-period=0") if is_stuck else ("--cascade=foreground",)
+        steps = [kubectl(Phase.STOP, "delete", *target(obj), *flags) for obj in objects]
+        gangs = {gang_of[pod] for pod in leftover.pods if pod in gang_of}
+        emptied = (name for name in gangs if all(pod.number in gone for pod in members[name] if pod.is_active))
+        change = Change(
+            f"delete the leftover {leftover.title}",
+            Risk.CAUSE,
+            steps=tuple(steps),
+            effects=tuple(delete(obj.field) for obj in gone.values()),
+            deletes=tuple(sorted(emptied)),
+            caution=_STUCK_POD if is_stuck else "",
+        )
+        yield one_of(change)
+
+
 def fillers(scope: Scope, is_retried: bool) -> Iterator[Setting]:
     """Yield the deletion of other schedulers' pods that have a negative priority, and no controller to replace them.
 
@@ -339,10 +366,27 @@ def blockers(scope: Scope) -> Iterator[Setting]:
         others.keys() - scope.causes.keys(), key=lambda name: (others[name].definition.queue not in queues, name)
     )
     for name in names[:_MAX_BLOCKERS]:
-        work = scope.work(name)
-        own = [*work.owners, *([work.group] if work.group and work.group not in work.dependents else [])]
-        if work.owners:
-            steps = tuple(work.deletion(own))
-            effects = (*work.deleted(), *(delete(each.field) for each in own))
-            risk = Risk.EVICTION if work.running else Risk.WORKLOAD
-            yield one_of(Change(f"delete {work.title}", risk, steps=steps, effects=effects, deletes=(name,)))
+        if (work := scope.work(name)).owners:
+            yield one_of(_deletion(work))
+
+
+def postponement(work: Work) -> Change:
+    """Return the change that takes a deadlocked workload away until the others have started."""
+    later = "again once the other gangs have started"
+    deletion = _deletion(work)
+    save = Step(Phase.CREATE, by_hand=f"make sure that you have the manifests of {work.title}")
+    submit = Step(Phase.START, by_hand=f"submit {work.title} {later}")
+    return replace(
+        deletion,
+        text=f"{deletion.text}, and submit it {later}",
+        risk=Risk.EVICTION,
+        steps=(save, *deletion.steps, submit),
+        price=f"{work.title} loses its place in the queue, and its later start is not verified",
+    )
+
+
+def _deletion(work: Work) -> Change:
+    own = [*work.owners, *([work.group] if work.group and work.group not in work.dependents else [])]
+    effects = (*work.deleted(), *(delete(obj.field) for obj in own))
+    risk = Risk.EVICTION if work.running else Risk.WORKLOAD
+    return Change(f"delete {work.title}", risk, steps=tuple(work.deletion(own)), effects=effects, deletes=(work.gang,))

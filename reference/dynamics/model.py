@@ -20,6 +20,7 @@ from reference.cluster import (
     ReasonCode,
 )
 from reference.cluster.controller import Needs
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
@@ -202,7 +203,13 @@ class Model:
         for each in self._deadlines.timers(state):
             if each.gang not in found or each.remaining < found[each.gang].remaining:
                 found[each.gang] = each
-        return list(found.values())
+        # A harmless timeout is sure to pass in every run. Any other only may, which is also true of an overdue one.
+        return [timer for timer in found.values() if not (timer.is_harmless and timer.gang in self.overdue)]
+
+    @cached_property
+    def overdue(self) -> set[str]:
+        """The gangs whose timeout should have passed long before the snapshot."""
+        return {caveat.gang for caveat in self.cluster.caveats if caveat.code is CaveatCode.OVERDUE and caveat.gang}
 
     def active_deadlines(self, state: State) -> dict[str, int]:
         """Return the workloads whose time is limited even while they run, and is passing, each with its seconds."""

@@ -10,6 +10,7 @@ from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
+from reference.manifests.core.leftovers import Leftovers
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import Pod, read_pod
 from reference.manifests.notices import Notices
@@ -61,6 +62,13 @@ class Contents:
         self.named_files: set[str] = set()
         self.taken_at: int | None = None
         """The time of the latest snapshot in the input."""
+        self.leftovers = Leftovers(0, self.notices)
+        """What is overdue, once a cluster is read."""
+
+    def continue_from(self, earlier: Contents) -> None:
+        """Keep what an earlier version of the input has shown. Deleting its newest pods does not turn back the time."""
+        self.refused_pod_sets |= earlier.refused_pod_sets
+        self.leftovers.now = earlier.leftovers.now
 
     def read_pods(self) -> list[Pod]:
         """Return all Pod objects, with the API server's defaults applied to those that have not been through it."""

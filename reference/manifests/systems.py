@@ -13,6 +13,7 @@ from reference.manifests.admission_policies import note_policies
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.claims import Claims
+from reference.manifests.assembly.disagreements import disagreements
 from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.foreign_pods import ForeignPods
 from reference.manifests.assembly.gangs import pod_count
@@ -20,6 +21,7 @@ from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
+from reference.manifests.core.leftovers import Leftovers
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
@@ -85,6 +87,8 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
 def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     pods, workloads = link_workloads(collection.index, _on_known_nodes(collection), collection.taken_at)
     collection.pods = pods
+    collection.leftovers = Leftovers(_latest_time(collection), collection.notices)
+    collection.leftovers.find(pods)
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
     named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
     claims = _pods_by_scheduler(collection, pods, named)
@@ -119,6 +123,12 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     return _finish_cluster(builder, claimed_objects, foreign)
 
 
+def _latest_time(collection: Contents) -> int:
+    """A template has the creation time of its workload, so a job without pods counts too."""
+    known = (collection.leftovers.now, collection.taken_at or 0, collection.dump.time)
+    return max(*known, *(pod.created or 0 for pod in collection.pods))
+
+
 def _read_namespace_weights(builder: ClusterBuilder) -> None:
     """The fairness objective reads Volcano's weights under any scheduler."""
     for quota in builder.index.of(CORE, "ResourceQuota"):
@@ -144,6 +154,7 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     cluster = replace(cluster, release=running_tag(builder.index, cluster.system))
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
+    notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))
     note_policies(builder.collection, cluster)
     return replace(
         cluster,

@@ -20,6 +20,7 @@ from reference.cluster.amounts import resource_name, show
 from reference.cluster.edits import is_expected_to_finish, is_long_running
 from reference.cluster.flavor_quota import charge_admitted, quota_tree, usage_of
 from reference.cluster.settings.kueue import PreemptionPolicy, QueueSpec
+from reference.cluster.uncharged import uncharged_usage
 
 
 class KueueRules(Rules):
@@ -34,11 +35,14 @@ class KueueRules(Rules):
         return Contest(self.inventory)
 
     def exceeded(self) -> Iterator[Violation]:
-        """Kueue charges each flavor for all admitted pods, whether they are bound or not."""
+        """Kueue charges each flavor for all admitted pods, whether they are bound or not. Pods may hold more."""
         tree = quota_tree(self.contest.settings.queues)
         for each in charge_admitted(self.inventory.cluster, self.contest.flavors, tree):
             if each.is_evicted:
                 tree[each.queue].charge(usage_of(each.admission), -1)
+        uncharged = list(uncharged_usage(self.inventory.cluster))
+        for excess in uncharged:
+            tree[excess.workload.queue].charge({excess.key: excess.held - excess.admitted})
         for name, node in tree.items():
             for (flavor, resource), used in sorted(node.usage.items()):
                 limit = node.ceiling.get((flavor, resource), used if node.parent else 0)
@@ -47,6 +51,9 @@ class KueueRules(Rules):
                         f"queue {name} uses {resource_name(resource)} {show(resource, used)} of flavor {flavor}, "
                         f"above its maximum of {show(resource, limit)}"
                     )
+                    below = (excess for excess in uncharged if node in tree[excess.workload.queue].path())
+                    if cause := next((excess for excess in below if excess.key == (flavor, resource)), None):
+                        text += f": {cause}"
                     yield Violation(text, queues=(name,), resources=(resource,), in_snapshot=True)
 
     def evicts(self) -> bool:

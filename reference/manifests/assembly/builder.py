@@ -56,7 +56,6 @@ if TYPE_CHECKING:
 
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
-_OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
@@ -105,7 +104,6 @@ class ClusterBuilder:
         self.stand_ins: dict[tuple[str, str], Pod] = {}
         """By gang and pod set, pods that are not in the input and whose claims count."""
         self._entries: dict[str, _Entry] = {}
-        self._latest = max((pod.created or 0 for pod in pods), default=0)
 
     def add(
         self,
@@ -348,7 +346,9 @@ class ClusterBuilder:
 
     def _gang_lifetime(self, gang: str, pods: Sequence[Pod], bound: Sequence[Pod]) -> Lifetime:
         """Return whether the gang ends. A failing container makes that uncertain for all its pods."""
-        first = next((pod for pod in pods if not (pod.is_terminating and pod.is_on_lost_node)), None)
+        first = next(
+            (pod for pod in pods if not (pod.is_terminating and (pod.is_on_lost_node or pod.is_left_over))), None
+        )
         lifetime = first.lifetime if first else Lifetime.UNKNOWN
         broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
         if broken is None or lifetime is Lifetime.SERVICE:
@@ -416,13 +416,11 @@ class ClusterBuilder:
         return stated if constraints is stated else interned(constraints)
 
     def _lifetime(self, pod: Pod) -> Lifetime:
-        """A terminating pod ends, unless newer pods show that its deadline passed long ago."""
+        """A terminating pod ends, unless something keeps it or its room."""
         if not pod.is_terminating:
             return pod.lifetime
-        if pod.is_on_lost_node or self._awaits_successor(pod):
-            return Lifetime.UNCERTAIN
-        deadline = timestamp(pod.source.need("metadata", "metadata").get("deletionTimestamp")) or 0
-        return Lifetime.UNCERTAIN if deadline + _OVERDUE_MICROSECONDS < self._latest else Lifetime.BATCH
+        may_stay = pod.is_left_over or pod.is_on_lost_node or self._awaits_successor(pod)
+        return Lifetime.UNCERTAIN if may_stay else Lifetime.BATCH
 
     def _awaits_successor(self, pod: Pod) -> bool:
         """A DaemonSet's next pod takes the room of a terminating one, unless that node no longer qualifies."""

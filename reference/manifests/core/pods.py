@@ -114,6 +114,8 @@ class Pod:
     """The key of a taint of its node that it does not tolerate for ever."""
     is_on_lost_node: bool = field(default=False, kw_only=True)
     """Whether its node is not ready, so that no kubelet may report its end."""
+    is_left_over: bool = field(default=False, kw_only=True)
+    """Whether a timeout or a clean-up should have removed it long ago."""
 
     @property
     def full_name(self) -> str:
@@ -166,7 +168,7 @@ class Pod:
         if healthy is Lifetime.SERVICE:
             return Lifetime.UNCERTAIN if self.evicting_taint and not self.is_on_lost_node else healthy
         may_hang = self.is_on_lost_node or (self.evicting_taint and (self.needs_peers or healthy is Lifetime.UNKNOWN))
-        return Lifetime.UNCERTAIN if may_hang else healthy
+        return Lifetime.UNCERTAIN if may_hang or self.is_left_over else healthy
 
     @property
     def lifetime_when_healthy(self) -> Lifetime:

@@ -31,6 +31,7 @@ from reference.manifests.assembly.builder import ClusterBuilder, replicas, short
 from reference.manifests.assembly.gangs import Part, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.admission import admitted
+from reference.manifests.core.leftovers import ended_at, true_since
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
 from reference.manifests.core.pods import LASTING, Pod, PodState, read_pod
 from reference.manifests.core.requests import effective_request
@@ -54,7 +55,6 @@ MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
 WORKLOAD_CLASS: Final = "WorkloadPriorityClass"
 _KNOWN_OWNERS: Final = frozenset({"Pod", *(kind for _, kind in ADAPTERS)})
 _JOB_UID: Final = "kueue.x-k8s.io/job-uid"
-_OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 _MAX_EXEC_TIME: Final = "kueue.x-k8s.io/max-exec-time-seconds"
 POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
@@ -166,14 +166,19 @@ class WorkloadReader:
         reclaimable = _by_name(each.status.list_of("reclaimablePods")) if self.config.gates["ReclaimablePods"] else {}
         pod_sets, requested = self._stored_pod_sets(each, assignments, reclaimable)
         priority = self._priority(spec)
-        members = [pod for pod in pods if pod.is_active or not reclaimable]
         is_finished = each.has_condition("Finished")
         holds_quota = bool(admission) and not is_finished
+        abandoned = self._abandoned(each, pods) if holds_quota else None
+        if abandoned and self._since_end_of_job(pods):
+            pods = []  # with its ended pods, the gang would count as finished
+        members = [pod for pod in pods if pod.is_active or not reclaimable]
         pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
         held, kind = assignments if holds_quota else None, next((kind for kind, _ in each.owners()), "")
         header, parts, workload = self._pod_sets.gang(each.full_name, queue, priority, pod_sets, held, owner_kind=kind)
         workload, hold = self._access.apply(_with_status(workload, each, requested, pods), queue, local, each.namespace)
         workload, hold = self._with_own_hold(each, workload, hold)
+        if holds_quota:
+            workload = self._with_overdue_timers(each, workload, pods)
         _add_deadline(pods, whole_number(spec.get("maximumExecutionTimeSeconds"), 0))
         status = self.builder.add(
             each,
@@ -181,7 +186,7 @@ class WorkloadReader:
             parts,
             pods,
             hold=hold
-            or (self._abandoned(each, pods) if holds_quota else None)
+            or abandoned
             or awaited(each)
             or unusable
             or failed_node(each, pods)
@@ -284,6 +289,9 @@ class WorkloadReader:
         if is_empty and self._is_long_evicted(each):
             text = "it was evicted, but keeps its quota because Kueue still takes its job for active"
             return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1, evicted=1)
+        if is_empty and (ago := self._since_end_of_job(pods)):
+            text = f"its job ended {ago}, but Kueue has not finished the Workload"
+            return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1)
         if is_orphan or (is_deleted and not has_pods):
             text = f"Workload {each.full_name} has outlived its job, and may keep its quota"
             self.builder.notices.caveat(each.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, each.full_name))
@@ -297,12 +305,33 @@ class WorkloadReader:
             self.builder.notices.caveat(each.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, each.full_name))
         return None
 
+    def _since_end_of_job(self, pods: Sequence[Pod]) -> str:
+        """Say when the job ended, if that was long ago."""
+        job = next((pod.workload for pod in pods if pod.workload and pod.workload.finished), None)
+        return self.builder.collection.leftovers.overdue(ended_at(job.source)) if job else ""
+
     def _is_long_evicted(self, each: Object) -> bool:
         """No timeout runs for an evicted Workload. Its admission usually goes within seconds of its last pod."""
-        evicted = each.condition("Evicted") if each.has_condition("Evicted") else None
-        since = timestamp(evicted.get("lastTransitionTime")) if evicted else None
-        now = self.builder.collection.taken_at
-        return bool(since and now and now - since > _OVERDUE_MICROSECONDS)
+        return bool(self.builder.collection.leftovers.overdue(true_since(each, "Evicted")))
+
+    def _with_overdue_timers(self, stored: Object, workload: Workload, pods: Sequence[Pod]) -> Workload:
+        """Note what should have taken its quota long ago. An eviction that has not ended its pods may never do so."""
+        leftovers = self.builder.collection.leftovers
+        bound = [pod for pod in pods if pod.is_bound and not (pod.is_terminating or pod.is_left_over)]
+        job = next((pod.workload.source for pod in bound if pod.workload), None)
+        admitted_at = true_since(stored, "Admitted")
+        limit = whole_number(stored.spec.get("maximumExecutionTimeSeconds"), 0)
+        config = self.config.settings.pods_ready
+        if bound and (ago := leftovers.overdue(true_since(stored, "Evicted"))):
+            leftovers.add(bound, f"Kueue evicted Workload {stored.full_name} {ago}", job)
+            return replace(workload, is_evicted=False)
+        if bound and limit and (ago := leftovers.overdue(admitted_at, limit)):
+            leftovers.add(bound, f"the maximum execution time of Workload {stored.full_name} passed {ago}", job)
+        elif config and not (workload.is_ready or workload.is_evicted) and any(pod.is_waiting for pod in pods):
+            if ago := leftovers.overdue(admitted_at, config.timeout_seconds):
+                text = f"the waitForPodsReady timeout of {stored.full_name} passed {ago}, and Kueue has not evicted it"
+                leftovers.note(f"{text}: delete its job and submit it again", stored.full_name)
+        return workload
 
     def _priority(self, spec: Field) -> int:
         """v1beta1 names the class in priorityClassName and its kind in priorityClassSource."""

@@ -124,6 +124,8 @@ class Workload:
     """The pods that its status reports as failed."""
     later: int = 0
     """How many more pods it creates as the present ones succeed."""
+    lingering_seconds: int = 0
+    """How long its controller leaves the pods after it has finished, unless it ``keeps_pods``."""
 
     @property
     def full_name(self) -> str:

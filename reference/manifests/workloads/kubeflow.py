@@ -74,6 +74,7 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         suspended=suspended,
         finished=finished,
         keeps_pods=keeps_pods,
+        lingering_seconds=lingering or 0,
         caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts,
         controller=_with_start_of_deadline(_controller(obj, pod_sets, doubts, lingering != 0), obj, pod_sets, index),
         # The remaining pods of a failed job may wait for their peers without end.

@@ -97,10 +97,17 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         finished=finished,
         hold=refusal,
         keeps_pods=keeps_pods,
+        lingering_seconds=_lingering_seconds(obj),
         is_open_ended=awaits_user or is_abandoned,
         caveats=caveats,
         controller=replace(controller, keeps_failed_pods=keeps_pods or is_abandoned, may_leak_group=may_leak),
     )
+
+
+def _lingering_seconds(job: Object) -> int:
+    rules = section(job.spec, "deletionStrategy").list_of("deletionRules")
+    delays = (job.spec.get("ttlSecondsAfterFinished"), *(at(rule, "condition", "ttlSeconds") for rule in rules))
+    return max(whole_number(delay, 0) for delay in delays)
 
 
 def _refused_suspension(job: Object, index: Index) -> Reason | None:

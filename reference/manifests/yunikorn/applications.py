@@ -24,12 +24,14 @@ from reference.cluster import (
 )
 from reference.cluster.controller import REPLICATED_JOB
 from reference.cluster.reasons import CaveatCode
+from reference.errors import series
 from reference.manifests.assembly.builder import ClusterBuilder, replicas
 from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import without_created
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints
+from reference.manifests.core.leftovers import started_at
 from reference.manifests.core.objects import CORE, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.releases import last_start
@@ -107,7 +109,12 @@ class ApplicationReader:
             return
         user = user_of(pods[0], self._notices)
         header = Application(name, self._queue(name, pods, user), (), user=user)
-        if origin is not None:
+        if leftovers := self._leftover_placeholders(name, pods):
+            for pod in leftovers:  # no pod replaces them and no timer removes them, so they are plain load
+                builder.run(pod, header.queue, replace(header, name=f"{name} (placeholders)"))
+            active = [pod for pod in active if pod not in leftovers]
+            pods = [pod for pod in pods if pod not in leftovers]
+        if origin is not None and pods:
             self._gang(header, origin, without_created(pods) if application_id(origin) else pods)
         for pod in active:
             if origin is None and pod.is_bound:
@@ -116,6 +123,32 @@ class ApplicationReader:
                 self._single(header, pod)
             if pod.is_bound and pod.full_name in builder.running:
                 self._amend(pod)
+
+    def _leftover_placeholders(self, name: str, pods: list[Pod]) -> set[Pod]:
+        """Note a placeholder timeout that is long overdue, and return the placeholders that no pod waits for."""
+        bound = [pod for pod in pods if is_placeholder(pod) and pod.is_bound and not pod.is_terminating]
+        if not bound:
+            return set()
+        real = [pod for pod in pods if not is_placeholder(pod)]
+        has_started = any(pod.node for pod in real)
+        # The timer starts with the first binding. A gang that still reserves may have waited long for that.
+        times = (started_at(pod) or (pod.created if has_started else None) for pod in bound)
+        if (first := min(filter(None, times), default=None)) is None:
+            return set()
+        policy = next(filter(None, (pod.annotations.first(POLICY) for pod in pods)), None)
+        _, timeout = read_policy(policy, self._notices)
+        leftovers = self._builder.collection.leftovers
+        if not (ago := leftovers.overdue(max(first, last_start(self._builder.index, "yunikorn")), timeout)):
+            return set()
+        cause = f"the placeholder timeout of {name} passed {ago}"
+        if any(pod.is_waiting for pod in real) and not has_started:
+            names = series([pod.full_name for pod in bound], 3)
+            leftovers.note(f"{cause}, and has not removed {names}: delete the job and submit it again", name)
+            return set()
+        awaited = {task_group_name(pod) for pod in real if pod.is_waiting}
+        if unused := [pod for pod in bound if task_group_name(pod) not in awaited]:
+            leftovers.add(unused, cause)
+        return set(unused)
 
     def _origin(self, name: str, pods: list[Pod]) -> Pod | None:
         """Return the pod that defines the gang, or None for an application without one."""

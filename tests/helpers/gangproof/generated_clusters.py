@@ -219,3 +219,14 @@ def _pods(prefix, nodes, metadata, pod_spec):
         status = {"phase": "Running", "startTime": "2026-01-01T00:00:00Z"} if node else {"phase": "Pending"}
         pods.append(obj("v1", "Pod", f"{prefix}-{number}", metadata, spec=pod_spec | {"nodeName": node}, status=status))
     return pods
+
+
+def owned_by_job(system, name, nodes):
+    """The objects of ``created_gang``, after the job that has created them."""
+    job = _live(gang(system, name, len(nodes))[0], 0)
+    objects = created_gang(system, name, nodes)
+    for metadata in (manifest["metadata"] for manifest in objects):
+        metadata["ownerReferences"] = [{"apiVersion": job["apiVersion"], "kind": "Job", "name": name}]
+        if system == "kueue":
+            metadata |= {"labels": {}, "annotations": {}}
+    return [job, *objects]

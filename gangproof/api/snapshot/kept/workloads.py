@@ -272,7 +272,7 @@ SPECS: Final[dict[tuple[str, str], Struct]] = {
 STATUS: Final = only(
     "phase active ready running pending terminating succeeded failed replicas readyReplicas startTime completionTime "
     "completedIndexes failedIndexes retryCount restarts restartsCountTowardsMax executionAttempts terminalState "
-    "updatedReplicas jobStatus jobDeploymentStatus",
+    "endTime terminationTime updatedReplicas jobStatus jobDeploymentStatus",
     conditions=conditions(),
     rayClusterName=NAME,
     state=only("phase lastTransitionTime"),

@@ -1,0 +1,127 @@
+"""Finds the pods that a timeout or a clean-up should have removed long ago. They are not assumed to go."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import Caveat, Effect
+from reference.cluster.reasons import CaveatCode
+from reference.errors import plural, series
+from reference.manifests.core.objects import Object, timestamp, whole_number
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.templates import at
+from reference.manifests.notices import Notices
+
+if TYPE_CHECKING:
+    from reference.manifests.workloads.base import Workload
+
+_SECOND: Final = 1_000_000
+_PATIENCE_SECONDS: Final = 600
+"""Controllers act within seconds. This also covers a restart of one, and clocks that differ."""
+_END_CONDITIONS: Final = ("Complete", "Completed", "Succeeded", "Failed")
+
+
+@dataclass(frozen=True, slots=True)
+class Leftover:
+    """``owner`` is the object to delete, if deleting the pods would not be enough."""
+
+    pods: tuple[Pod, ...]
+    owner: Object | None = None
+
+    @property
+    def title(self) -> str:
+        """The objects to delete, in words."""
+        if self.owner:
+            return f"{self.owner.kind} {self.owner.full_name}"
+        return f"{plural('Pod', len(self.pods))} {series([pod.full_name for pod in self.pods], 3)}"
+
+
+class Leftovers:
+    """``now`` is the latest time that the input shows, in microseconds since 1970."""
+
+    def __init__(self, now: int, notices: Notices) -> None:
+        self.now = now
+        self.found: list[Leftover] = []
+        self._notices = notices
+
+    def overdue(self, start: int | None, seconds: int = 0) -> str:
+        """Say how long ago a timer has expired, as in "3 hours ago". Return "" if that was recent, or is not known."""
+        late = (self.now - start) // _SECOND - seconds if start else 0
+        if late <= _PATIENCE_SECONDS:
+            return ""
+        return f"{late // 3600} hours ago" if late >= 2 * 3600 else f"{late // 60} minutes ago"
+
+    def add(self, pods: Sequence[Pod], cause: str, owner: Object | None = None) -> None:
+        """Mark bound pods that are still there although ``cause``."""
+        leftover = Leftover(tuple(pods), owner)
+        self.found.append(leftover)
+        for pod in pods:
+            pod.is_left_over = True
+        is_one = owner is not None or len(pods) == 1
+        text = f"{leftover.title} still {'holds' if is_one else 'hold'} resources, although {cause}"
+        self.note(f"{text}: delete {'it' if is_one else 'them'}")
+
+    def note(self, text: str, gang: str = "") -> None:
+        """Add a caveat. If it names a ``gang``, no answer relies on that gang's timeout."""
+        self._notices.caveats[Caveat.of(CaveatCode.OVERDUE, text, gang, effects=Effect.NONE)] = None
+
+    def find(self, pods: Sequence[Pod]) -> None:
+        """Add the leftovers that do not depend on the scheduler."""
+        by_workload: dict[int, tuple[Workload, list[Pod]]] = {}
+        for pod in (pod for pod in pods if pod.is_bound):
+            if cause := self._of_pod(pod):
+                self.add([pod], cause)
+            elif pod.workload and not pod.is_terminating:
+                by_workload.setdefault(id(pod.workload), (pod.workload, []))[1].append(pod)
+        for workload, own in by_workload.values():
+            if cause := self._of_workload(workload):
+                self.add(own, cause, workload.source)
+
+    def _of_pod(self, pod: Pod) -> str:
+        if pod.is_terminating:
+            ago = self.overdue(timestamp(at(pod.source, "metadata", "deletionTimestamp")))
+            return ago and f"its grace period ended {ago}"
+        if seconds := whole_number(pod.spec.get("activeDeadlineSeconds"), 0):
+            ago = self.overdue(started_at(pod), seconds)
+            return ago and f"its activeDeadlineSeconds passed {ago}"
+        return ""
+
+    def _of_workload(self, workload: Workload) -> str:
+        if workload.finished:
+            if workload.keeps_pods or workload.is_open_ended:  # no clean-up is due
+                return ""
+            ago = self.overdue(ended_at(workload.source), workload.lingering_seconds)
+            return ago and f"it has ended, and its pods were due to go {ago}"
+        controller = workload.controller
+        if controller.active_seconds and not (workload.suspended or controller.keeps_failed_pods):
+            start = None if controller.deadline_awaits else timestamp(workload.source.status.get("startTime"))
+            ago = self.overdue(start, controller.active_seconds)
+            return ago and f"its activeDeadlineSeconds passed {ago}"
+        return ""
+
+
+def started_at(pod: Pod) -> int | None:
+    """Return when the kubelet took a pod."""
+    return timestamp(at(pod.source, "status", "startTime"))
+
+
+def ended_at(job: Object) -> int | None:
+    """Return when a finished workload ended, if its status says so."""
+    return max(filter(None, _end_times(job)), default=None)
+
+
+def _end_times(job: Object) -> Iterator[int | None]:
+    for key in ("completionTime", "endTime", "terminationTime"):
+        yield timestamp(job.status.get(key))
+    if job.group == "batch.volcano.sh":
+        yield timestamp(at(job.status, "state", "lastTransitionTime"))
+    for kind in _END_CONDITIONS:
+        yield true_since(job, kind)
+
+
+def true_since(obj: Object, kind: str) -> int | None:
+    """Return since when a status condition has been true."""
+    condition = obj.condition(kind)
+    return timestamp(condition.get("lastTransitionTime")) if condition and obj.has_condition(kind) else None
