@@ -297,9 +297,12 @@ class _Reader:
             count = types[name].max_workers + 1 if name in types else 1
             types[name] = NodeTypeConfig(name, self._amounts(total), count, count)
         text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
-        if local:
-            text = f"the local provider may use {_local_size(local)} nodes, but only {len(listed)} are known"
-        if local is None or len(listed) < _local_size(local):
+        if local and len(listed) < (size := _local_size(local)):
+            raise local.need("provider", "a provider").invalid(
+                f"the status shows the resources of only {len(listed)} of these {size} machines: pass the status alone "
+                "to ask about those, or a copy of this file with available_node_types and head_node_type"
+            )
+        if local is None:
             self._notices.general_caveat(Caveat("fixed size", text), status.document.file)
         instances = tuple(self._node(kind, number) for kind in types.values() for number in range(kind.max_workers))
         return RayNodes(types, len(listed), 300.0, instances, status, autoscales=False, is_inferred=True)

@@ -5,6 +5,7 @@ import zipfile
 import pytest
 
 import gangproof
+from reference.errors import InputError
 from tests.helpers.gangproof.review_objects import node, written
 
 CLUSTER = """\
@@ -89,7 +90,9 @@ def test_a_reader_of_kubernetes_names_the_output_that_it_skips(folder):
     assert [caveat for caveat in loaded.cluster.caveats if "pods.txt" in caveat.text]
 
 
-@pytest.mark.parametrize(("workers", "outlook"), [([], "never"), (["unused"], "unknown")])
-def test_a_local_cluster_has_a_fixed_size_once_all_its_machines_run(workers, outlook, folder):
-    (folder / "cluster.yaml").write_text(f"provider: {{type: local, head_ip: head, worker_ips: {workers}}}\n")
-    assert [gang.outlook.value for gang in gangproof.explain_pending(folder).pending] == [outlook]
+def test_a_local_cluster_is_read_once_all_its_machines_run(folder):
+    (folder / "cluster.yaml").write_text("provider: {type: local, head_ip: head, worker_ips: []}\n")
+    assert [gang.outlook.value for gang in gangproof.explain_pending(folder).pending] == ["never"]
+    (folder / "cluster.yaml").write_text("provider: {type: local, head_ip: head, worker_ips: [unused]}\n")
+    with pytest.raises(InputError, match="only 1 of these 2 machines"):
+        gangproof.explain_pending(folder)
