@@ -32,7 +32,7 @@ def projection_of(slice_: Slice, full: Machine, small: Machine) -> Projection:
         *(f"action {a.name} is both removed and mapped" for a in full.actions if a.name in mapped & removed),
     ]
     if found:
-        raise SliceError(f"{small.name} is not a slice of {full.name} (see its view.py): " + "; ".join(found))
+        raise SliceError(f"{small.name} is not a slice of {full.name}: " + "; ".join(found))
     return projection
 
 
