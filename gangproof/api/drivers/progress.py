@@ -71,7 +71,9 @@ class Progress:
         self._counts = counts
         self._goals = Goals(words.tracker)
         self._actions = [instance.action.name for instance in words.tracker.semantics.instances]
-        self._own = set(self._actions).difference(words.inputs)
+        self._own = {action for action in self._actions if not action.startswith(_WORKLOAD_END)} - set(words.inputs)
+        """What may be steps of the scheduler. An untaken one may also be an event that the driver does not play."""
+        self._had_choice = False
         self._unreached = set(self._goals.names)
         self._unaided: set[str] = set()
         """The goals that inputs alone have reached."""
@@ -90,6 +92,7 @@ class Progress:
         self._awaited.update(watch.awaited)
         if not self._words.unobserved:
             self._unaided |= self._reached_by_inputs(run)
+        self._had_choice |= run.had_choice
         self._rests.add(run.rests)
         self._dead_ends.add([run.dead_end] if run.dead_end else [])
 
@@ -104,6 +107,8 @@ class Progress:
 
     def shortfall(self) -> Shortfall | None:
         """Return what keeps the test from being a pass, if anything."""
+        if not self._words.inputs and not self._had_choice:  # the driver replays one run
+            return None
         promised = {name for name in self._unreached if self._awaited[name] >= _OFTEN}
         examples = self._unreached - self._goals.promised
         # A `sometimes` goal may describe a fault or an option. It is excused if the scheduler has achieved another.
@@ -118,10 +123,6 @@ class Progress:
                 return Shortfall(way.goal, next((action for action in own if action not in taken), own[0]))
         return None
 
-    def _untaken(self, taken: set[str]) -> set[str]:
-        """Return what may be steps of the scheduler. They may also be events that the driver does not play."""
-        return {action for action in self._own - taken if not action.startswith(_WORKLOAD_END)}
-
     def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
         blocked = set(self._words.inputs) - taken - self._counts.declined
@@ -129,7 +130,7 @@ class Progress:
         if not blocked and not is_inert:
             return
         goals = goals - {way.goal for way in self._ways(self._rests, goals, taken)}
-        usable = taken | self._untaken(taken)
+        usable = taken | self._own
         direct = list(self._ways(self._rests, goals, usable))
         for way in direct:
             if is_inert or (blocked & way.enabled and len(set(way.actions) - taken) == 1):
@@ -141,8 +142,12 @@ class Progress:
     def _exits(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways out of dead ends. Several untaken actions are a part of the spec that the driver leaves out."""
         # A driver with urgent actions has said which steps it expects.
-        usable = taken if self._counts.has_urgent else taken | self._untaken(taken)
-        return (way for way in self._ways(self._dead_ends, goals, usable) if len(set(way.actions) - taken) <= 1)
+        usable = taken if self._counts.has_urgent else taken | self._own
+        # One without inputs plays the environment itself, and may have stopped doing so.
+        least = 0 if self._words.inputs else 1
+        return (
+            way for way in self._ways(self._dead_ends, goals, usable) if least <= len(set(way.actions) - taken) <= 1
+        )
 
     def _ways(self, rests: _Rests, goals: set[str], usable: set[str]) -> Iterator[_Way]:
         """Yield ways from the commonest rests. A goal may be hundreds of steps away, too far for a complete search."""

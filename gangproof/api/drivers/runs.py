@@ -71,6 +71,8 @@ class Run:
         """Those after an input."""
         self.offers: list[Call] = []
         """The inputs that may come next. Each is enabled in whichever of the candidates the scheduler is."""
+        self.had_choice = False
+        """Whether there ever were several offers."""
         self.declined: set[object] = set()
         self.kind: Kind | None = None
         self.detail = ""
@@ -204,3 +206,4 @@ class Run:
     def _offer(self, reply: Reply) -> None:
         enabled = self._tracker.enabled(self.candidates, self._words.instances(self._words.inputs))
         self.offers = [*(self._words.calls[each] for each in sorted(enabled)), *self._words.events(reply)]
+        self.had_choice |= len(self.offers) > 1

@@ -48,6 +48,17 @@ def test_a_goal_that_the_sizes_or_the_inputs_rule_out_is_not_required(inputs, si
     assert gangproof.fuzz_driver("gang", type("Partial", (Easygoing,), {"inputs": inputs}), size=size, inputs=150)
 
 
+def test_a_driver_that_plays_one_recorded_run_is_exempt():
+    class Recorded:
+        events = (("next",),)
+
+        def perform(self, _):
+            self.events = ()
+            return [("submit", "job1"), ("admit", "job1")]
+
+    assert gangproof.fuzz_driver(jobs, Recorded, inputs=20)
+
+
 class Job(Sort):
     """A job."""
 
