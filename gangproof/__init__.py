@@ -71,7 +71,7 @@ if TYPE_CHECKING:
     from reference.framework import Policy
     from reference.framework.context import Context, History
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 
 _aliases.install()
 
