@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -15,11 +16,12 @@ from gangproof.api.arguments import StrPath, fields_of, with_checked_limits
 from gangproof.api.contenders import Row, chosen_policies, listed_policies, ray_configs, rows_of
 from gangproof.api.decision_order import decision_order
 from gangproof.api.dropped_rules import SOLVER, DroppedRule, dropped_for_all
+from gangproof.api.helpful_setting import SettingTrials, try_settings
 from gangproof.api.inputs import RAY, Input, asks_ray, paths_of, reading
 from gangproof.api.place import objectives_of
 from gangproof.api.policy_grid import PolicyWithOptions
-from gangproof.api.setups import Setups, unread_settings, without_config
-from gangproof.api.tie_outcomes import BRIEF, THOROUGH, TieBudget, TieSearch
+from gangproof.api.setups import Setups, config_of, unread_settings, without_config
+from gangproof.api.tie_outcomes import BRIEF, NO_TIES, THOROUGH, TieBudget, TieSearch
 from gangproof.errors import UsageError
 from gangproof.files import make_directory
 from gangproof.systems import default_policy, profile_of, run_scheduler
@@ -31,11 +33,13 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
+from solver_placement.comparison.allowance import Allowance, calls_within, is_large_for
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison, Contender, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
-from solver_placement.comparison.regrets import DecisionOrder
+from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import decisive, fair_objectives
 from solver_placement.reservations import reservation_caveats
@@ -44,6 +48,8 @@ from solver_placement.solve import supported_features
 if TYPE_CHECKING:
     from gangproof.api.launches import LaunchComparison
 
+_SETTINGS_SHARE = 0.1
+"""The part of the time limit that is kept for the few runs with other settings."""
 _OF_ADMITTED_GANGS = {"admission", "priority"}
 """The objectives that depend only on which gangs start."""
 
@@ -90,7 +96,7 @@ def compare_policies(
     rows = rows_of([(name, {}) for name in policies or [default_policy(cluster)]], options, cluster)
     chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
     preferences = [name for name in stated_preferences(cluster, chosen) if name == "topology"]
-    studies = Studies(preferences, regrets=witness and not quick)
+    studies = Studies(preferences, regrets=witness and not quick, losses=True)
     return _compare_rows(rows, chosen, time_limit, studies, BRIEF, seed=0, witness=witness and not quick)
 
 
@@ -193,7 +199,10 @@ class _Runner:
         return run
 
     def order(self, cluster: Cluster) -> DecisionOrder:
-        return decision_order(self._last[1] if self._last and self._last[0] is cluster else self._run(cluster))
+        run = self.whole if cluster is self._row.cluster else None
+        run = run or (self._last[1] if self._last and self._last[0] is cluster else self._run(cluster))
+        follows_priority = Feature.PRIORITY in get_policy(self._row.policy).features
+        return decision_order(run, self._row.options, follows_priority=follows_priority)
 
     def doubts(self) -> dict[str, str]:
         """Return the gangs of which ``explain-pending`` cannot say what the cluster's own scheduler does."""
@@ -219,6 +228,8 @@ class ComparisonReport(Compared, AboutCluster):
     warnings: tuple[str, ...]
     has_several_objectives: bool = False
     """Whether the caller named more than one objective."""
+    settings: Mapping[str, SettingTrials] = field(default_factory=dict)
+    """By policy, the placement settings that were run because it has a loss, and the best of them."""
 
 
 @with_checked_limits
@@ -239,12 +250,14 @@ def compare(
     shared_gpus: bool = False,
     seed: int = 0,
     regrets: bool = True,
+    resource: str | None = None,
 ) -> ComparisonReport | LaunchComparison:
     """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy.
 
     A policy has its own options as ``"volcano:config=tuned.yaml"`` or ``("volcano", {"config": [first, second]})``,
     with a row for each combination. ``seed`` draws the outcomes of random ties. ``regrets=False`` skips the search for
     the decisions that lose, and ``witness=False`` that for the smallest input on which a policy falls short.
+    ``resource`` is that of the packing loss, such as ``gpu``, ``cpu`` or ``memory``; by default the scarce one.
 
     Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
     """
@@ -255,7 +268,12 @@ def compare(
 
         other_policies = not (configs or policies in ([], ["all"]))
         _refuse_for_ray(
-            policies=other_policies, options=options, objectives=objectives, plots=plots, compaction=compaction
+            policies=other_policies,
+            options=options,
+            objectives=objectives,
+            plots=plots,
+            compaction=compaction,
+            resource=resource,
         )
         return compare_files(paths_of(cluster), time_limit, seed, configs or {RAY: None})
     chosen = chosen_policies(policies)
@@ -266,16 +284,29 @@ def compare(
         setups = Setups(cluster, loaded, system, gang_seed, shared_gpus)
         rows = rows_of(chosen or [(default_policy(loaded.cluster), {})], options, loaded.cluster)
         inputs = [setups.of(row.policy, row.options) for row in rows]
-        rows = [
-            replace(row, options=without_config(row.policy, row.options), cluster=own.cluster)
-            for row, own in zip(rows, inputs, strict=True)
-        ]
+        rows = [_configured(row, own.cluster) for row, own in zip(rows, inputs, strict=True)]
         snapshot = rows[0].cluster
         goals = named or fair_objectives(*(row.cluster for row in rows))
         preferences = dict.fromkeys(name for row in rows for name in stated_preferences(row.cluster, goals))
-        studies = Studies(list(preferences), moves=True, regrets=regrets)
-        found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
-    if named and _has_only_a_gap_in_nodes(found.comparison):
+        is_large = is_large_for(snapshot, time_limit)
+        studies = Studies(
+            list(preferences),
+            moves=True,
+            regrets=regrets,
+            losses=True,
+            resource=None if resource is None else checked_resource(snapshot, resource),
+            fewest_nodes=bool(named) or not is_large,
+            measures_preferences=not is_large,
+        )
+        deadline = time.monotonic() + time_limit
+        seconds = time_limit * (1 - _SETTINGS_SHARE)
+        budget = NO_TIES if is_large else THOROUGH
+        found = _compare_rows(rows, goals, seconds, studies, budget, seed=seed, witness=witness and not is_large)
+        settings = _tried_settings(rows, found, Allowance(deadline, max(calls_within(snapshot, time_limit), 1)))
+    if witness and is_large:
+        note = "the input is too large to search for one within the time limit"
+        found = replace(found, comparison=replace(found.comparison, witness_note=note))
+    if named and not found.comparison.witness and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
         found = replace(found, comparison=replace(found.comparison, witness_note=note))
     for row, own in zip(rows, inputs, strict=True):
@@ -298,7 +329,24 @@ def compare(
         compaction=nodes,
         warnings=warnings,
         has_several_objectives=len(named) > 1,
+        settings=settings,
     )
+
+
+def _configured(row: Row, cluster: Cluster) -> Row:
+    """Return the row on its own input, which has the settings of its option ``config``."""
+    options = without_config(row.policy, row.options)
+    config = None if options is row.options else config_of(row.options)
+    return replace(row, options=options, cluster=cluster, config=config or "")
+
+
+def _tried_settings(rows: Sequence[Row], found: Compared, allowance: Allowance) -> dict[str, SettingTrials]:
+    asked = {row.label: replace(row, cluster=found.clusters[row.label]) for row in rows}
+    return {
+        result.name: try_settings(asked[result.name], result.placement, result.losses, replace(allowance))
+        for result in found.comparison.policies
+        if result.losses
+    }
 
 
 def _has_only_a_gap_in_nodes(comparison: Comparison) -> bool:

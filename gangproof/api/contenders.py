@@ -23,6 +23,8 @@ class Row:
     policy: str
     options: Mapping[str, object] | None
     cluster: Cluster
+    config: str = ""
+    """The value of the option ``config``, once it has been applied to ``cluster``."""
 
 
 Chosen = tuple[str, Mapping[str, object]]

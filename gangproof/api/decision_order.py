@@ -1,61 +1,203 @@
-"""The order in which each bundled policy decides about the gangs of a snapshot."""
+"""Reads from a policy's run in which order it decided about the gangs, and when it tried each in vain.
+
+Only the scheduler that wrote a log is imported, so that a review loads no other.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
+from typing import Final
 
+from reference.cluster import Assignment, Reason, ReasonCode
 from reference.framework import PolicyRun
 from reference.framework.registry import is_external
 from reference.framework.result import LogEntry
 from reference.schedulers import heuristics
 from reference.schedulers.packing.heuristic import Order
-from solver_placement.comparison.regrets import DecisionOrder, order_of_submission
+from solver_placement.comparison.turns import DecisionOrder, TurnRecorder, order_of_submission, with_turns
+
+_TRIED: Final = "the order in which the scheduler tried the gangs"
 
 
-def decision_order(run: PolicyRun) -> DecisionOrder:
-    """Return the policy's own order if it is known. The gangs that it never tries come last."""
-    submitted = order_of_submission(run.cluster)
-    if is_external(run.policy):
-        return DecisionOrder(submitted.gangs, f"{submitted.text}, because the policy's own order is not known")
-    if run.policy in heuristics.HEURISTICS and (order := run.policy.partition("-by-")[2]):
-        return DecisionOrder(heuristics.order_of_gangs(run.cluster, Order(order)), f"the order by {order}")
-    if not run.log:
-        return submitted
-    gangs = set(submitted.gangs)
-    admitted = set(run.placement.admitted)
-    attempts = (_attempt(entry, gangs) for entry in run.log)
-    decided = (gang for gang, places in attempts if gang in gangs and (places or gang not in admitted))
-    return DecisionOrder(tuple(dict.fromkeys(decided)), "the order in which the scheduler tried the gangs")
+def decision_order(
+    run: PolicyRun, options: Mapping[str, object] | None = None, *, follows_priority: bool = False
+) -> DecisionOrder:
+    """Return the policy's own order if it is known. The gangs that it never tries come last.
 
-
-def _attempt(entry: LogEntry, gangs: Collection[str]) -> tuple[str, bool]:
-    """Return the gang for which a step looks for nodes, if any, and whether it finds them.
-
-    Only the scheduler that wrote the entry is imported, so that a review loads no other.
+    ``follows_priority`` says whether a policy of unknown order declares priorities.
     """
-    match type(entry).__module__.removeprefix("reference.schedulers.").split("."):
-        case ["volcano", *_]:
-            from reference.schedulers.volcano import statement as volcano
+    if not is_external(run.policy):
+        if follow := _FOLLOWERS.get(run.policy):
+            return follow(run, TurnRecorder(run.cluster, run.placement))
+        if run.policy in heuristics.HEURISTICS:
+            return _of_heuristic(run, is_strict=bool((options or {}).get("strict")))
+        if run.policy == "fgd" or run.policy.startswith("gpu-"):
+            return replace(order_of_submission(run.cluster), is_assumed=False)
+    priorities = {gang.name: gang.priority if follows_priority else 0 for gang in run.cluster.applications}
+    gangs = sorted(order_of_submission(run.cluster).gangs, key=lambda gang: -priorities[gang])
+    keys = "priority and submission" if len(set(priorities.values())) > 1 else "submission"
+    return DecisionOrder(
+        tuple(gangs), f"the order of {keys}, because the policy's own order is not known", is_assumed=True
+    )
 
-            if isinstance(entry, volcano.Step) and entry.kind is not volcano.StepKind.ENQUEUE:
-                return entry.job, entry.kind is volcano.StepKind.COMMIT
-        case ["kubernetes", *_]:
-            from reference.schedulers.kubernetes import events as kubernetes
 
-            if isinstance(entry, kubernetes.Record) and entry.event is kubernetes.EventName.CYCLE:
-                name = entry.name
-                while name and name not in gangs:  # a group or a pod extends the name of its gang
-                    name = name.rpartition("|")[0]
-                return name, bool(entry.assumed)
-        case ["yunikorn", "current", *_]:
-            from reference.schedulers.yunikorn.current import steps as current
+def _of_heuristic(run: PolicyRun, *, is_strict: bool) -> DecisionOrder:
+    key = run.policy.partition("-by-")[2]
+    gangs = heuristics.order_of_gangs(run.cluster, Order(key or "fifo"))
+    order = DecisionOrder(gangs, f"the order by {key}") if key else order_of_submission(run.cluster)
+    pending = [gang for gang in gangs if gang in run.placement.pending]
+    return with_turns(replace(order, is_assumed=False), run.cluster, run.placement, pending[1:] if is_strict else ())
 
-            if isinstance(entry, current.Step) and entry.kind is current.StepKind.ALLOCATION:
-                return entry.application, True
-        case ["yunikorn", *_]:
-            from reference.schedulers.yunikorn import events as design
 
-            if isinstance(entry, design.Record) and entry.outcome is design.Outcome.DONE:
-                if entry.event.name in (design.EventName.ALLOCATE_PLACEHOLDER, design.EventName.ALLOCATE_REAL):
-                    return entry.event.application, True
-    return "", False
+def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    """The first commit of a job has its minimum, and each later one another pod."""
+    from reference.schedulers.volcano.statement import Step, StepKind
+
+    gangs = {gang.name: gang for gang in run.cluster.applications}
+    pending = run.placement.pending
+    committed: set[str] = set()
+    preempted_for = defaultdict[str, list[str]](list)
+    for step in run.log:
+        if not isinstance(step, Step) or step.job not in gangs or step.kind is StepKind.ENQUEUE:
+            continue
+        if step.kind is StepKind.DISCARD:
+            recorder.refuse(step.job)
+        elif step.job not in pending:
+            recorder.start(step.job)
+            if step.job in committed:
+                recorder.grow(step.job)
+            for victim in preempted_for.pop(step.job, ()):
+                recorder.place(victim)
+        elif (reason := Reason.of(pending[step.job])).code is not ReasonCode.PREEMPTED:
+            recorder.place(step.job)
+        elif step.job not in committed:
+            preempted_for[str(reason.details.get("holder"))].append(step.job)
+            for group in gangs[step.job].task_groups:
+                recorder.hold(Assignment(step.job, group.name, "", group.min_member))
+        if step.kind is StepKind.COMMIT:
+            committed.add(step.job)
+    order = recorder.finish(_TRIED, retries=True)
+    return replace(order, unused_shares=run.obstacles.unused_shares) if run.obstacles else order
+
+
+def _cycles(run: PolicyRun) -> Iterator[tuple[str, bool]]:
+    """Yield the gang of each cycle of kube-scheduler, and whether it found nodes."""
+    from reference.schedulers.kubernetes.events import EventName, Record
+
+    gangs = {gang.name for gang in run.cluster.applications}
+    for record in run.log:
+        if isinstance(record, Record) and record.event is EventName.CYCLE:
+            name = record.name
+            while name and name not in gangs:  # a group or a pod extends the name of its gang
+                name = name.rpartition("|")[0]
+            if name:
+                yield name, bool(record.assumed)
+
+
+def _of_kubernetes(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    preemptors = {eviction.preemptor for eviction in run.placement.evictions}
+    for gang, has_nodes in _cycles(run):
+        recorder.refuse(gang)
+        if has_nodes or gang in preemptors:  # nominated pods keep their room
+            recorder.place(gang)
+    return recorder.finish(_TRIED, retries=True)
+
+
+def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    """A Workload without quota has its turn once all that got quota before it have had theirs on the nodes."""
+    from reference.schedulers.kueue.admission import Changes
+
+    assert isinstance(run.state, Changes)
+    cycles = list(_cycles(run))
+    first_cycle = {gang: number for number, (gang, _) in reversed(list(enumerate(cycles)))}
+    cycles_needed = [0]
+    for gang in run.state.admitted:
+        cycles_needed.append(max(cycles_needed[-1], first_cycle.get(gang, -1) + 1))
+    refused_before = defaultdict[int, list[str]](list)
+    for admissions, gang in run.obstacles.refusals if run.obstacles else ():
+        refused_before[cycles_needed[admissions]].append(gang)
+    for number, (gang, _) in enumerate(cycles):
+        for refused in refused_before[number]:
+            recorder.refuse(refused)
+        recorder.refuse(gang)
+        if number == first_cycle[gang]:
+            recorder.place(gang)
+            recorder.reserve_quota(gang)
+    for refused in refused_before[len(cycles)]:
+        recorder.refuse(refused)
+    kueue = run.cluster.settings.kueue
+    strict = {queue.name for queue in (kueue.queues if kueue else ()) if queue.strict_fifo}
+    tried = set(first_cycle).union(*refused_before.values())
+    blocked = (gang.name for gang in run.cluster.applications if gang.queue in strict and gang.name not in tried)
+    return recorder.finish(_TRIED, blocked=blocked)
+
+
+def _between_refusals(run: PolicyRun, recorder: TurnRecorder) -> Iterator[LogEntry]:
+    """Yield YuniKorn's log, and record the attempts that are not in it."""
+    # Of the equal pods of one application, the core tries only the first.
+    keys = {gang.name: (gang.counts_as, gang.task_groups) for gang in run.cluster.applications}
+    equal = defaultdict[object, list[str]](list)
+    for name, key in keys.items():
+        if name in run.placement.pending:
+            equal[key].append(name)
+    stands_for = {name: equal[key] for name, key in keys.items()}
+    refused_before = defaultdict[int, list[str]](list)
+    for position, name in run.obstacles.refusals if run.obstacles else ():
+        refused_before[position] += stands_for.get(name, ())
+    for position in range(len(run.log) + 1):
+        for name in refused_before.get(position, ()):
+            recorder.refuse(name)
+        yield from run.log[position : position + 1]
+
+
+def _of_yunikorn_design(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    from reference.schedulers.yunikorn.events import EventName, Outcome, Record
+
+    for record in _between_refusals(run, recorder):
+        assert isinstance(record, Record)
+        event = record.event
+        if event.name is EventName.PLACEHOLDER_TIMEOUT:
+            recorder.refuse(event.application)
+            recorder.place(event.application)
+        elif record.outcome is Outcome.DONE and event.name in (EventName.ALLOCATE_PLACEHOLDER, EventName.ALLOCATE_REAL):
+            if event.application in run.placement.pending:
+                recorder.hold(Assignment(event.application, event.task_group, event.node, 1))
+            else:
+                recorder.place(event.application)
+    return recorder.finish(_TRIED)
+
+
+def _of_yunikorn(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    from reference.schedulers.yunikorn.current.steps import Step, StepKind
+
+    gangs = {gang.name: gang for gang in run.cluster.applications}
+    real_pods = Counter[str]()
+    for step in _between_refusals(run, recorder):
+        assert isinstance(step, Step)
+        name = step.application
+        if step.kind is StepKind.TIMEOUT:
+            recorder.refuse(name)
+        elif step.kind in (StepKind.RESUMED, StepKind.FAILED):
+            recorder.evict_for(name)
+        elif step.pod is None or name not in gangs:
+            continue
+        elif name in run.placement.pending:
+            change = 1 if step.kind is StepKind.ALLOCATION else -1
+            recorder.hold(Assignment(name, step.pod.task_group, step.pod.node, change))
+        elif step.kind is StepKind.ALLOCATION:
+            recorder.start(name)
+            real_pods[name] += not step.pod.placeholder
+            if real_pods[name] > gangs[name].members:
+                recorder.grow(name)
+    return recorder.finish(_TRIED)
+
+
+_FOLLOWERS: Final[Mapping[str, Callable[[PolicyRun, TurnRecorder], DecisionOrder]]] = {
+    "volcano": _of_volcano,
+    "kubernetes": _of_kubernetes,
+    "kueue": _of_kueue,
+    "yunikorn": _of_yunikorn_design,
+    "yunikorn-current": _of_yunikorn,
+}

@@ -15,6 +15,7 @@ from gangproof._notebook import Viewed
 from gangproof._progress import counting, shows_progress
 from gangproof._user_files import isolating
 from gangproof.api.arguments import StrPath, with_checked_limits
+from gangproof.api.decision_order import decision_order
 from gangproof.api.inputs import RAY
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
@@ -27,6 +28,7 @@ from reference.manifests.native.write import to_native
 from reference.simulation import Workload
 from reference.strategies.boundaries import GENERATED_FEATURES
 from solver_placement.fuzzing.gap import Gap, measure
+from solver_placement.fuzzing.packing import Packing, PackingSearch
 from solver_placement.fuzzing.search import Search, smallest_failure
 from solver_placement.fuzzing.traces import to_native_trace
 from solver_placement.fuzzing.trial import Subject, Trial
@@ -65,6 +67,8 @@ class Fuzzed(Viewed):
     evicting_calls: int = 0
     counted: Mapping[Check, int] = field(default_factory=dict)
     """The clusters and histories with a needless eviction, or with a violation that the policy accepts."""
+    packing: Packing | None = None
+    """The losses that better packing would avoid, in the sample of ``gap``."""
 
     def __bool__(self) -> bool:
         """True only for a pass, so that ``assert fuzz(policy)`` is a test."""
@@ -142,6 +146,10 @@ def fuzz(
     else:
         search.random_clusters(clusters or DEFAULT_CLUSTERS, features)
     failure, is_minimal = smallest_failure(subject, search.failure, is_late) if search.failure else (None, False)
+    gap = packing = None
+    if not (failure or search.is_cut_short):
+        gap = measure(subject, search.sample, is_late)
+        packing = PackingSearch(subject, lambda run: decision_order(run, options), is_late).measure(search.sample, seed)
     result = Fuzzed(
         subject.name,
         seed,
@@ -152,13 +160,14 @@ def fuzz(
         search.is_cut_short,
         search.declared_partial,
         search.has_placed,
-        None if failure or search.is_cut_short else measure(subject, search.sample, is_late),
+        gap,
         tuple(each for each in Feature if each in (RULES & GENERATED_FEATURES) - features),
         time.monotonic() - started,
         histories=search.histories,
         calls=search.calls,
         evicting_calls=search.evicting_calls,
         counted={each: search.counted[each] for each in Check if search.counted[each]},
+        packing=packing,
     )
     return result if output is None or result.cluster is None else saved(result, Path(output))
 

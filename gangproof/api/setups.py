@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 import reference.manifests
 from gangproof.api.inputs import Input, Loaded, paths_of
+from gangproof.api.placement_settings import with_setting
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Effect
@@ -20,6 +23,7 @@ from reference.manifests import LoadResult, System
 from reference.manifests.configurations import Replacement
 
 CONFIG: Final = "config"
+_ADDED_SETTING: Final = re.compile(r"(?P<file>.*)(?P<setting>\+([\w-]+|[\w.-]+-first))")
 _SYSTEMS: Final = {
     "yunikorn": System.YUNIKORN,
     "yunikorn-current": System.YUNIKORN,
@@ -66,8 +70,12 @@ class Setups:
 
     def of(self, policy: str | None, options: Mapping[str, object] | None) -> Loaded:
         """Return the input of a policy. Those with the same input get the same object. Raises InputError."""
-        system = _system_of(policy or default_policy(self._loaded.cluster))
+        policy = policy or default_policy(self._loaded.cluster)
+        system = _system_of(policy)
         config = config_of(options) if system else None
+        if config and (added := _ADDED_SETTING.fullmatch(config)) and not Path(config).exists():
+            base = self.of(policy, {CONFIG: added["file"] or None})
+            return replace(base, cluster=with_setting(base.cluster, policy, added["setting"]))
         if system is None or (config is None and not self._may_switch_to(system)):
             return self._loaded
         key = system, config

@@ -44,6 +44,11 @@ UNPROVED = 3
 @policy_options
 @objective_option
 @click.option(
+    "--resource",
+    metavar="NAME",
+    help="Measure the packing loss in gpu, cpu, memory or another.  [default: the scarce one]",
+)
+@click.option(
     "--time-limit",
     type=Seconds(),
     default=60.0,
@@ -76,6 +81,9 @@ def command(
     """Compare schedulers with the optimum on INPUT, and show the decisions that lose.
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
+
+    The packing loss is what could start beside the gangs that a policy starts. A gang is passed over if it would have
+    fitted at its turn with better packing. If there is such a loss, the scheduler's placement settings are tried.
 
     Both sides have the same quotas, user limits and evictions. If gangs differ in priority, the default objective is
     priority, otherwise admission. For Ray's cluster file and demand, the launched nodes are compared too.
@@ -120,7 +128,7 @@ def _search_worst_case(
 ) -> int:
     from gangproof.render.worst_case import worst_case_text
 
-    for name in ("objectives", "plots", "compaction"):
+    for name in ("objectives", "plots", "compaction", "resource"):
         if options.pop(name):
             raise UsageError(f"`{name}` cannot be combined with --worst-case; use it on the file that is written")
     if len(policies) > 1:

@@ -10,19 +10,21 @@ from typing import Final
 from gangproof.api.compare import ComparisonReport
 from gangproof.render.amounts import show_limit
 from gangproof.render.gap import gap_cell, gap_text, objective_rows
+from gangproof.render.losses import LOSS_COLUMNS, loss_lines, loss_rows, repeating_option, setting_sentence
 from gangproof.render.metrics import compaction_text, metrics_text
 from gangproof.render.placement import cut
-from gangproof.render.regrets import MAX_EXPLAINED_POLICIES, regret_lines
+from gangproof.render.regrets import MAX_EXPLAINED_POLICIES, adds_to_losses, regret_lines
 from gangproof.render.text import counted, paragraph, percent, table
 from gangproof.render.witness import free, left_out, whole_request
 from reference.errors import series
 from solver_placement import Comparison, Solution
+from solver_placement.comparison.compare import PolicyResult
 
 _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
 
 def comparison_text(result: ComparisonReport, *, with_placements: bool = False) -> str:
-    """Return a row for each policy, the gaps, the metrics, and the witness or else the placements."""
+    """Return the losses, a row for each policy, the gaps, the metrics, and the witness or else the placements."""
     cluster, comparison, enough = result.cluster, result.comparison, result.compaction
     gangs, solution = len(cluster.applications) + len(cluster.on_hold()), comparison.solution
     rows: list[tuple[object, ...]] = [
@@ -40,7 +42,7 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
         admitted = f"{len(best.placement.admitted)} of {gangs}"
         figures = best.objective.weight, admitted, best.objective.nodes, percent(best.gap), f"{best.seconds:.2f}"
         rows.append((f"{label} ({best.status.value})", *figures))
-    parts = [table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
+    parts = [*_loss_parts(result), table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
     parts += map(paragraph, table_notes(result))
     if causes := unplaceable_rows(result):
         parts.append(cut(["gangs", "cause"], causes))
@@ -50,7 +52,7 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
             parts.append(paragraph("An objective has no gap if the policy falls short in an earlier one."))
     parts.append("\n".join(paragraph(gap_text(each)) for each in comparison.policies))
     parts += map(paragraph, moves_notes(comparison))
-    for policy in [each for each in comparison.policies if each.regrets.order][:MAX_EXPLAINED_POLICIES]:
+    for policy in [each for each in comparison.policies if adds_to_losses(each)][:MAX_EXPLAINED_POLICIES]:
         heading, *regrets = regret_lines(policy, result.clusters.get(policy.name, cluster))
         parts.append("\n".join([paragraph(heading), *(paragraph(f"- {each}", indent="  ") for each in regrets)]))
     if any(each.placement.evictions for each in comparison.policies):
@@ -65,7 +67,7 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
         if any(each.gap for each in comparison.policies):
             parts.append(paragraph(f"No witness: {comparison.witness_note}."))
         return "\n\n".join(parts)
-    opening = "The input was cut down to a smaller case that still has a gap. " if witness.cluster != cluster else ""
+    opening = "The input was cut down to a smaller case with the same cause. " if witness.cluster != cluster else ""
     parts.append(paragraph(opening + witness.sentence))
     for gang, reason in left_out(witness).items():
         clauses = (paragraph(f"- {each}", indent="  ") for each in _BETWEEN_CLAUSES.split(reason))
@@ -80,10 +82,33 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
     return "\n\n".join(parts)
 
 
+def explained_policies(comparison: Comparison) -> list[PolicyResult]:
+    """Return the only policy, or of several the first that have a loss. A table has the figures of all."""
+    if len(comparison.policies) == 1:
+        return list(comparison.policies)
+    losing = [row for row in comparison.policies if row.losses and (row.losses.has_loss or row.losses.held_back)]
+    return losing[:MAX_EXPLAINED_POLICIES]
+
+
+def _loss_parts(result: ComparisonReport) -> Iterator[str]:
+    policies = result.comparison.policies
+    if len(policies) > 1 and (rows := loss_rows(policies)):
+        yield table(LOSS_COLUMNS, rows)
+    for policy in explained_policies(result.comparison):
+        if policy.losses is None:
+            continue
+        yield "\n".join(paragraph(line, indent="  ") for line in loss_lines(policy, result.cluster))
+        if (trials := result.settings.get(policy.name)) and (sentence := setting_sentence(trials, policy.losses)):
+            yield f"{paragraph(sentence)}\n  {repeating_option(trials)}".rstrip()
+
+
 def _placements_text(comparison: Comparison) -> str:
     """Return the new pods on each node, for each policy and for the optimum."""
     placements = {policy.name: policy.placement for policy in comparison.policies}
     placements["optimal"] = comparison.solution.placement
+    if (losses := comparison.policies[0].losses) and losses.repacked:
+        if losses.repacked.admitted != comparison.solution.placement.admitted:
+            placements["repacked"] = losses.repacked
     rows = []
     for name, placement in placements.items():
         pods: dict[str, Counter[str]] = defaultdict(Counter)
@@ -131,9 +156,10 @@ def table_notes(result: ComparisonReport) -> Iterator[str]:
     elif len(phases) > 1 and not phases[-1].proven and all(phase.proven for phase in phases[:-1]):
         *proved, last = phases
         names = series(list(dict.fromkeys(phase.name.partition(" ")[0] for phase in proved)))
+        outcome = f"were not proved in time: {last.value:,} found, at least {last.bound:,} needed"
         yield (
             f"The optimum is proved in {names}. Its status is FEASIBLE only because the fewest {last.name}, which "
-            f"break ties, were not proved in time: {last.value:,} found, at least {last.bound:,} needed."
+            f"break ties, {outcome if last.bound else 'were not sought within this time limit'}."
         )
     if count := len(result.unplaceable):
         where = " beside the running pods" if result.cluster.running else ""

@@ -8,14 +8,17 @@ from dataclasses import replace
 
 from gangproof.api.fuzz import Fuzzed
 from gangproof.render.cluster import cluster_tables
+from gangproof.render.losses import amount_text
 from gangproof.render.placement import cut
 from gangproof.render.text import counted, paragraph, percent
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
+from reference.errors import series
 from reference.framework.findings import Check
 from reference.framework.registry import is_external
 from reference.strategies.small import DESCRIPTION
 from solver_placement.fuzzing.gap import Gap
+from solver_placement.fuzzing.packing import Packing, PackingWitness
 from solver_placement.fuzzing.trial import Trial
 
 _EVENTS = {
@@ -59,6 +62,24 @@ def gap_sentence(gap: Gap) -> str:
     )
 
 
+def packing_sentence(packing: Packing) -> str:
+    """Return how often better packing would start more, or other gangs."""
+    assumed = ", if it takes gangs in order of submission" if packing.is_order_assumed else ""
+    return (
+        f"It has a packing loss in {packing.with_packing_loss:,} of {counted(packing.compared, 'cluster')}, "
+        f"and passes over a gang in {packing.with_passed_over:,}{assumed}."
+    )
+
+
+def packing_witness_sentence(witness: PackingWitness) -> str:
+    """Introduce the cluster that loses by packing alone."""
+    loss = witness.loss
+    return (
+        f"{'The smallest' if witness.minimal else 'A'} cluster found that loses by packing alone: "
+        f"{series(list(loss.gangs), 3)}, with {amount_text(loss.resource, loss.value)}, could start too."
+    )
+
+
 def notes(result: Fuzzed) -> Iterator[str]:
     """Yield what a pass does not cover."""
     if result.declared_partial:
@@ -92,9 +113,17 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequenc
             files = " and ".join(filter(None, (result.file, result.trace_file)))
             parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")
         return "\n\n".join(parts)
+    smallest = result.packing.witness if result.packing else None
+    if result.packing and result.packing.compared:
+        parts.append(paragraph(packing_sentence(result.packing)))
+    if smallest:
+        parts += [paragraph(packing_witness_sentence(smallest)), _cluster(smallest.cluster)]
+        parts.append(_placements({"the policy": smallest.placement, "better packing": smallest.repacked}))
     if result.gap:
         parts.append(paragraph(gap_sentence(result.gap)))
-        if witness := result.gap.witness:
+        if result.gap.witness and smallest and not result.file:
+            parts[-1] = paragraph(f"{gap_sentence(result.gap)} --output FILE shows and saves that cluster.")
+        elif witness := result.gap.witness:
             parts += [paragraph(witness.sentence), _cluster(witness.cluster)]
             parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))
             parts += [f"This cluster is saved in {result.file}."] if result.file else []

@@ -7,13 +7,17 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Final, TypedDict
 
+from gangproof.render.losses import loss_clause
 from gangproof.render.text import counted, percent
 from reference.cluster import VCORE, Resources
 from reference.errors import sample
 from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
+from solver_placement.comparison.order_price import OrderPrice
 from solver_placement.comparison.preferences import Preference
+from solver_placement.comparison.scarce_resource import amount_of
 
 _PREFERENCES: Final = {
     "topology": "a preferred topology",
@@ -51,17 +55,23 @@ def _behind_text(result: PolicyResult, phase: Phase) -> str:
 def _at_bound_text(result: PolicyResult) -> str:
     """The policy is at the bound in the decisive objectives, so only a final ``nodes`` can have a gap."""
     text = f"{result.name} reaches the optimum"
-    has_more_nodes = any(each.gap for each in result.objective_gaps)
-    if has_more_nodes or any(preference_sentences(result)):
+    # The objective counts a node with running pods as newly used, so its optimum may keep more nodes busy.
+    own, best = result.busy_nodes
+    has_more_nodes = any(each.gap for each in result.objective_gaps) and own > best
+    loss = loss_clause(result.losses)
+    if has_more_nodes or loss or any(preference_sentences(result)):
         text += " in " + ", ".join(dict.fromkeys(each.name.partition(" ")[0] for each in result.standing.policy))
     if result.worst_gap:
         text += " only with some outcomes of its random ties"
     elif not result.all_ties_tried:
         text += " with ties broken by name"
-    text += f"{_doubt_clause(result)}."
+    text += _doubt_clause(result)
+    text += f"{';' if result.doubts else ', but'} {loss}." if loss else "."
     if not has_more_nodes:
         return text
     nodes = result.objective_gaps[-1]
+    if (own, best) != (nodes.value, nodes.best):
+        return f"{text} With the running pods, it keeps {counted(own, 'node')} busy, where {best:,} would do."
     text += f" It uses {counted(nodes.value, 'node')}"
     if nodes.best == nodes.bound:
         return f"{text}; the fewest possible is {nodes.best:,} (gap {percent(nodes.gap or Fraction(0))})."
@@ -143,8 +153,16 @@ class PreferenceJson(TypedDict):
 
 
 class GapJson(TypedDict, total=False):
-    """The objective that a gap refers to, the idle resources, and what may make the real gap differ."""
+    """The losses, the objective that a gap refers to, the idle resources, and what may make the real gap differ."""
 
+    packing_loss: PackingLoss
+    passed_over: list[str]
+    passed_over_complete: bool
+    order_assumed: bool
+    unknown_reasons: list[str]
+    held_back: list[HeldBack]
+    held_back_loss: PackingLoss | None
+    order_price: OrderPrice | None
     gap_phase: str | None
     idle: dict[str, int]
     idle_gap: dict[str, int]
@@ -159,7 +177,12 @@ def gap_json(result: PolicyResult) -> GapJson:
     """Return the phase that the gap refers to, and the idle amounts in thousandths."""
     own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
     phase = result.standing.open_phase
+    if result.losses:
+        resource = result.losses.packing.resource
+        own[resource] = amount_of(resource, result.idle)
+        best[resource] = amount_of(resource, result.optimal_idle)
     return {
+        **_losses_json(result.losses),
         "gap_phase": phase.name if phase else None,
         "idle": own,
         "idle_gap": {name: amount - best[name] for name, amount in own.items()},
@@ -168,6 +191,21 @@ def gap_json(result: PolicyResult) -> GapJson:
         "tie_runs": result.ties.runs if result.ties else 0,
         "doubts": dict(result.doubts),
         "preferences": list(map(_preference_json, result.preferences)),
+    }
+
+
+def _losses_json(losses: Losses | None) -> GapJson:
+    if losses is None:
+        return {}
+    return {
+        "packing_loss": losses.packing,
+        "passed_over": list(losses.passed_over),
+        "passed_over_complete": not losses.undecided,
+        "order_assumed": losses.is_order_assumed,
+        "unknown_reasons": list(losses.unknown_reasons),
+        "held_back": list(losses.held_back),
+        "held_back_loss": losses.held_back_loss,
+        "order_price": losses.order_price,
     }
 
 

@@ -19,12 +19,24 @@ MAX_EXPLAINED_POLICIES: Final = 3
 _MAX_REGRETS: Final = 3
 
 
+def adds_to_losses(result: PolicyResult) -> bool:
+    """Return whether the regrets say more than the decisions that explain the gangs passed over."""
+    if not (result.gap and result.regrets.order):
+        return False
+    shown = (
+        {(decision.gang, decision.kind) for decision in result.losses.decisions.values()} if result.losses else set()
+    )
+    return bool(result.regrets.unexplained) or any(
+        (regret.gang, regret.kind) not in shown for regret in result.regrets.found
+    )
+
+
 def regret_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
     """Yield a heading, the largest regrets, and the rest of the gap."""
     regrets = result.regrets
     phase = result.standing.open_phase
     assert phase
-    lost = _amount(abs(phase.bound - phase.value), phase, cluster)
+    lost = amount_in_phase(abs(phase.bound - phase.value), phase.name, cluster)
     if not regrets.found:
         yield f"The decisions that cost {result.name} up to {lost} are not known: {_why_unexplained(phase, regrets)}."
         return
@@ -45,10 +57,11 @@ def _why_unexplained(phase: Phase, regrets: Regrets) -> str:
     return "this objective is no sum over gangs"
 
 
-def _amount(amount: int, phase: Phase, cluster: Cluster) -> str:
-    if not phase.counts_weight:
-        return f"{amount:,} in {phase.name}"
-    return weight_text(amount, cluster) + ("" if phase.name == "admission" else f" at {phase.name}")
+def amount_in_phase(amount: int, phase: str, cluster: Cluster) -> str:
+    """Return a value of an objective with its unit."""
+    if phase == "admission":
+        return weight_text(amount, cluster)
+    return f"{weight_text(amount, cluster)} at {phase}" if phase.startswith("priority ") else f"{amount:,} in {phase}"
 
 
 def weight_text(weight: int, cluster: Cluster) -> str:
@@ -64,13 +77,41 @@ def weight_text(weight: int, cluster: Cluster) -> str:
 
 def _sentence(regret: Regret) -> str:
     cost = f"which costs {regret.cost:,}"
-    if regret.kind is Mistake.REFUSAL:
-        return f"{regret.gang} was left out, {cost}; it could start on {_nodes(regret.better)}."
     if regret.kind is Mistake.ADMISSION:
         return f"{regret.gang} was admitted, {cost} on any nodes."
+    chosen, better = _choices(regret)
+    if regret.kind is Mistake.NODES:
+        return f"{regret.gang} went to {chosen}, {cost}; {better} would avoid that."
+    if _has_other_flavor(regret):
+        return f"{regret.gang} got {chosen} and found no nodes, {cost}; it could start in {better}."
+    if regret.holders:
+        verbs = "stays pending and blocks" if len(regret.holders) == 1 else "stay pending and block"
+        return f"{series(list(regret.holders), 3)} {verbs} {regret.gang}, {cost}."
+    return f"{regret.gang} was left out, {cost}; it could start on {better}."
+
+
+def decision_text(decision: Regret, lost: str) -> str:
+    """Describe the decision after which the gang ``lost`` no longer fits."""
+    chosen, better = _choices(decision)
+    if decision.kind is not Mistake.REFUSAL:
+        return f"{decision.gang} went to {chosen}; {better} would leave room for {lost}."
+    if _has_other_flavor(decision):
+        return f"{lost} got {chosen} and found no nodes; it could start in {better}."
+    return f"{lost} was left out, although it could start on {better}."
+
+
+def _has_other_flavor(regret: Regret) -> bool:
+    return bool(regret.chosen_flavors and regret.better_flavors) and regret.chosen_flavors != regret.better_flavors
+
+
+def _choices(regret: Regret) -> tuple[str, str]:
+    """Return what the policy chose and what is better: the flavors if they differ, or else the nodes."""
+    if _has_other_flavor(regret):
+        return f"flavor {series(list(regret.chosen_flavors))}", f"flavor {series(list(regret.better_flavors))}"
+    if not regret.chosen:
+        return "", _nodes(regret.better)
     has_same_nodes = _nodes(regret.chosen) == _nodes(regret.better)
-    chosen, better = (_nodes(cells, names_groups=has_same_nodes) for cells in (regret.chosen, regret.better))
-    return f"{regret.gang} went to {chosen}, {cost}; {better} would avoid that."
+    return _nodes(regret.chosen, names_groups=has_same_nodes), _nodes(regret.better, names_groups=has_same_nodes)
 
 
 def _nodes(cells: Sequence[Assignment], *, names_groups: bool = False) -> str:

@@ -11,6 +11,7 @@ from gangproof.api.compare import compare_policies
 from gangproof.api.dropped_rules import DroppedRule
 from gangproof.render import launches
 from gangproof.render.gap import GapJson, gap_json, gap_text, preference_sentences
+from gangproof.render.losses import loss_clause, loss_lines
 from gangproof.render.text import percent
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError, sample
@@ -68,6 +69,16 @@ class Placed:
         if self.ray:
             return f"{launches.summary(self.ray, 'Ray')} {launches.basis(self.ray)}"
         return gap_text(self.result) if self.result else ""
+
+    @property
+    def loss_clause(self) -> str:
+        """What better packing would start. Empty if it is proved to start nothing."""
+        return loss_clause(self.result.losses) if self.result else ""
+
+    @property
+    def loss_lines(self) -> list[str]:
+        """The packing loss, the gangs passed over and the price of the order, if anything is lost."""
+        return list(loss_lines(self.result, self.cluster)) if self.result and (self.gap or self.loss_clause) else []
 
     @property
     def may_lose(self) -> bool:

@@ -77,10 +77,14 @@ def answers(review: Review) -> Iterator[Answer]:
             text = "no better placement was found"
     if proviso := placed.proviso:
         text += f", {proviso}"
+    if placed.loss_clause:
+        text = f"{placed.loss_clause}; in the objective, {text}"
     if on_hold:
         text += f"; not counted: {counted(on_hold, 'gang')} on hold"
     more = detail("its placement failed validation" if placed.refusals else text, placed.weight, placed.launched)
     tone = Outcome.UNKNOWN if placed.gap or proviso or (placed.ray and not placed.ray.proven) else Outcome.HOLDS
+    if placed.loss_clause:
+        tone = Outcome.UNKNOWN
     if placed.falls_short or placed.refusals:
         tone = Outcome.VIOLATED
     yield Answer(f"greedy ({placed.policy})", f"{len(placed.greedy.admitted):,} of {gangs}", more, tone, "placements")
@@ -148,7 +152,9 @@ def headline(review: Review, problems: int) -> str:
 
 def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
-    return f"{_admission_summary(review)} {review.placed.dropped_text}".strip()
+    loss = review.placed.loss_clause
+    opening = f"{loss[0].upper()}{loss[1:]}." if loss else ""
+    return f"{opening} {_admission_summary(review)} {review.placed.dropped_text}".strip()
 
 
 def _admission_summary(review: Review) -> str:
@@ -165,10 +171,11 @@ def _admission_summary(review: Review) -> str:
         text += " not on hold"
     if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
         text += " after placeholder timeouts"
+    verdict = "which has no gap in the objective" if placed.loss_clause else "the best possible"
     if not (placed.falls_short or placed.gap) and placed.proviso:
-        return f"{text}, the best possible, {placed.proviso}."
+        return f"{text}, {verdict}, {placed.proviso}."
     if not placed.falls_short:
-        return text + (". No better placement was found, but one may exist." if placed.gap else ", the best possible.")
+        return text + (". No better placement was found, but one may exist." if placed.gap else f", {verdict}.")
     better = f"{text}. {'The best' if placed.proven else 'A better'} placement admits {len(best.placement.admitted):,}"
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
         better += _advantage(placed)
@@ -229,6 +236,7 @@ def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[
         or (each.diagnosis and (placed.run is None or _is_reported(each.diagnosis)))
     ]
     parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
+    parts += ["", *_first_lines(placed.loss_lines)] if placed.loss_lines else []
     notes = [f"{placed.gap_text} {_TERMS}"] if placed.gap and placed.result else []
     notes += [placed.gap_text] if not placed.gap and placed.may_lose else []
     notes += [placed.gap_text] if placed.ray and placed.falls_short else []

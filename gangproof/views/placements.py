@@ -61,12 +61,13 @@ def optimum(result: Placed) -> Iterator[Block]:
 
 
 def comparison(result: ComparisonReport) -> Iterator[Block]:
-    """Yield a row for each policy, their placements beside the optimum, and the witness."""
+    """Yield the losses, a row for each policy, their placements beside the optimum, and the witness."""
     from gangproof.render.comparison import moves_notes, own_optima, table_notes, unplaceable_rows
     from gangproof.render.gap import gap_cell, gap_text, objective_rows
     from gangproof.render.metrics import compaction_text, metrics_text
-    from gangproof.render.regrets import regret_lines
+    from gangproof.render.regrets import adds_to_losses, regret_lines
 
+    yield from _losses(result)
     found, best = result.comparison, result.comparison.solution
     label = "optimal" if all(each.standing.proven for each in found.policies) else "best found"
     rows: list[tuple[object, ...]] = [
@@ -98,15 +99,15 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
     if any(each.placement.evictions for each in found.policies):
         yield "Each policy is measured against the best placement with the same evictions."
     yield from moves_notes(found)
-    for policy in (each for each in shown if each.regrets.order):
+    for policy in (each for each in shown if adds_to_losses(each)):
         yield from regret_lines(policy, result.clusters.get(policy.name, result.cluster))
     regretted = {regret.gang for policy in shown for regret in policy.regrets.found}
-    if len(result.cluster.applications) == 1:
-        regretted.clear()  # the figure of a single gang shows its task groups
-    if regretted:
-        yield "A star marks these gangs and their nodes."
     placements = {each.name: each.placement for each in shown if not each.own_optimum}
-    yield from _on_nodes(result.cluster, {**placements, label: best.placement}, result.snapshot, regretted)
+    picture = _on_nodes(result.cluster, {**placements, label: best.placement}, result.snapshot, regretted)
+    if any(policy.losses and policy.losses.repacked for policy in found.policies):
+        yield Details("The best placement in any order", list(picture))
+    else:
+        yield from picture
     for policy in shown:
         if policy.own_optimum:
             placements = {policy.name: policy.placement, label: policy.own_optimum.placement}
@@ -123,6 +124,31 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
         yield f"release: {result.release}"
 
 
+def _losses(result: ComparisonReport) -> Iterator[Block]:
+    """Yield the losses and the setting of each policy, with a picture of the first placement that avoids one."""
+    from gangproof.render.comparison import explained_policies
+    from gangproof.render.losses import LOSS_COLUMNS, loss_lines, loss_rows, repeating_option, setting_sentence
+
+    if len(result.comparison.policies) > 1:
+        yield Table(LOSS_COLUMNS, loss_rows(result.comparison.policies), limit=None)
+    has_picture = False
+    for policy in explained_policies(result.comparison):
+        if (losses := policy.losses) is None:
+            continue
+        yield from (line.removeprefix("- ") for line in loss_lines(policy, result.cluster))
+        if (trials := result.settings.get(policy.name)) and (sentence := setting_sentence(trials, losses)):
+            yield sentence
+            if trials.best:
+                yield Preformatted(repeating_option(trials))
+        if losses.repacked and not has_picture:
+            has_picture = True
+            gained = set(losses.repacked.admitted) - set(policy.placement.admitted)
+            label = "better packing" if losses.packing.gangs else "better packing, at that turn"
+            placements = {policy.name: policy.placement, label: losses.repacked}
+            marked = gained.union(decision.gang for decision in losses.decisions.values())
+            yield from _on_nodes(result.clusters[policy.name], placements, result.snapshot, marked)
+
+
 def worst_case(result: WorstCase) -> Iterator[Block]:
     """Yield the losses, the gangs of each shape, and both placements."""
     from gangproof.render.worst_case import SHAPE_COLUMNS, shape_rows, worst_case_sentences
@@ -135,7 +161,14 @@ def worst_case(result: WorstCase) -> Iterator[Block]:
 
 def fuzz(result: Fuzzed) -> Iterator[Block]:
     """Yield the smallest failing cluster, or else the worst gap."""
-    from gangproof.render.fuzz import failure_tables, gap_sentence, headline, notes
+    from gangproof.render.fuzz import (
+        failure_tables,
+        gap_sentence,
+        headline,
+        notes,
+        packing_sentence,
+        packing_witness_sentence,
+    )
 
     first, *log = headline(result).splitlines()
     yield Status(result.outcome, first.partition(" ")[2])
@@ -148,10 +181,18 @@ def fuzz(result: Fuzzed) -> Iterator[Block]:
         if failure.placement:
             yield from _on_nodes(failure.cluster, {result.policy: failure.placement})
         return
+    smallest = result.packing.witness if result.packing else None
+    if result.packing and result.packing.compared:
+        yield packing_sentence(result.packing)
+    if smallest:
+        yield packing_witness_sentence(smallest)
+        yield from (Table(head, rows) for head, rows in cluster_tables(smallest.cluster))
+        yield from _on_nodes(smallest.cluster, {result.policy: smallest.placement, "better packing": smallest.repacked})
     if result.gap:
         yield gap_sentence(result.gap)
         if result.gap.witness:
-            yield from _witness(result.gap.witness)
+            blocks = list(_witness(result.gap.witness))
+            yield from [Details("The cluster with the worst gap", blocks)] if smallest else blocks
     yield from notes(result)
 
 
@@ -169,7 +210,12 @@ def _admitted(placement: Placement, other: Placement | None = None) -> str:
 def _on_nodes(
     cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None, marked: Collection[str] = ()
 ) -> Iterator[Block]:
-    """Yield the figure, and the same as a table. The gangs in ``marked`` are those of regretted decisions."""
+    """Yield the figure, and the same as a table. The gangs in ``marked`` are lost, or cause a loss."""
+    placed = {cell.application for placement in placements.values() for cell in placement.assignments}
+    # The figure of a single gang shows its task groups.
+    marked = placed.intersection(marked) if len(cluster.applications) > 1 else ()
+    if marked:
+        yield "A star marks the gangs that are lost or cause a loss, and their nodes."
     yield from figure(
         f"The pods on each node under {' and '.join(placements)}",
         lambda: figures.nodes(cluster, placements, snapshot, marked),

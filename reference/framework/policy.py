@@ -12,7 +12,7 @@ from reference.framework.causes import causes_of, with_causes
 from reference.framework.findings import Check, Finding, accepting, as_caveats, parse_accepted
 
 if TYPE_CHECKING:
-    from reference.framework.result import LogEntry, ScheduleResult
+    from reference.framework.result import LogEntry, Obstacles, ScheduleResult
 
 
 class Scheduler(Protocol):
@@ -36,6 +36,7 @@ class PolicyRun:
     """``ScheduleResult.state``."""
     findings: tuple[Finding, ...] = ()
     """The failed checks of a user's policy. ``caveats`` summarises them."""
+    obstacles: Obstacles | None = field(default=None, kw_only=True, compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +83,9 @@ class Policy:
         notes = as_caveats(findings) if findings else ()
         caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats, *notes)))
         placement = with_gangs_on_hold(cluster, result.placement)
-        return PolicyRun(self.name, reduced, placement, caveats, result.log, result.state, findings)
+        return PolicyRun(
+            self.name, reduced, placement, caveats, result.log, result.state, findings, obstacles=result.obstacles
+        )
 
 
 class PolicyName(str):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -13,6 +14,16 @@ class LogEntry(Protocol):
     """One step of a scheduler. Each has its own type, and ``str`` gives one line."""
 
     def __str__(self) -> str: ...
+
+
+@dataclass(frozen=True, slots=True)
+class Obstacles:
+    """What a scheduler ran into, as far as neither its log nor its placement shows it."""
+
+    refusals: tuple[tuple[int, str], ...] = ()
+    """Each gang that it tried in vain, after so many entries of the log. Kueue counts its admissions instead."""
+    unused_shares: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
+    """By queue, what is left at the end of a fair share that the queue may not exceed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,3 +39,4 @@ class ScheduleResult:
     """What the placement does not show, and the system's transition model needs to continue from it."""
     findings: tuple[Finding, ...] = field(default=(), kw_only=True, repr=False)
     """The failed checks of a user's policy."""
+    obstacles: Obstacles | None = field(default=None, kw_only=True, compare=False, repr=False)

@@ -14,9 +14,11 @@ from fractions import Fraction
 from reference.cluster import NOTHING, Cluster, Placement, Resources
 from reference.placement_metrics import PlacementMetrics, idle_resources, measure
 from reference.validate import validate
-from solver_placement.answer import Objective, Solution, gap
+from solver_placement.answer import Objective, Solution, gap, is_left_out
 from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
+from solver_placement.comparison.allowance import Allowance, calls_within
+from solver_placement.comparison.losses import Losses, LossSearch
 from solver_placement.comparison.optima import Optima, distinct_questions
 from solver_placement.comparison.preferences import (
     Moves,
@@ -25,15 +27,19 @@ from solver_placement.comparison.preferences import (
     stated_preferences,
     under_preference,
 )
-from solver_placement.comparison.regrets import DecisionOrder, Regrets, each_regret, find_regrets, order_of_submission
+from solver_placement.comparison.regrets import Regrets, find_regrets, with_holders
+from solver_placement.comparison.same_cause import keep_cause, keep_packing_cause
 from solver_placement.comparison.same_question import is_same_question
 from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
+from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
 from solver_placement.comparison.yardstick import ObjectiveGap, Standing, Yardstick, decisive
 from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
 """1/WITNESS_SHARE of the time is reserved for the witness."""
+_OPTIMUM_SHARE = 2 / 3
+"""An optimum that is hard to prove must leave time for the losses."""
 _STUDY_SHARE = 4
 """Ties, preferences, moves and regrets each get at most this part of the time that is left."""
 
@@ -56,6 +62,13 @@ class Studies:
     preferences: Sequence[str] = ()
     moves: bool = False
     regrets: bool = False
+    losses: bool = False
+    resource: str | None = None
+    """That of the losses, by default the scarce one."""
+    fewest_nodes: bool = True
+    """Whether the solver optimises a final objective ``nodes``."""
+    measures_preferences: bool = True
+    """If not, ``preferences`` are only named."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +99,10 @@ class PolicyResult:
     regrets: Regrets = field(default_factory=Regrets, kw_only=True)
     doubts: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     """By gang, why the real scheduler may decide otherwise than its model."""
+    losses: Losses | None = field(default=None, kw_only=True)
+    """What better packing would avoid. None for an invalid placement."""
+    busy_nodes: tuple[int, int] = field(default=(0, 0), kw_only=True)
+    """The nodes with running or new pods, under the policy and under the best placement."""
 
     @property
     def worst_gap(self) -> Fraction:
@@ -153,7 +170,9 @@ def compare(
     yardsticks = {name: Yardstick(known[name].cluster, run.valid_part, names) for name, run in runs.items()}
     questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), names)])
     seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
-    optima = Optima(list(yardsticks.values()), method, seed)
+    if studies.losses:
+        seconds = max(seconds * _OPTIMUM_SHARE, time_limit / 3 / len(questions))
+    optima = Optima(list(yardsticks.values()), method, seed, breaks_ties=studies.fewest_nodes)
     solution, *others = (optima.of(question, seconds) for question in questions)
     refused = tuple(str(violation) for best in (solution, *others) for violation in best.refusals)
     results: list[PolicyResult] = []
@@ -164,7 +183,9 @@ def compare(
             result = replace(result, own_optimum=best)
         if not result.refusals:
             share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
-            result = _studied(result, known[name], yardstick, optima, studies, time.monotonic() + share)
+            allowance = Allowance(time.monotonic() + share, calls_within(cluster, time_limit))
+            result = _with_losses(result, policies[name], known[name], yardstick, best, studies, allowance)
+            result = _studied(result, known[name], yardstick, optima, studies, allowance.deadline)
         results.append(result)
     moves = None
     if studies.moves and results and results[0].standing.proven and not results[0].refusals:
@@ -183,10 +204,41 @@ def _share(deadline: float) -> float:
     return now + (deadline - now) / _STUDY_SHARE
 
 
+def _with_losses(
+    result: PolicyResult,
+    policy: Policy,
+    contender: Contender,
+    yardstick: Yardstick,
+    best: Solution,
+    studies: Studies,
+    allowance: Allowance,
+) -> PolicyResult:
+    """Add the losses and the regrets of a valid placement."""
+    has_regrets = studies.regrets and result.gap
+    if not (studies.losses or has_regrets):
+        return result
+    order = contender.order(contender.cluster)
+    causes = best.placement.pending
+    weighty = (gang.name for gang in yardstick.cluster.applications if gang.weight > 0)
+    hopeless = {name for name in weighty if name in causes and not is_left_out(causes[name])}
+    search = LossSearch(yardstick, order, studies.resource, hopeless)
+    losses = search.losses(best, policy, allowance, explains=studies.regrets) if studies.losses else None
+    if not has_regrets:
+        return replace(result, losses=losses, regrets=Regrets(order=order.text if losses and losses.has_loss else ""))
+    regrets = find_regrets(yardstick, best, order, _share(allowance.deadline), allowance.calls)
+    found = tuple(
+        with_holders(regret, result.placement, search.rules.holders(regret.gang))
+        if regret.gang in result.placement.pending
+        else regret
+        for regret in regrets.found
+    )
+    return replace(result, losses=losses, regrets=replace(regrets, found=found))
+
+
 def _studied(
     result: PolicyResult, contender: Contender, yardstick: Yardstick, optima: Optima, studies: Studies, deadline: float
 ) -> PolicyResult:
-    """Add the ties, the preferences and the regrets of a valid placement."""
+    """Add the ties and the preferences of a valid placement."""
     cluster = contender.cluster
     placement = result.placement
     outcomes = contender.outcomes(placement, _share(deadline))
@@ -199,14 +251,11 @@ def _studied(
         objectives = (*decisive(yardstick.objectives), name)
         if name != "topology" and len(placement.admitted) == len(cluster.applications):
             continue  # the others only choose among gangs
-        if result.gap:
+        if result.gap or not studies.measures_preferences:
             preferences.append(Preference(objectives))
         else:
             preferences.append(under_preference(cluster, placement, outcomes, objectives, _share(deadline)))
-    regrets = Regrets()
-    if studies.regrets and result.gap:
-        regrets = find_regrets(yardstick, optima.of(yardstick, 0), contender.order(cluster), _share(deadline))
-    return replace(result, ties=ties, preferences=tuple(preferences), regrets=regrets)
+    return replace(result, ties=ties, preferences=tuple(preferences))
 
 
 def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> PolicyResult:
@@ -221,9 +270,18 @@ def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Polic
         )
     idle, least = (idle_resources(cluster, each) for each in (run.placement, best.placement))
     metrics, gaps = measure(cluster, run.placement), yardstick.objective_gaps(best)
-    return PolicyResult(
+    result = PolicyResult(
         name, run.placement, run.objective, standing.gap, (), run.seconds, metrics, standing, idle, least, gaps
     )
+    return replace(result, busy_nodes=(_busy_nodes(cluster, run.placement), _busy_nodes(cluster, best.placement)))
+
+
+def _busy_nodes(cluster: Cluster, placement: Placement) -> int:
+    """Count the nodes that could not be removed. The pod of a DaemonSet, which is pinned, would go with its node."""
+    moved = {move.pod: move.target for move in placement.moves}
+    bound = (*cluster.running, *(pod for pod in cluster.foreign if not pod.is_pinned))
+    busy = {moved.get(pod.name, pod.node) for pod in bound if not pod.is_terminating}
+    return len(busy.union(cell.node for cell in placement.assignments))
 
 
 @dataclass(frozen=True, slots=True)
@@ -256,7 +314,20 @@ def _witness(
     objectives: tuple[str, ...],
     contenders: Mapping[str, Contender] | None = None,
 ) -> tuple[Witness | None, str]:
-    """Return the witness for the first policy that falls short, or the reason why there is none."""
+    """Return the witness for the first policy that falls short, or the reason why there is none.
+
+    A loss by packing comes first. Without the later gangs it is a gap, even if the input has none.
+    """
+    deadline = time.monotonic() + seconds
+    losing = next((r for r in results if r.standing.falls_short or (r.losses and r.losses.has_loss)), None)
+    if losing and losing.losses and losing.losses.has_loss and objectives[0] in ("admission", "priority"):
+        contender = (contenders or {}).get(losing.name) or Contender(cluster)
+        search = Search(losing.name, policies[losing.name], seconds, seed, objectives=objectives)
+        part = keep_packing_cause(search, contender.cluster, losing.placement, losing.losses)
+        if witness := find_witness(part, search, proven=search.falls_short(part), cost=losing.seconds):
+            return witness, ""
+        if not losing.standing.falls_short:
+            return None, f"no smaller case was found in which {losing.name} loses by packing alone"
     short = [r for r in results if r.standing.falls_short]
     if not short:
         proven = not any(r.gap or r.refusals for r in results)
@@ -265,9 +336,9 @@ def _witness(
         return None, "every policy reaches the optimum" if proven else "no better placement was found"
     first = short[0]
     contender = (contenders or {}).get(first.name) or Contender(cluster)
-    search = Search(first.name, policies[first.name], seconds, seed, objectives=objectives)
-    if first.regrets.order:
-        _keep_cause(search, first, contender, first.own_optimum or solution)
+    search = Search(first.name, policies[first.name], deadline - time.monotonic(), seed, objectives=objectives)
+    best = first.own_optimum or solution
+    keep_cause(search, contender.cluster, first.placement, best, first.regrets, contender.order)
     cost = first.seconds + solution.seconds
     witness = find_witness(contender.cluster, search, proven=first.standing.proven, cost=cost)
     if witness is None and not seconds:
@@ -277,19 +348,5 @@ def _witness(
         )
     if witness is None:
         limit = f"{seconds:.0f} s" if seconds >= 1 else "the rest of the time limit"
-        return None, f"no part of the input on which {first.name} provably falls short was found within {limit}"
+        return None, f"no part of the input on which {first.name} loses for the same cause was found within {limit}"
     return witness, ""
-
-
-def _keep_cause(search: Search, result: PolicyResult, contender: Contender, best: Solution) -> None:
-    """Let the search keep the kind of the largest regret, and add no overload to an input that has none."""
-    search.all_must_fit = len(best.placement.admitted) == len(contender.cluster.applications)
-    if not result.regrets.found:
-        return
-    kind = max(result.regrets.found, key=lambda regret: regret.cost).kind
-
-    def has_same_cause(part: Cluster, yardstick: Yardstick, solution: Solution) -> bool:
-        regrets = each_regret(yardstick, solution, contender.order(part), search.deadline)
-        return any(regret.kind is kind for regret in regrets)
-
-    search.has_same_cause = has_same_cause

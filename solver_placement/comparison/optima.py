@@ -27,7 +27,8 @@ def distinct_questions(yardsticks: Iterable[Yardstick]) -> list[Yardstick]:
 class Optima:
     """The best placements for one list of objectives. The solver starts from those of ``starts``."""
 
-    def __init__(self, starts: Sequence[Yardstick], method: str, seed: int) -> None:
+    def __init__(self, starts: Sequence[Yardstick], method: str, seed: int, *, breaks_ties: bool = True) -> None:
+        self._breaks_ties = breaks_ties
         self._starts = starts
         self._method = method
         self._seed = seed
@@ -41,6 +42,8 @@ class Optima:
         """Return the solution of the question. Raises what ``solve`` raises."""
         if (best := self.known(yardstick)) is None:
             starts = [other for other in self._starts if ask_the_same(yardstick, other)]
-            best = yardstick.solve(starts, time_limit=seconds, method=self._method, seed=self._seed)
+            best = yardstick.solve(
+                starts, breaks_ties=self._breaks_ties, time_limit=seconds, method=self._method, seed=self._seed
+            )
             self.solved.append((yardstick, best))
         return best

@@ -8,7 +8,7 @@ gap at k = 0 to nothing at the end. Bisection finds each decision at which it fa
 from __future__ import annotations
 
 import enum
-import time
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
@@ -17,6 +17,8 @@ from reference.cluster.status import required_pods
 from reference.validate import validate
 from solver_placement.answer import Solution, left_out
 from solver_placement.classes.problem import ProblemTooLarge
+from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.reservations import with_reservations
 
@@ -46,14 +48,10 @@ class Regret:
     cost: int
     chosen: tuple[Assignment, ...]
     better: tuple[Assignment, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class DecisionOrder:
-    """The gangs in the order in which a policy decides about them, and what that order is in words."""
-
-    gangs: tuple[str, ...]
-    text: str
+    chosen_flavors: tuple[str, ...] = ()
+    better_flavors: tuple[str, ...] = ()
+    holders: tuple[str, ...] = ()
+    """The pending gangs that hold the quota, the nodes or the head of the queue that a refused gang needs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,23 +65,27 @@ class Regrets:
     """Whether the best placement moves running pods. What only that gains is unexplained."""
 
 
-def order_of_submission(cluster: Cluster) -> DecisionOrder:
-    """Return the order for a policy whose own is not known."""
-    gangs = sorted(cluster.applications, key=lambda app: (app.submitted, app.name))
-    return DecisionOrder(tuple(app.name for app in gangs), "the order of submission")
+def with_holders(regret: Regret, placement: Placement, holders: tuple[str, ...]) -> Regret:
+    """Add to a refusal what pending gangs hold in ``placement``, which the solver's continuation takes from them."""
+    if regret.kind is not Mistake.REFUSAL:
+        return regret
+    return replace(regret, holders=holders, chosen_flavors=_flavors(placement, regret.gang))
 
 
-def find_regrets(yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float) -> Regrets:
-    """Explain as much of the gap as the solver proves by the ``deadline``."""
+def find_regrets(
+    yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float, calls: float = math.inf
+) -> Regrets:
+    """Explain as much of the gap as the solver proves in so many ``calls`` by the ``deadline``."""
     phase = yardstick.standing(best).open_phase
     if phase is None:
         return Regrets()
-    found = tuple(each_regret(yardstick, best, order, deadline))
+    can_bisect = calls >= len(yardstick.cluster.applications).bit_length()
+    found = tuple(each_regret(yardstick, best, order, Allowance(deadline, calls if can_bisect else 0)))
     unexplained = abs(phase.bound - phase.value) - sum(regret.cost for regret in found)
     return Regrets(found, unexplained, order.text, best_has_moves=bool(best.placement.moves))
 
 
-def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float) -> Iterator[Regret]:
+def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, allowance: Allowance) -> Iterator[Regret]:
     """Yield the regrets in order of decision, until one cannot be proved."""
     standing = yardstick.standing(best)
     if standing.open_phase is None or yardstick.start is None:
@@ -95,7 +97,7 @@ def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, dead
     objectives = objectives[: objectives.index(objective) + 1]
     if not set(objectives) <= set(_SUMS_OVER_GANGS):
         return
-    search = _Search(yardstick, yardstick.start, order, objectives, phase, deadline)
+    search = _Search(yardstick, yardstick.start, order, objectives, phase, allowance)
     try:
         # No decision about a gang is to blame for what only a move of running pods gains.
         whole = search.solve(0) if best.placement.moves else _Rest(0, _loss(standing, phase), best.placement)
@@ -133,6 +135,10 @@ def _cells(placement: Placement, gang: str) -> tuple[Assignment, ...]:
     return tuple(cell for cell in placement.assignments if cell.application == gang)
 
 
+def _flavors(placement: Placement, gang: str) -> tuple[str, ...]:
+    return tuple(sorted({reserved.flavor for reserved in placement.flavors if reserved.application == gang}))
+
+
 class _Search:
     def __init__(
         self,
@@ -141,14 +147,14 @@ class _Search:
         order: DecisionOrder,
         objectives: tuple[str, ...],
         phase: str,
-        deadline: float,
+        allowance: Allowance,
     ) -> None:
         self._cluster = yardstick.cluster
         self._required = yardstick.required
         self._placement = placement
         self._objectives = objectives
         self._phase = phase
-        self._deadline = deadline
+        self._allowance = allowance
         waiting = order_of_submission(self._cluster).gangs
         self.gangs = list(dict.fromkeys((*filter(set(waiting).__contains__, order.gangs), *waiting)))
 
@@ -175,17 +181,23 @@ class _Search:
     def _regrets(self, before: _Rest, after: _Rest) -> Iterator[Regret]:
         """An admission can be wrong, and its nodes can make it worse. Each then has its part of the cost."""
         gang = self.gangs[before.fixed]
-        chosen = _cells(self._placement, gang)
+
+        def regret(kind: Mistake, cost: int, better: Placement) -> Regret:
+            cells = _cells(self._placement, gang), _cells(better, gang)
+            return Regret(
+                gang, after.fixed, kind, cost, *cells, _flavors(self._placement, gang), _flavors(better, gang)
+            )
+
         if gang not in self._placement.admitted:
-            yield Regret(gang, after.fixed, Mistake.REFUSAL, before.loss - after.loss, (), _cells(before.best, gang))
+            yield regret(Mistake.REFUSAL, before.loss - after.loss, before.best)
             return
         admitted = before if gang in before.best.admitted else self.solve(before.fixed, gang)
         if not after.loss <= admitted.loss <= before.loss:
             raise _Undecided
         if cost := before.loss - admitted.loss:
-            yield Regret(gang, after.fixed, Mistake.ADMISSION, cost, chosen, ())
+            yield regret(Mistake.ADMISSION, cost, Placement((), ()))
         if cost := admitted.loss - after.loss:
-            yield Regret(gang, after.fixed, Mistake.NODES, cost, chosen, _cells(admitted.best, gang))
+            yield regret(Mistake.NODES, cost, admitted.best)
 
     def solve(self, fixed: int, *admitting: str) -> _Rest:
         """Solve for the gangs after the first ``fixed``, of which those in ``admitting`` must start."""
@@ -193,9 +205,11 @@ class _Search:
         own = _part(self._placement, others)
         if not own.pending and set(self._objectives) <= {"admission", "priority"}:
             return _Rest(fixed, 0, own)
+        if not (seconds := self._allowance.take()):
+            raise _Undecided
         decided = _part(self._placement, set(self.gangs[:fixed]))
         cluster = _after(self._cluster, decided)
-        if (seconds := self._deadline - time.monotonic()) <= 0 or validate(cluster, own):
+        if validate(cluster, own):
             raise _Undecided
         yardstick = Yardstick(cluster, own, self._objectives, required=(self._required & others).union(admitting))
         best = yardstick.solve(time_limit=seconds).accepted()

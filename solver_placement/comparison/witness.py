@@ -88,6 +88,11 @@ class Search:
     def __post_init__(self) -> None:
         self.deadline = time.monotonic() + self.seconds
 
+    @property
+    def patience(self) -> float:
+        """The seconds for one candidate. They grow with a time limit above the usual minute."""
+        return PATIENCE * max(self.seconds / 60, 1)
+
     def left(self) -> float:
         """Return the seconds left, at least 0."""
         return max(0.0, self.deadline - time.monotonic())
@@ -103,7 +108,7 @@ class Search:
         if (admits_all and set(names) <= {"admission", "priority"}) or validate(cluster, placement):
             return False
         yardstick = Yardstick(cluster, placement, names)
-        best = yardstick.solve(time_limit=min(PATIENCE, self.left()), seed=self.seed).accepted()
+        best = yardstick.solve(time_limit=min(self.patience, self.left()), seed=self.seed).accepted()
         standing = yardstick.standing(best)
         if not (standing.proven and standing.falls_short):
             return False
@@ -116,7 +121,7 @@ class Search:
         if not (self.all_must_fit and cluster.applications):
             return cluster
         yardstick = Yardstick(cluster, Placement((), ()), DEFAULT[:1])
-        best = yardstick.solve(time_limit=min(PATIENCE, self.left()), seed=self.seed)
+        best = yardstick.solve(time_limit=min(self.patience, self.left()), seed=self.seed)
         return with_gangs(cluster, tuple(app for app in cluster.applications if app.name in best.placement.admitted))
 
 
@@ -137,7 +142,7 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
     smallest, minimal = _shrink(start, search)
     placement = search.policy(smallest)
     yardstick = Yardstick(smallest, placement, search.objectives)
-    solution = yardstick.solve(time_limit=PATIENCE, seed=search.seed).accepted()
+    solution = yardstick.solve(time_limit=search.patience, seed=search.seed).accepted()
     weight, phase = weight_of(smallest, placement), yardstick.standing(solution).open_phase
     return Witness(search.name, smallest, placement, weight, solution, minimal, search.tried, phase)
 

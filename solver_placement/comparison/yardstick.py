@@ -11,7 +11,7 @@ from reference.cluster import Cluster, Placement, Queue, Reason, ReasonCode, Res
 from reference.cluster.flavor_quota import needs_flavors
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
-from solver_placement.answer import Phase, Solution
+from solver_placement.answer import Phase, Solution, Status
 from solver_placement.classes.launches import Offer
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
@@ -109,8 +109,8 @@ class Yardstick:
         *,
         required: frozenset[str] = frozenset(),
     ) -> None:
-        self._before = cluster
-        self._placement = placement
+        self.snapshot = cluster
+        self.placement = placement
         self.objectives = tuple(objectives)
         placeable = {app.name for app in cluster.applications} - set(placement.released)
         self._refused = {n: why for n, why in placement.pending.items() if n in placeable and _is_refusal(why)}
@@ -146,19 +146,26 @@ class Yardstick:
     def _without_refused(self, placement: Placement) -> Placement:
         return replace(placement, pending={n: why for n, why in placement.pending.items() if n not in self._refused})
 
-    def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
-        """Solve the question, starting from this placement and from those ``others`` that answer it too."""
+    def solve(self, others: Iterable[Yardstick] = (), *, breaks_ties: bool = True, **options: Any) -> Solution:
+        """Solve the question, starting from this placement and from those ``others`` that answer it too.
+
+        Without ``breaks_ties``, a final objective ``nodes`` is only measured.
+        """
         starts = [each.start for each in dict.fromkeys((self, *others)) if each.key == self.key and each.start]
+        solved = self.objectives if breaks_ties else decisive(self.objectives)
         # The plain question has faster methods than the general one.
-        names = DEFAULT if self.objectives == DEFAULT[:1] else self.objectives
-        options["fewest_nodes"] = names == self.objectives
+        names = DEFAULT if solved == DEFAULT[:1] else solved
+        options["fewest_nodes"] = names == solved
         best = solve(self.cluster, starts=starts, objectives=names, first=self.required, **options)
-        evicting = replace(best.placement, evictions=self._placement.evictions, released=self._placement.released)
+        if solved != self.objectives:
+            nodes = Phase("nodes", "minimise", best.objective.nodes, 0)
+            best = replace(best, phases=(*best.phases, nodes), status=best.status if nodes.proven else Status.FEASIBLE)
+        evicting = replace(best.placement, evictions=self.placement.evictions, released=self.placement.released)
         flavors = tuple(sorted((*evicting.flavors, *self._reserved)))
         return replace(
             best,
             placement=replace(evicting, flavors=flavors, pending={**evicting.pending, **self._refused}),
-            cluster=self._before,
+            cluster=self.snapshot,
         )
 
     def standing(self, best: Solution) -> Standing:
@@ -178,19 +185,19 @@ class Yardstick:
         return tuple(found)
 
     def _values(self, name: str) -> list[int]:
-        apps, admitted = self.cluster.applications, set(self._placement.admitted)
+        apps, admitted = self.cluster.applications, set(self.placement.admitted)
         weights = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
         for app in apps:
             weights[app.priority] += max(app.weight, 0) if app.name in admitted else 0
         if name in ("admission", "priority"):
             return [sum(weights.values())] if name == "admission" else list(weights.values())
         if name == "moves":  # a packing would not show that two equal pods have changed places
-            return [len(self._placement.moves)]
+            return [len(self.placement.moves)]
         if name == "nodes" and "moves" not in self.objectives:
-            return [self._placement.nodes_used()]
+            return [self.placement.nodes_used()]
         from solver_placement.classes.question import Question
         from solver_placement.objectives.names import PHASES
 
         question = Question(Offer(self.cluster), self.objectives)
-        packing = question.pack(self._placement)
+        packing = question.pack(self.placement)
         return [goal.value(packing) for goal in PHASES[name](question)]

@@ -19,7 +19,7 @@ from reference.external.program import Program
 from reference.external.properties import Property
 from reference.external.runs import fresh_targets, monitored
 from reference.external.session import Session
-from reference.framework import Policy
+from reference.framework import Policy, PolicyRun
 from reference.framework.findings import Check, Finding
 from reference.framework.online import SchedulerError
 from reference.framework.policy import PolicyName
@@ -48,6 +48,7 @@ class Trial:
     """The jobs and events of a history, whose ``cluster`` is idle."""
     findings: tuple[Finding, ...] = ()
     session: Session | None = field(default=None, compare=False, repr=False)
+    run: PolicyRun | None = field(default=None, compare=False, repr=False, kw_only=True)
 
 
 class Subject:
@@ -114,7 +115,7 @@ class Subject:
             return _failed(cluster, error)
         failed = [each for each in run.findings if each.is_violation]
         broken: Sequence[Violation | Finding] = [*validate(run.cluster, run.placement), *failed]
-        return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session)
+        return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session, run=run)
 
     def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:
         """Simulate a history, as ``simulate`` does."""

@@ -56,6 +56,22 @@ _GAP = View(
     "compared suboptimal mean worst",
     witness=At("witness", _WITNESS),
 )
+_PACKING_WITNESS = View(
+    "PackingWitness",
+    "A small cluster that loses by packing alone. repacked also starts the gangs of packing_loss.",
+    "minimal",
+    packing_loss="loss",
+    cluster=At("cluster", _native),
+    placement=At("placement", PLACEMENT),
+    repacked=At("repacked", PLACEMENT),
+)
+_PACKING = View(
+    "Packing",
+    "The number of clusters in a sample that have the packing_loss and the passed_over of compare.",
+    "compared with_packing_loss with_passed_over",
+    order_assumed="is_order_assumed",
+    witness=At("witness", _PACKING_WITNESS),
+)
 FUZZ = View(
     "FuzzAnswer",
     """A policy on generated clusters and histories. outcome is passed, violated or unknown. untested are the rules of
@@ -67,4 +83,5 @@ FUZZ = View(
     untested=_untested,
     failure=At("failure", _FAILURE),
     gap=At("gap", _GAP),
+    packing=At("packing", _PACKING),
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from gangproof.api.helpful_setting import SettingTrials
 from gangproof.render.answers.placement import (
     PLACEMENT,
     SNAPSHOT,
@@ -19,6 +20,7 @@ from gangproof.render.gap import gap_json
 from reference.cluster import Assignment, Cluster
 from reference.manifests.native.write import to_native
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.regrets import Regret
 
 if TYPE_CHECKING:
     from gangproof.analysis.diagnosis import Diagnosis
@@ -58,10 +60,24 @@ PLACE = View(
 class _Policy(NamedTuple):
     result: PolicyResult
     compaction: Sequence[int]
+    settings: SettingTrials
 
 
 def _policies(report: ComparisonReport) -> list[_Policy]:
-    return [_Policy(result, report.compaction.get(result.name, ())) for result in report.comparison.policies]
+    return [
+        _Policy(result, report.compaction.get(result.name, ()), report.settings.get(result.name, SettingTrials()))
+        for result in report.comparison.policies
+    ]
+
+
+class _Decision(NamedTuple):
+    passed_over: str
+    regret: Regret
+
+
+def _decisions(policy: _Policy) -> list[_Decision]:
+    losses = policy.result.losses
+    return [_Decision(gang, regret) for gang, regret in losses.decisions.items()] if losses else []
 
 
 def _compared_snapshot(report: ComparisonReport) -> SnapshotSummary:
@@ -75,8 +91,15 @@ def _native(cluster: Cluster) -> Mapping[str, Any]:
 _REGRET = View(
     "Regret",
     """A decision that lowers the best reachable value of gap_phase by cost. position counts the decisions from 1.
-    kind says whether the nodes, the admission or the refusal was wrong. better are pods that avoid the cost.""",
-    "gang position kind cost chosen better",
+    kind says whether the nodes, the admission or the refusal was wrong. better are pods that avoid the cost.
+    holders are the pending gangs that block a refused one.""",
+    "gang position kind cost chosen better chosen_flavors better_flavors holders",
+)
+_DECISION = View(
+    "PackingDecision",
+    "After the decision about gang, the gang passed_over no longer fits at its turn. With better, it still does.",
+    "passed_over regret.gang regret.position regret.kind regret.chosen regret.better",
+    "regret.chosen_flavors regret.better_flavors",
 )
 _POLICY = View(
     "Policy",
@@ -85,6 +108,8 @@ _POLICY = View(
     nodes that suffice in each random order. Only objective_gaps covers a final objective nodes.
     worst_gap is the largest gap in tie_runs outcomes of random ties. doubts has the gangs whose start is unknown.
     The costs of regrets and unexplained add up to the distance from the bound.
+    packing_loss is what could start beside the policy's gangs, in the units of idle. passed_over would have fitted at
+    their turn with better packing. Neither has the gangs of held_back. setting is the best of settings_tried.
     own_optimum is set if the policy's configuration gives it other quotas or rules than the first policy.""",
     "result.name result.gap",
     At("result", gap_json),
@@ -93,6 +118,10 @@ _POLICY = View(
     objective="result.objective.weight",
     nodes_used="result.objective.nodes",
     regrets=each("result.regrets.found", _REGRET),
+    packing_decisions=each(_decisions, _DECISION),
+    setting="settings.best",
+    settings_tried="settings.tried",
+    settings_untried="settings.untried",
     unexplained="result.regrets.unexplained",
     decision_order="result.regrets.order",
     own_optimum=At("result.own_optimum", SOLUTION),

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from fractions import Fraction
 from typing import Final
 
@@ -15,6 +17,8 @@ from model.scene import PodState
 from reference.cluster import PODS, Cluster, EvictionRule, Placement, Resources, total
 
 _MAX_NODES: Final = 16
+_MAX_DIFFERING: Final = 10
+"""Each node of a busy cluster brings several gangs, and the legend must stay readable."""
 _MAX_LEGEND: Final = 60
 _BOUND: Final = ""
 """Stands for the bound pods that belong to no waiting gang."""
@@ -37,29 +41,65 @@ def node_picture(
 
     If pods are evicted or moved, a first panel shows where they were. ``snapshot`` still has the topology constraints
     that were removed from ``cluster`` for a policy that does not support them. A star is beside each node that
-    has a gang of ``marked``.
+    has a gang of ``marked``. Of a large cluster, the nodes are drawn on which the placements differ most.
     """
     shown = [(name, list(_caption(each)), _loads(cluster, each)) for name, each in placements.items()]
     if any(each.evictions or each.moves for each in placements.values()):
         shown.insert(0, ("before", ["the snapshot"], _loads(cluster, Placement((), ()))))
     is_small, resources = len(cluster.nodes) <= _MAX_NODES, _scarcest(cluster)[:2]
-    holders = {holder for _, _, loads in shown for load in loads.values() for holder in load}
+    compared = [loads for _, _, loads in shown[-len(placements) :]]
+    differing = [] if is_small or not resources else _differing_nodes(compared, resources[0], marked)
+    drawn = (
+        cluster
+        if is_small
+        else replace(cluster, nodes=tuple(n for n in cluster.nodes if n.name in differing[:_MAX_DIFFERING]))
+    )
+    holders = {holder for _, _, loads in shown for node in drawn.nodes for holder in loads[node.name]}
     gangs = sorted({gang for gang, _ in holders})
     colours = dict(zip((gang for gang in gangs if gang != _BOUND), drawing.colours(), strict=False))
     colours[_BOUND] = drawing.GREY
     panels, domains = [], _domains(cluster, snapshot or cluster)
     for name, caption, loads in shown:
         parts: list[Row | Profile | Text] = []
-        for resource in resources:
-            if is_small:
-                parts += _bars(cluster, loads, resource, colours, domains, marked)
+        if differing:
+            parts.append(Text(f"all nodes: {_idle_text(cluster, loads, resources[0])}"))
+            parts.append(Text(f"{len(drawn.nodes)} of {counted(len(differing), 'node')} that differ"))
+        for resource in resources[:1] if differing else resources:
+            if drawn.nodes:
+                parts += _bars(drawn, loads, resource, colours, domains, marked)
             else:
                 parts += _profile(cluster, loads, resource)
         panels.append(Panel(name, caption, parts))
     legend = [(Segment(colours[gang]), f"{gang} *" if gang in marked else gang or "other bound pods") for gang in gangs]
     if any(state is PodState.PLACEHOLDER for _, state in holders):
         legend.append((Segment(drawing.INK, state=PodState.PLACEHOLDER), "pale: placeholders"))
-    return drawing.draw("The usage of each node", panels, legend if is_small and len(gangs) <= _MAX_LEGEND else ())
+    return drawing.draw("The usage of each node", panels, legend if len(gangs) <= _MAX_LEGEND else ())
+
+
+def _differing_nodes(compared: Sequence[Loads], resource: str, marked: Collection[str]) -> list[str]:
+    """Return the nodes whose pods differ. Those of the marked gangs alternate with those whose usage differs most."""
+
+    def difference(node: str) -> int:
+        used = [sum(amount.amount(resource) for amount in loads[node].values()) for loads in compared]
+        return max(used) - min(used)
+
+    differing = [node for node, first in compared[0].items() if any(loads[node] != first for loads in compared)]
+    differing.sort(key=difference, reverse=True)
+    starred = [[node for node in differing if any(gang in marked for gang, _ in loads[node])] for loads in compared]
+    alternating = itertools.chain.from_iterable(itertools.zip_longest(*starred, differing))
+    return list(dict.fromkeys(filter(None, alternating)))
+
+
+def _idle_text(cluster: Cluster, loads: Loads, resource: str) -> str:
+    """Like ``idle`` in the answer, count only the nodes that some waiting gang may use."""
+    constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
+    free = Counter[bool]()
+    for node in cluster.nodes:
+        is_usable = any(map(node.admits, constraints)) if constraints else node.schedulable
+        used = sum(amount.amount(resource) for amount in loads[node.name].values())
+        free[is_usable] += max(node.capacity.amount(resource) - used, 0)
+    _, unit = unit_of(resource, cluster.system)
+    return f"{free[True] / unit:,.0f} idle" + (f", {free[False] / unit:,.0f} unusable" if free[False] else "")
 
 
 def _caption(placement: Placement) -> Iterator[str]:
@@ -138,21 +178,20 @@ def _bars(
         used, capacity = sum(amounts.values()), node.capacity.amount(resource)
         is_limited = resource != PODS or PODS in node.capacity
         note = f"{round(used / unit, 3):.15g}" + (f" of {round(capacity / unit, 3):.15g}" if is_limited else "")
+        note += "" if node.schedulable else ", cordoned"
         note += " *" * any(gang in marked for gang, _ in amounts)
         yield Row(node.name, capacity, segments, note, unit=resource, is_violated=is_limited and used > capacity)
 
 
 def _profile(cluster: Cluster, loads: Loads, resource: str) -> Iterator[Profile | Text]:
     """Yield the nodes that have the resource from the fullest to the emptiest."""
-    title, unit = unit_of(resource, cluster.system)
+    title, _ = unit_of(resource, cluster.system)
     by_share: dict[int, list[str]] = {}
-    idle = 0
     for node in cluster.nodes:
         if capacity := node.capacity.amount(resource):
             used = sum(each.amount(resource) for each in loads[node.name].values())
             by_share.setdefault(round(100 * used / capacity), []).append(node.name)
-            idle += max(capacity - used, 0)
-    yield Text(f"{title}, 0 to 100 %: {idle / unit:,.0f} idle")
+    yield Text(f"{title}, 0 to 100 %: {_idle_text(cluster, loads, resource)}")
     yield Profile(tuple((share, tuple(by_share[share])) for share in sorted(by_share, reverse=True)))
     yield Text(f"{counted(sum(map(len, by_share.values())), 'node')}, fullest first")
 

@@ -53,6 +53,8 @@ class Admission:
         self.loops: dict[QuotaNode, list[str]] = {}
         """The Workloads that preempt each other without end, by the root of their cohort. None of them keeps quota."""
         self.log: list[str] = []
+        self.refused_after: dict[WorkloadState, int] = {}
+        """The length of ``order`` when a Workload first failed, since its cohort last released quota."""
         self._set_aside: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self._sticky: dict[QuotaNode, WorkloadState] = {}
         self._failures: dict[WorkloadState, object] = {}
@@ -138,6 +140,9 @@ class Admission:
             for waiting in self.lines[each.queue]:
                 waiting.next_flavor = {}
             self._enqueue(each)
+        if roots := {victim.queue.path()[-1] for victim in victims}:
+            refused = self.refused_after.items()
+            self.refused_after = {head: count for head, count in refused if head.queue.path()[-1] not in roots}
         for root in dict.fromkeys(each.queue.path()[-1] for each in victims if self._evictions[each] > MAX_EVICTIONS):
             start = self._visited.setdefault(self._cohort_key(root), len(self._preemptions))
             if start < len(self._preemptions):
@@ -267,6 +272,7 @@ class Admission:
         failure = (*found.shortages, *found.mismatches, found.uncovered, found.no_domain)
         head.next_flavor = found.next_flavor if failure == self._failures.get(head) else {}
         self._failures[head] = failure
+        self.refused_after.setdefault(head, len(self.order))
         if not found.next_flavor and not head.queue.spec.strict_fifo:
             self.lines[head.queue].remove(head)
             self._set_aside[head.queue.path()[-1]].append(head)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bisect
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -29,6 +30,7 @@ from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
 from reference.framework.reasons import reworded
+from reference.framework.result import Obstacles
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.binding import bind
@@ -60,7 +62,16 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     check_names("kueue", options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
-    return admit_and_bind(cluster)[0]
+    result, run = admit_and_bind(cluster)
+    # An admission that was preempted again is not among those of the result.
+    last_admission = {workload: position for position, workload in enumerate(run.order)}
+    lasting = sorted(position for workload, position in last_admission.items() if workload.admission)
+    refusals = tuple(
+        (bisect.bisect_left(lasting, count), workload.name)
+        for workload, count in run.refused_after.items()
+        if not workload.admission
+    )
+    return replace(result, obstacles=Obstacles(refusals))
 
 
 def admit(cluster: Cluster) -> tuple[Placement, Admission]:

@@ -13,12 +13,14 @@ from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
 from reference.framework.kept import Kept
 from reference.framework.neighbourhood import selects
+from reference.framework.result import Obstacles
 from reference.framework.ties import ALWAYS_SCORED_NODES
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
 from reference.schedulers.volcano.diagnosis import Diagnosis
-from reference.schedulers.volcano.options import Edition, Options
+from reference.schedulers.volcano.options import Edition, Options, Point
+from reference.schedulers.volcano.plugins.proportion import Proportion
 from reference.schedulers.volcano.scheduler import Record
 from reference.schedulers.volcano.snapshot import Snapshot
 from reference.schedulers.volcano.statement import Step, StepKind
@@ -56,11 +58,19 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     An evicted pod terminates during the next session and is not recreated. No other pod ends. Raises InputError for a
     bad option and for too many pods.
     """
-    return resume(Kept(), cluster, **options)
+    result, snapshot = _settle(Kept(), cluster, options)
+    for plugin in snapshot.scheduler.open_session().at(Point.ALLOCATABLE) if result.placement.pending else ():
+        if isinstance(plugin, Proportion):
+            return replace(result, obstacles=Obstacles(unused_shares=plugin.unused_shares()))
+    return result
 
 
 def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
     """Like ``schedule``, with the tables of earlier runs."""
+    return _settle(kept, cluster, options)[0]
+
+
+def _settle(kept: Kept, cluster: Cluster, options: Mapping[str, object]) -> tuple[ScheduleResult, Snapshot]:
     chosen = Options.parse(options)
     refuse_too_many_pods(cluster)
     run = _Run(Snapshot(cluster, chosen, kept))
@@ -71,7 +81,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     run.snapshot.keep(kept)
     placement = run.placement(kept)
     caveats = tuple(_caveats(cluster, placement)) if run.snapshot.settings else ()
-    return ScheduleResult("volcano", placement, tuple(run.log), caveats, run.first_part)
+    return ScheduleResult("volcano", placement, tuple(run.log), caveats, run.first_part), run.snapshot
 
 
 def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:

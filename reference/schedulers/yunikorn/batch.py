@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from reference.cluster import Assignment, Cluster, Eviction, EvictionRule, Placement, RunningPod
 from reference.cluster.features import Feature
+from reference.framework.result import Obstacles
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
@@ -64,7 +65,7 @@ def _reserving(cluster: Cluster, options: Options) -> tuple[Cluster, dict[str, l
 def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str, str]]:
     cluster, held = _reserving(cluster, options)
     core = Core(cluster, options)
-    log = list(_run(core, held))
+    log, obstacles = _observe(core, _run(core, held))
     admitted = {name for name, app in core.applications.items() if len(app.reals) == app.application.members}
     cells = Counter(
         (name, pod.task_group, pod.node) for name, app in core.applications.items() for pod in app.reals.values()
@@ -88,7 +89,20 @@ def _place(cluster: Cluster, options: Options) -> tuple[ScheduleResult, dict[str
     placement = Placement(
         assignments, tuple(sorted(admitted)), pending, evictions=tuple(sorted(evictions)), partial=partial
     )
-    return ScheduleResult("yunikorn", placement, tuple(log)), killed
+    return ScheduleResult("yunikorn", placement, log, obstacles=obstacles), killed
+
+
+def _observe(core: Core, records: Iterator[Record]) -> tuple[tuple[Record, ...], Obstacles]:
+    """Collect the records of a run, and the gangs that it tries in vain between them."""
+    log: list[Record] = []
+    refusals: list[tuple[int, str]] = []
+    core.tried_in_vain = []
+    for record in records:
+        refusals += [(len(log), name) for name in core.tried_in_vain]
+        core.tried_in_vain.clear()
+        log.append(record)
+    refusals += [(len(log), name) for name in core.tried_in_vain]
+    return tuple(log), Obstacles(tuple(refusals))
 
 
 def _run(core: Core, held: Mapping[str, list[RunningPod]]) -> Iterator[Record]:

@@ -99,6 +99,7 @@ def _next_placeholder(core: PartitionState, leaf: QueueState) -> Event | None:
     """Return the next placeholder allocation of a leaf."""
     if core.policy(leaf) is SortPolicy.FAIR:
         if _no_pod_fits(core, leaf):
+            _note_refusals(core, leaf.reserving)
             return None
         by_share = sorted(leaf.reserving, key=lambda app: (core.queues.share_of(app.held()), app.order))
         return next(_found(placeholder_allocation(core, app) for app in by_share), None)
@@ -110,6 +111,7 @@ def _next_placeholder(core: PartitionState, leaf: QueueState) -> Event | None:
     if leaf.cursor_epoch != core.epoch:
         leaf.cursor, leaf.cursor_epoch = 0, core.epoch
     if leaf.cursor < len(leaf.reserving) and _no_pod_fits(core, leaf):
+        _note_refusals(core, leaf.reserving[leaf.cursor :])
         leaf.cursor = len(leaf.reserving)
     while leaf.cursor < len(leaf.reserving):
         found = placeholder_allocation(core, leaf.reserving[leaf.cursor])
@@ -142,7 +144,13 @@ def placeholder_allocation(core: PartitionState, app: TrackedApplication) -> Eve
             node = core.nodes.first(ask.resources, ask.constraints, ask.neighbours)
             if node is not None:
                 return Event(EventName.ALLOCATE_PLACEHOLDER, app.name, ask.task_group, node)
+            _note_refusals(core, [app])
     return None
+
+
+def _note_refusals(core: PartitionState, apps: Iterable[TrackedApplication]) -> None:
+    if core.tried_in_vain is not None:
+        core.tried_in_vain.extend(app.name for app in apps)
 
 
 def replacements(core: PartitionState, app: TrackedApplication) -> Iterator[Event]:

@@ -42,6 +42,8 @@ class PartitionState:
         """How often each placeholder was released, by key."""
         self.epoch = 0
         """Grows whenever something is released, which may let a blocked application start."""
+        self.tried_in_vain: list[str] | None = None
+        """If an observer sets a list, cycles add the applications for which they find no room."""
         self._known = {app.name: app for app in cluster.applications}
         self._keys = serial_numbers(1)
         self._arrivals = serial_numbers()

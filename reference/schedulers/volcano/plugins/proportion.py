@@ -206,6 +206,18 @@ class Proportion(Plugin):
             )
         return None
 
+    def unused_shares(self) -> dict[str, dict[str, int]]:
+        """Return what each queue may still allocate. The 2019 editions let a job exceed the share."""
+        return {
+            queue: {
+                name: max(int(self._usable[queue].get(name, 0)) - attr.allocated.get(name, 0), 0)
+                for name in dimensions(attr.request)
+                if name in self.session.total
+            }
+            for queue, attr in self.attrs.items()
+            if self._is_checked
+        }
+
     def job_enqueued(self, job: Job) -> None:
         change(self.attrs[job.queue].inqueue, job.reservation())
 

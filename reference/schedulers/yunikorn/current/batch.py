@@ -12,6 +12,7 @@ from typing import Final
 from reference.cluster import Assignment, Cluster, Placement
 from reference.cluster.features import Feature
 from reference.framework.options import check_names
+from reference.framework.result import Obstacles
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
@@ -42,9 +43,10 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
 def _run(cluster: Cluster, order: NodeOrder) -> tuple[ScheduleResult, dict[str, str]]:
     run = start(cluster, order)
+    refusals = run.record_refusals()
     run.finish()
     lost = {name: why for name, gang in (run.ended | run.gangs).items() if (why := gang.timed_out or gang.preempted)}
-    return ScheduleResult(NAME, placement_of(run), tuple(run.steps)), {**lost}
+    return ScheduleResult(NAME, placement_of(run), tuple(run.steps), obstacles=Obstacles(tuple(refusals))), {**lost}
 
 
 def placement_of(run: Gangs, pending: Mapping[str, str] | None = None) -> Placement:

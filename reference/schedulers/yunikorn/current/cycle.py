@@ -189,6 +189,8 @@ def _on_some_node(partition: PartitionState, app: Application, request: Request)
         reserved = request.key in app.reservations
         allocate(partition, app, request, node)
         return Result(ResultType.ALLOCATED_RESERVED if reserved else ResultType.ALLOCATED, request, node)
+    if partition.on_no_node:
+        partition.on_no_node(request)
     kept = candidate(partition, app, request)
     return None if kept is None else Result(ResultType.RESERVED, request, kept)
 

@@ -197,6 +197,16 @@ class Gangs:
         """Return a gang's asks that have no node."""
         return self._pending(self.gangs[name]) if name in self.gangs else []
 
+    def record_refusals(self) -> list[tuple[int, str]]:
+        """Return a list that gets the number of steps so far and the gang, whenever one of its pods finds no node."""
+        refusals: list[tuple[int, str]] = []
+
+        def record(ask: Request) -> None:
+            refusals.append((len(self.steps), self._gang_of[ask.key].application.name))
+
+        self.partition.on_no_node = record
+        return refusals
+
     # Cycles and the clock
 
     def step(self) -> bool:

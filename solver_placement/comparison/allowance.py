@@ -1,0 +1,41 @@
+"""How often a study may call the solver. Unlike seconds, a number of calls gives the same answer on any machine."""
+
+# float: seconds only
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+from typing import Final
+
+from reference.cluster import Cluster
+from reference.framework.ties import ALWAYS_SCORED_NODES
+
+_FEW_CALLS: Final = 20
+"""Fewer calls than these cannot cut an input down to its smallest case."""
+_PAIRS_PER_SECOND: Final = 40_000
+"""A call takes about a second for a million pairs of gang and node, so a study gets a few percent of the time limit."""
+
+
+def calls_within(cluster: Cluster, time_limit: float) -> float:
+    """Return the calls that each study may make in a comparison with this time limit."""
+    return time_limit * _PAIRS_PER_SECOND / max(len(cluster.nodes) * len(cluster.applications), 1)
+
+
+def is_large_for(cluster: Cluster, time_limit: float) -> bool:
+    """Return whether the time must go to the gap and the losses alone."""
+    return len(cluster.nodes) > ALWAYS_SCORED_NODES and calls_within(cluster, time_limit) < _FEW_CALLS
+
+
+@dataclass(slots=True)
+class Allowance:
+    """The ``calls`` that are left before the ``deadline``."""
+
+    deadline: float
+    calls: float = float("inf")
+
+    def take(self) -> float:
+        """Count a call, and return its seconds, or 0 if it may not be made. One hard call leaves time for others."""
+        if self.calls < 1:
+            return 0.0
+        self.calls -= 1
+        return max(self.deadline - time.monotonic(), 0.0) / 2

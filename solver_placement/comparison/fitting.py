@@ -1,0 +1,127 @@
+"""Asks the solver which pending gangs fit beside the started ones."""
+
+# float: seconds only
+from __future__ import annotations
+
+import math
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from reference.cluster import Cluster, Placement
+from reference.framework.neighbourhood import company
+from solver_placement.answer import Solution
+from solver_placement.classes.problem import LARGEST_WEIGHT, ProblemTooLarge
+from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.repacking import Repacking
+from solver_placement.comparison.room import Room
+from solver_placement.comparison.turns import Turn
+from solver_placement.solve import solve
+
+
+class Addition(NamedTuple):
+    """``placement`` starts ``gangs`` too. No placement adds gangs of a larger amount than ``bound``."""
+
+    gangs: tuple[str, ...]
+    bound: int
+    placement: Placement | None = None
+
+
+class Fitting:
+    """Remembers its answers: a gang that fits at a turn also fits at an easier one, and so do equal gangs."""
+
+    def __init__(self, repacking: Repacking, room: Room) -> None:
+        self._repacking = repacking
+        self._room = room
+        self._answers: dict[Hashable, list[tuple[Turn, bool]]] = {}
+        self._begun = {pod.application for pod in repacking.cluster.running}
+        kueue = repacking.cluster.settings.kueue
+        self._workloads = {workload.name: workload for workload in (kueue.workloads if kueue else ())}
+        self.proofs: dict[str, tuple[Turn, Solution]] = {}
+        """By gang, the first turn at which the solver has placed it."""
+
+    def known(self, gang: str, turns: Sequence[Turn]) -> bool | None:
+        """Like ``fits``, without the solver."""
+        answers = {self._known_at(gang, turn) for turn in turns}
+        return True if True in answers else None if None in answers else False
+
+    def fits(self, gang: str, turns: Sequence[Turn], allowance: Allowance) -> bool | None:
+        """Return whether the gang fits at one of these turns, or None if that is not decided."""
+        if (known := self.known(gang, turns)) is not None:
+            return known
+        for turn in turns:
+            if self._known_at(gang, turn) is None and self.solve_at(gang, turn, allowance):
+                return True
+        return self.known(gang, turns)
+
+    def solve_at(self, gang: str, turn: Turn, allowance: Allowance) -> bool:
+        """Return whether the solver finds room for the gang at this turn."""
+        if not (self._room.may_fit(gang, turn) and (seconds := allowance.take())):
+            return False
+        cluster, start = self._repacking.question(turn, {gang: 1}, kept_weight=1)
+        if (best := self._solve(cluster, start, seconds)) is None:
+            return False
+        has_room = best.objective.weight == len(cluster.applications)
+        if has_room:
+            self.proofs.setdefault(gang, (turn, best))
+        if has_room or best.bound < len(cluster.applications):
+            self._remember(gang, turn, has_room)
+        return has_room
+
+    def most(self, amounts: Mapping[str, int], allowance: Allowance, *, keeps_shares: bool = True) -> Addition:
+        """Return the gangs with the largest sum of ``amounts`` that fit beside all started gangs."""
+        end = self._repacking.end
+        amounts = {
+            gang: amount
+            for gang, amount in amounts.items()
+            if amount and self._room.may_fit(gang, end, keeps_shares=keeps_shares)
+        }
+        asked = sum(amounts.values())
+        if not (amounts and (seconds := allowance.take())):
+            return Addition((), asked)
+        # Amounts that are too large for weights, such as odd numbers of bytes, are rounded up. The bound stays valid.
+        unit = math.gcd(*amounts.values())
+        while (asked // unit + len(amounts) + 1) * (end.started + 1) > LARGEST_WEIGHT:
+            unit *= 2
+        weights = {gang: -(-amount // unit) for gang, amount in amounts.items()}
+        kept_weight = sum(weights.values()) + 1  # nothing makes up for a started gang
+        cluster, start = self._repacking.question(end, weights, kept_weight, keeps_shares=keeps_shares)
+        if (best := self._solve(cluster, start, seconds)) is None:
+            return Addition((), asked)
+        kept = kept_weight * (len(cluster.applications) - len(weights))
+        bound = min(max(best.bound - kept, 0) * unit, asked)
+        if best.objective.weight <= kept:
+            return Addition((), bound)
+        added = tuple(gang for gang in amounts if gang not in best.placement.pending)
+        for gang in added if keeps_shares else ():
+            self._remember(gang, end, True)
+        return Addition(added, bound, best.placement)
+
+    def _solve(self, cluster: Cluster, start: Placement | None, seconds: float) -> Solution | None:
+        starts = [start] if start else []
+        try:
+            return solve(cluster, time_limit=seconds, starts=starts, fewest_nodes=False).accepted()
+        except ProblemTooLarge:
+            return None
+
+    def _remember(self, gang: str, turn: Turn, has_room: bool) -> None:
+        self._answers.setdefault(self._shape(gang), []).append((turn, has_room))
+
+    def _known_at(self, gang: str, turn: Turn) -> bool | None:
+        if not self._room.may_fit(gang, turn):
+            return False
+        # With affinity or spread, more pods can make room.
+        is_monotonic = not any(company(group.neighbours) for group in self._repacking.gangs[gang].task_groups)
+        for other, has_room in self._answers.get(self._shape(gang), ()):
+            easier, harder = (turn, other) if has_room else (other, turn)
+            if turn == other or (is_monotonic and easier.is_as_easy_as(harder)):
+                return has_room
+        return None
+
+    def _shape(self, gang: str) -> Hashable:
+        """Return a value that is equal for gangs that can replace each other."""
+        workload = self._workloads.get(gang)
+        if gang in self._begun or (workload and (workload.admission or workload.is_evicted)):
+            return gang
+        app = replace(self._repacking.gangs[gang], name="", submitted=0, created=0, weight=1, priority=0)
+        return app, workload and workload.pod_sets

@@ -1,0 +1,251 @@
+"""The losses that a policy could avoid by a better choice of nodes, without another order or other shares.
+
+`turns` says when it tried each gang, `held_back` which gangs a rule keeps out, and `fitting` what else has room.
+"""
+
+# float: seconds only
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from reference.cluster import PODS, Cluster, Placement, ReasonCode
+from reference.errors import sample
+from reference.placement_metrics import idle_resources
+from solver_placement.answer import Solution
+from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.fitting import Fitting
+from solver_placement.comparison.held_back import LIMITS, NO_ROOM, Rules, cause_of
+from solver_placement.comparison.order_price import OrderPrice, order_price
+from solver_placement.comparison.regrets import Regret, each_regret, with_holders
+from solver_placement.comparison.repacking import Repacking
+from solver_placement.comparison.room import Room
+from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
+from solver_placement.comparison.shrink import with_gangs
+from solver_placement.comparison.turns import DecisionOrder, with_turns
+from solver_placement.comparison.yardstick import Yardstick
+
+HELD_BY_PENDING_GANG: Final = "held_by_pending_gang"
+_MAX_EXPLAINED: Final = 3
+"""Each gang takes a bisection, and the text shows no more."""
+_CALLS_FOR_THE_FIRST: Final = 6
+"""However large the input, the search for the first gang passed over gets this many calls of the solver."""
+
+
+@dataclass(frozen=True, slots=True)
+class PackingLoss:
+    """``gangs``, which need ``value`` of ``resource``, fit beside all started gangs. At most ``bound`` does."""
+
+    resource: str
+    value: int = 0
+    bound: int = 0
+    gangs: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class HeldBack:
+    """A ``rule`` keeps out a gang that needs ``value`` of the resource. ``holders`` are pending gangs in its way."""
+
+    gang: str
+    rule: str
+    reason: str
+    value: int
+    holders: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Losses:
+    """``passed_over`` would have fitted at their turn, and for ``undecided`` that is not known. Both are in order."""
+
+    packing: PackingLoss
+    passed_over: tuple[str, ...] = ()
+    undecided: tuple[str, ...] = ()
+    order: str = ""
+    is_order_assumed: bool = False
+    unknown_reasons: tuple[str, ...] = ()
+    """The gangs passed over for which the policy gives no cause, so that a rule of its own may hold them back."""
+    held_back: tuple[HeldBack, ...] = ()
+    held_back_loss: PackingLoss | None = None
+    """What the gangs that are held back could use beside those that start."""
+    order_price: OrderPrice | None = None
+    decisions: Mapping[str, Regret] = field(default_factory=dict)
+    """For the first gangs passed over, the decision after which they no longer fit."""
+    repacked: Placement | None = field(default=None, repr=False)
+    """The placement that shows the packing loss, or else the first gang passed over at its turn."""
+
+    @property
+    def has_loss(self) -> bool:
+        """Whether either loss is proved."""
+        return bool(self.packing.value or self.passed_over)
+
+    @property
+    def may_have_loss(self) -> bool:
+        """Whether either loss is not ruled out."""
+        return bool(self.packing.bound or self.passed_over or self.undecided)
+
+
+class LossSearch:
+    """The losses of the placement of ``yardstick``. The gangs in ``hopeless`` do not fit even alone."""
+
+    def __init__(
+        self, yardstick: Yardstick, order: DecisionOrder, resource: str | None = None, hopeless: Collection[str] = ()
+    ) -> None:
+        self._yardstick = yardstick
+        self._order = with_turns(order, yardstick.snapshot, yardstick.placement)
+        self._resource = resource or scarce_resource(yardstick.cluster, yardstick.placement)
+        self._repacking = repacking = Repacking(yardstick, self._order)
+        self._room = Room(repacking, yardstick.snapshot)
+        self._fitting = Fitting(repacking, self._room)
+        self.rules = Rules(repacking, self._order, self._room)
+        self._placeable = [gang for gang in repacking.pending if gang not in hopeless]
+        self._candidates = [gang for gang in self._placeable if not self.rules.holds_back(gang)]
+
+    def losses(
+        self, best: Solution, policy: Callable[[Cluster], Placement], allowance: Allowance, *, explains: bool
+    ) -> Losses:
+        """Return all answers. Each gets the calls of ``allowance``, but the packing loss gets as many as it needs."""
+        packing, repacked = self.packing_loss(Allowance(allowance.deadline))
+        answers = self.passed_over(policy, packing.gangs, replace(allowance))
+        passed_over = tuple(gang for gang, answer in answers.items() if answer)
+        price = order_price(self._yardstick, best, self._repacking, self._room, replace(allowance))
+        decisions = dict(self._decisions(passed_over[:_MAX_EXPLAINED], replace(allowance))) if explains else {}
+        if repacked is None and passed_over and (proof := self._fitting.proofs.get(passed_over[0])):
+            repacked = self._as_whole(proof[1].placement, proof[0].victims, passed_over[:1])
+        others = [gang for gang in self._placeable if answers.get(gang, False) is False]
+        for_held_back = replace(allowance, calls=allowance.calls - 1)
+        held_back = tuple(filter(None, (self._held_back(gang, for_held_back) for gang in others)))
+        without_cause = (gang for gang in passed_over if self.rules.reason(gang).code is ReasonCode.OTHER)
+        return Losses(
+            packing,
+            passed_over,
+            undecided=tuple(gang for gang, answer in answers.items() if answer is None),
+            order=self._order.text,
+            is_order_assumed=self._order.is_assumed,
+            unknown_reasons=tuple(without_cause) if self._order.is_assumed else (),
+            held_back=held_back,
+            held_back_loss=self._held_back_loss(held_back, replace(allowance)) if held_back else None,
+            order_price=price,
+            decisions=decisions,
+            repacked=repacked,
+        )
+
+    def packing_loss(self, allowance: Allowance) -> tuple[PackingLoss, Placement | None]:
+        """Return the loss, and a placement that avoids it.
+
+        The solver may use the room of pending gangs. A gang that lacked that room at its turn is held back, so it is
+        taken out, and the solver chooses again.
+        """
+        fitting = self._fitting
+        while True:
+            hopeful = (gang for gang in self._candidates if fitting.known(gang, self.rules.turns(gang)) is not False)
+            amounts = {gang: self._needed_by(gang) for gang in hopeful}
+            addition = fitting.most(amounts, allowance)
+            answers = {gang: fitting.fits(gang, self.rules.turns(gang), allowance) for gang in addition.gangs}
+            if False not in answers.values():
+                break
+        gangs = tuple(gang for gang, answer in answers.items() if answer)
+        loss = self._loss(gangs, addition.bound)
+        return loss, self._as_whole(addition.placement, (), gangs) if gangs and addition.placement else None
+
+    def passed_over(
+        self, policy: Callable[[Cluster], Placement], certain: Collection[str], allowance: Allowance
+    ) -> dict[str, bool | None]:
+        """Return, in order, whether each gang that no rule holds back was passed over. ``certain`` ones are."""
+        answers: dict[str, bool | None] = dict.fromkeys(self._candidates)
+        for_the_first = replace(allowance, calls=max(allowance.calls, _CALLS_FOR_THE_FIRST))
+        for_the_others = replace(allowance, calls=allowance.calls - 1)
+        # A gang that ends over a quota has seldom been passed over.
+        for gang in sorted(answers, key=lambda gang: cause_of(self.rules.reason(gang)) in LIMITS):
+            own = for_the_others if True in answers.values() else for_the_first
+            answers[gang] = self._fitting.fits(gang, self.rules.turns(gang), own)
+            if answers[gang] and self._order.is_assumed and gang not in certain:
+                is_late = time.monotonic() > allowance.deadline
+                answers[gang] = None if is_late else self._fails_without_later_gangs(policy, gang)
+        return answers
+
+    def _fails_without_later_gangs(self, policy: Callable[[Cluster], Placement], gang: str) -> bool:
+        """Test an assumed order. If the policy starts the gang beside the earlier ones, it preferred a later one."""
+        names = {gang, *self._repacking.started[: self.rules.turns(gang)[0].started]}
+        snapshot = self._yardstick.snapshot
+        if len(names) > len(self._repacking.started):
+            return True
+        part = with_gangs(snapshot, tuple(app for app in snapshot.applications if app.name in names))
+        return not names <= set(policy(part).admitted)
+
+    def _decisions(self, gangs: Collection[str], allowance: Allowance) -> Iterator[tuple[str, Regret]]:
+        """Yield the one regret of the question that has only the gang and those before it."""
+        fitting = self._fitting
+        for gang in gangs:
+            if allowance.calls < len(self._repacking.started).bit_length():
+                return  # the bisection would not end
+            if gang not in fitting.proofs and not any(
+                fitting.solve_at(gang, t, allowance) for t in self.rules.turns(gang)
+            ):
+                continue
+            turn, best = fitting.proofs[gang]
+            cluster, start = self._repacking.question(turn, {gang: 1}, kept_weight=1)
+            if start is None:
+                continue
+            order = DecisionOrder((*(name for name in self._order.gangs if name != gang), gang), self._order.text)
+            regrets = each_regret(Yardstick(cluster, start, ("admission",)), best, order, allowance)
+            for regret in regrets:
+                position = self._order.gangs.index(regret.gang) + 1
+                yield gang, replace(with_holders(regret, self._yardstick.placement, ()), position=position)
+
+    def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
+        """Return None for a gang that the nodes had no room for, with or without the rule."""
+        rules = self.rules
+        turns = [turn.without_holders() for turn in rules.turns(gang)] or [self._repacking.end]
+        if not (turns := [turn for turn in turns if self._room.has_nodes(gang, turn)]):
+            return None
+        reason = rules.reason(gang)
+        cause = cause_of(reason)
+        holders = rules.holders(gang)
+        held = HeldBack(gang, cause.value, str(reason), self._needed_by(gang), holders)
+        if rules.holds_back(gang) or cause in (ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT):
+            return None if cause in NO_ROOM else held
+        if limit := self._room.why_no_quota(gang, turns[0], keeps_shares=False):
+            return replace(held, rule=limit.code.value, reason=str(limit), holders=())
+        if self._room.why_no_quota(gang, turns[0]):
+            text = f"it exceeds the share of queue {self._repacking.gangs[gang].queue}"
+            return replace(held, rule=ReasonCode.FAIR_SHARE.value, reason=text, holders=())
+        # Pods on other nodes can block it too, because the earlier gangs cannot move there.
+        holders = holders or tuple(sorted({cell.application for turn in rules.turns(gang) for cell in turn.held_pods}))
+        is_blocked = holders and self._fitting.known(gang, rules.turns(gang)) is False
+        if is_blocked and self._fitting.fits(gang, turns, allowance) is not False:
+            text = f"pods or placeholders of {sample(list(holders), 3)} took the room at its turn"
+            return replace(held, rule=HELD_BY_PENDING_GANG, reason=text, holders=holders)
+        return None
+
+    def _held_back_loss(self, held_back: Collection[HeldBack], allowance: Allowance) -> PackingLoss:
+        addition = self._fitting.most({held.gang: held.value for held in held_back}, allowance, keeps_shares=False)
+        return self._loss(addition.gangs, addition.bound)
+
+    def _loss(self, gangs: tuple[str, ...], bound: int) -> PackingLoss:
+        value = sum(map(self._needed_by, gangs))
+        if bound > value:
+            idle = idle_resources(self._yardstick.cluster, Placement(self._yardstick.placement.assignments, ()))
+            if self._resource != PODS:  # a node need not list it
+                bound = min(bound, amount_of(self._resource, idle))
+        return PackingLoss(self._resource, value, bound, gangs)
+
+    def _needed_by(self, gang: str) -> int:
+        return needed_by(self._repacking.gangs[gang], self._resource)
+
+    def _as_whole(self, answer: Placement, staying: Collection[str], added: Collection[str]) -> Placement:
+        """Return the solver's answer to a part of the input as a placement of all of it."""
+        own = self._yardstick.placement
+        admitted = {*own.admitted, *added}.intersection(answer.admitted)
+        chosen = [flavor for flavor in answer.flavors if flavor.application in admitted]
+        pinned = admitted - {flavor.application for flavor in chosen}
+        waiting = sorted({*own.admitted, *own.pending} - admitted)
+        return Placement(
+            tuple(cell for cell in answer.assignments if cell.application in admitted),
+            tuple(sorted(admitted)),
+            {gang: own.pending.get(gang, "its turn comes later") for gang in waiting},
+            evictions=tuple(eviction for eviction in own.evictions if eviction.victim not in staying),
+            flavors=tuple(sorted([*chosen, *(flavor for flavor in own.flavors if flavor.application in pinned)])),
+            released=own.released,
+        )
