@@ -48,18 +48,18 @@ STEPS = (
         words="PASSED",
     ),
     Step(
-        "Hypothesis generates clusters. Each placement is validated, and compared with the CP-SAT optimum.",
+        "Hypothesis generates clusters. Each placement is validated, and CP-SAT looks for a better packing.",
         "fuzz --policy yunikorn --clusters 100",
-        words="PASSED",
+        words="by packing alone",
     ),
     Step(
         "3. Compare greedy with optimal. This small cluster is yours to edit: minMember is the size of a gang.",
         f"example greedy-loses {FOLDER}/cluster",
     ),
     Step(
-        "YuniKorn spreads the small gang, and leaves no node for the large one.",
+        "YuniKorn spreads the small gang, and leaves no node for the large one. One setting avoids that.",
         f"compare {FOLDER}/cluster --policy yunikorn --placements --html {FOLDER}/placements.html",
-        words="optimal (OPTIMAL)",
+        words="Packing loss of yunikorn: 8 GPUs",
     ),
 )
 ENDING = f"""\

@@ -33,7 +33,7 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
-from solver_placement.comparison.allowance import Allowance, calls_within, is_large_for
+from solver_placement.comparison.allowance import TIE_BREAK_CALLS, Allowance, calls_within, is_large_for
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison, Contender, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
@@ -295,7 +295,7 @@ def compare(
             regrets=regrets,
             losses=True,
             resource=None if resource is None else checked_resource(snapshot, resource),
-            fewest_nodes=bool(named) or not is_large,
+            fewest_nodes=bool(named) or not is_large_for(snapshot, time_limit, TIE_BREAK_CALLS),
             measures_preferences=not is_large,
         )
         deadline = time.monotonic() + time_limit

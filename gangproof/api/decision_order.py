@@ -78,7 +78,7 @@ def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
                 recorder.hold(Assignment(step.job, group.name, "", group.min_member))
         if step.kind is StepKind.COMMIT:
             committed.add(step.job)
-    order = recorder.finish(_TRIED, retries=True)
+    order = recorder.finish(_TRIED, retried=run.placement.pending)
     return replace(order, unused_shares=run.obstacles.unused_shares) if run.obstacles else order
 
 
@@ -102,7 +102,7 @@ def _of_kubernetes(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
         recorder.refuse(gang)
         if has_nodes or gang in preemptors:  # nominated pods keep their room
             recorder.place(gang)
-    return recorder.finish(_TRIED, retries=True)
+    return recorder.finish(_TRIED, retried=run.placement.pending)
 
 
 def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
@@ -134,8 +134,8 @@ def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     return recorder.finish(_TRIED, blocked=blocked)
 
 
-def _between_refusals(run: PolicyRun, recorder: TurnRecorder) -> Iterator[LogEntry]:
-    """Yield YuniKorn's log, and record the attempts that are not in it."""
+def _between_refusals(run: PolicyRun, refuse: Callable[[str], None]) -> Iterator[LogEntry]:
+    """Yield YuniKorn's log, and report the attempts that are not in it."""
     # Of the equal pods of one application, the core tries only the first.
     keys = {gang.name: (gang.counts_as, gang.task_groups) for gang in run.cluster.applications}
     equal = defaultdict[object, list[str]](list)
@@ -148,14 +148,14 @@ def _between_refusals(run: PolicyRun, recorder: TurnRecorder) -> Iterator[LogEnt
         refused_before[position] += stands_for.get(name, ())
     for position in range(len(run.log) + 1):
         for name in refused_before.get(position, ()):
-            recorder.refuse(name)
+            refuse(name)
         yield from run.log[position : position + 1]
 
 
 def _of_yunikorn_design(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     from reference.schedulers.yunikorn.events import EventName, Outcome, Record
 
-    for record in _between_refusals(run, recorder):
+    for record in _between_refusals(run, recorder.refuse):
         assert isinstance(record, Record)
         event = record.event
         if event.name is EventName.PLACEHOLDER_TIMEOUT:
@@ -170,20 +170,34 @@ def _of_yunikorn_design(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder
 
 
 def _of_yunikorn(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
+    """A gang has one turn between two timeouts. What a preemption frees in between is kept for the preemptor."""
     from reference.schedulers.yunikorn.current.steps import Step, StepKind
 
     gangs = {gang.name: gang for gang in run.cluster.applications}
+    # A preemptor only holds pods until its victims have gone and its reservation is done.
+    preemptors = {eviction.preemptor for eviction in run.placement.evictions}
+    waiting = set(run.placement.pending)
+    tried: set[str] = set()
     real_pods = Counter[str]()
-    for step in _between_refusals(run, recorder):
+
+    def refuse(gang: str) -> None:
+        if gang not in tried:
+            tried.add(gang)
+            recorder.refuse(gang)
+
+    for step in _between_refusals(run, refuse):
         assert isinstance(step, Step)
         name = step.application
         if step.kind is StepKind.TIMEOUT:
             recorder.refuse(name)
         elif step.kind in (StepKind.RESUMED, StepKind.FAILED):
             recorder.evict_for(name)
+            tried.clear()
+            if step.kind is StepKind.FAILED:
+                waiting.discard(name)
         elif step.pod is None or name not in gangs:
             continue
-        elif name in run.placement.pending:
+        elif name in run.placement.pending or (name in preemptors and step.pod.placeholder and not real_pods[name]):
             change = 1 if step.kind is StepKind.ALLOCATION else -1
             recorder.hold(Assignment(name, step.pod.task_group, step.pod.node, change))
         elif step.kind is StepKind.ALLOCATION:
@@ -191,7 +205,7 @@ def _of_yunikorn(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
             real_pods[name] += not step.pod.placeholder
             if real_pods[name] > gangs[name].members:
                 recorder.grow(name)
-    return recorder.finish(_TRIED)
+    return recorder.finish(_TRIED, retried=waiting)
 
 
 _FOLLOWERS: Final[Mapping[str, Callable[[PolicyRun, TurnRecorder], DecisionOrder]]] = {

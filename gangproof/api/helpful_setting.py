@@ -48,7 +48,10 @@ class SettingTrials:
 
 
 def try_settings(row: Row, placement: Placement, losses: Losses, allowance: Allowance) -> SettingTrials:
-    """A setting helps if it starts a gang that was lost. Of equal ones, the shorter change is the best."""
+    """A setting helps if it starts a lost gang. It may start less in all only if it starts every one of them.
+
+    Of equal settings, the shorter change is the best.
+    """
     lost = {*losses.passed_over, *(held.gang for held in losses.held_back if held.holders)}
     if not lost or is_external(row.policy):
         return SettingTrials()
@@ -63,8 +66,9 @@ def try_settings(row: Row, placement: Placement, losses: Losses, allowance: Allo
         tried.append(changed.label)
         other = get_policy(row.policy).run(changed.cluster, changed.options).placement
         started = tuple(gang for gang in other.admitted if gang in placement.pending)
-        if lost.intersection(started) and not validate(changed.cluster, other):
-            gain = _started(row.cluster, other, losses) - before
+        gain = _started(row.cluster, other, losses) - before
+        is_worth_it = gain >= 0 or (lost.issubset(started) and not losses.undecided)
+        if is_worth_it and lost.intersection(started) and not validate(changed.cluster, other):
             helpful.append(
                 HelpfulSetting(text, changed.label, gain, started, _displaced(row.cluster, placement, other))
             )

@@ -61,7 +61,8 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
         parts.append(metrics_text(comparison, result.snapshot.system))
     parts += [compaction_text(enough)] if enough else []
     if with_placements:
-        return "\n\n".join([*parts, _placements_text(comparison)])
+        parts += [_placements_text(policy, policy.own_optimum or solution) for policy in comparison.policies]
+        return "\n\n".join(parts)
     witness = comparison.witness
     if witness is None:
         if any(each.gap for each in comparison.policies):
@@ -91,6 +92,7 @@ def explained_policies(comparison: Comparison) -> list[PolicyResult]:
 
 
 def _loss_parts(result: ComparisonReport) -> Iterator[str]:
+    yield from (paragraph(rule.text) for rule in result.dropped_rules)
     policies = result.comparison.policies
     if len(policies) > 1 and (rows := loss_rows(policies)):
         yield table(LOSS_COLUMNS, rows)
@@ -102,22 +104,25 @@ def _loss_parts(result: ComparisonReport) -> Iterator[str]:
             yield f"{paragraph(sentence)}\n  {repeating_option(trials)}".rstrip()
 
 
-def _placements_text(comparison: Comparison) -> str:
-    """Return the new pods on each node, for each policy and for the optimum."""
-    placements = {policy.name: policy.placement for policy in comparison.policies}
-    placements["optimal"] = comparison.solution.placement
-    if (losses := comparison.policies[0].losses) and losses.repacked:
-        if losses.repacked.admitted != comparison.solution.placement.admitted:
-            placements["repacked"] = losses.repacked
-    rows = []
-    for name, placement in placements.items():
-        pods: dict[str, Counter[str]] = defaultdict(Counter)
-        for assignment in placement.assignments:
-            pods[assignment.node][assignment.application] += assignment.count
-        for node, gangs in sorted(pods.items()):
-            rows.append((name, node, ", ".join(f"{gang} x {count}" for gang, count in gangs.items())))
-        rows += [] if pods else [(name, "-", "nothing")]
-    return table(["placed by", "node", "pods"], rows)
+def _placements_text(policy: PolicyResult, best: Solution) -> str:
+    """Return the new pods on each node under a policy, with better packing if that is not optimal, and at best."""
+    placements = {policy.name: policy.placement}
+    if policy.losses and policy.losses.repacked and policy.losses.repacked.admitted != best.placement.admitted:
+        placements["better packing"] = policy.losses.repacked
+    placements["optimal"] = best.placement
+    pods: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in placements])
+    for column, placement in enumerate(placements.values()):
+        for cell in placement.assignments:
+            pods[cell.node][column][cell.application] += cell.count
+    rows = [
+        (node, *(", ".join(f"{gang} x {count}" for gang, count in gangs.items()) or "-" for gangs in columns))
+        for node, columns in sorted(pods.items())
+    ]
+    return (
+        table(["node", *placements], rows)
+        if rows
+        else paragraph(f"Neither {policy.name} nor the optimum places a pod.")
+    )
 
 
 def own_optima(comparison: Comparison) -> dict[str, Solution]:
@@ -142,7 +147,6 @@ def moves_notes(comparison: Comparison) -> Iterator[str]:
 
 def table_notes(result: ComparisonReport) -> Iterator[str]:
     """Yield what the table alone would hide. The last note introduces ``unplaceable_rows``, if there are any."""
-    yield from (each.text for each in result.dropped_rules)
     for policy in result.comparison.policies:
         if policy.own_optimum:
             yield f"{policy.name} has other quotas or rules than the first row, so its gap is to an optimum of its own."

@@ -74,9 +74,15 @@ def packing_sentence(packing: Packing) -> str:
 def packing_witness_sentence(witness: PackingWitness) -> str:
     """Introduce the cluster that loses by packing alone."""
     loss = witness.loss
+
+    def pods(placement: Placement) -> str:
+        cells = (cell for cell in placement.assignments if cell.application not in loss.gangs)
+        return ", ".join(f"{c.application}{f' x {c.count}' * (c.count > 1)} on {c.node}" for c in cells) or "nothing"
+
     return (
-        f"{'The smallest' if witness.minimal else 'A'} cluster found that loses by packing alone: "
-        f"{series(list(loss.gangs), 3)}, with {amount_text(loss.resource, loss.value)}, could start too."
+        f"This {'minimal ' * witness.minimal}cluster loses {amount_text(loss.resource, loss.value)} by packing alone. "
+        f"The policy puts {pods(witness.placement)}. With {pods(witness.repacked)}, "
+        f"{series(list(loss.gangs), 3)} could start too."
     )
 
 
@@ -115,14 +121,14 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequenc
         return "\n\n".join(parts)
     smallest = result.packing.witness if result.packing else None
     if result.packing and result.packing.compared:
-        parts.append(paragraph(packing_sentence(result.packing)))
+        sentences = [packing_sentence(result.packing), *([packing_witness_sentence(smallest)] if smallest else [])]
+        parts.append("\n".join(map(paragraph, sentences)))
     if smallest:
-        parts += [paragraph(packing_witness_sentence(smallest)), _cluster(smallest.cluster)]
-        parts.append(_placements({"the policy": smallest.placement, "better packing": smallest.repacked}))
+        parts.append(_cluster(smallest.cluster))
     if result.gap:
         parts.append(paragraph(gap_sentence(result.gap)))
         if result.gap.witness and smallest and not result.file:
-            parts[-1] = paragraph(f"{gap_sentence(result.gap)} --output FILE shows and saves that cluster.")
+            parts[-1] = paragraph(f"{gap_sentence(result.gap)} -o FILE saves it.")
         elif witness := result.gap.witness:
             parts += [paragraph(witness.sentence), _cluster(witness.cluster)]
             parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))

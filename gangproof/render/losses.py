@@ -84,7 +84,7 @@ def loss_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
 def _packing_text(policy: str, loss: PackingLoss) -> str:
     text = f"Packing loss of {policy}: {_range(loss)}"
     text += "." if loss.value == loss.bound else " (not proved)."
-    return f"{text} {_names(loss.gangs)} could start beside every gang that it starts." if loss.gangs else text
+    return f"{text} {_names(loss.gangs)} could start as well." if loss.gangs else text
 
 
 def _passed_over_text(losses: Losses, order: str) -> str:
@@ -108,12 +108,12 @@ def _held_back_lines(losses: Losses) -> Iterator[str]:
     for held in losses.held_back:
         by_rule.setdefault(held.rule, []).append(held)
     for first, *others in by_rule.values():
-        asked = amount_text(usable.resource, sum(held.value for held in (first, *others)))
-        names = f"{first.gang} and {len(others):,} more" if others else first.gang
+        asked = amount_text(usable.resource, sum(held.value for held in others))
+        more = f" The same rule holds back {len(others):,} more, with {asked}." if others else ""
         cause = first.reason
         if first.holders and first.rule == "quota_held":
             cause = f"the quota is held by {_names(first.holders)}, which cannot start"
-        yield f"- {names} ({asked}): {cause}."
+        yield f"- {first.gang} ({amount_text(usable.resource, first.value)}): {cause}.{more}"
 
 
 def _price_text(losses: Losses, cluster: Cluster) -> str:
@@ -132,13 +132,13 @@ def setting_sentence(trials: SettingTrials, losses: Losses) -> str:
     untried = f" Raise --time-limit to try {counted(len(trials.untried), 'more setting')}." if trials.untried else ""
     if (best := trials.best) is None:
         if trials.tried:
-            return f"No placement setting starts these gangs ({len(trials.tried)} tried).{untried}"
+            return f"No placement setting helps on this input ({len(trials.tried)} tried).{untried}"
         return f"No placement setting was tried.{untried or ' None is known for this policy.'}" * losses.has_loss
     effect = f"starts {_names(best.started)}"
-    effect += f" but displaces {_names(best.displaced)}" if best.displaced else " and displaces no gang"
+    effect += f" but displaces {_names(best.displaced)}" if best.displaced else " and displaces none"
     amount = amount_text(losses.packing.resource, abs(best.gain))
-    effect += f": {amount} {'less' if best.gain < 0 else 'more'} in all" if best.gain else ""
-    return f"Best setting, for this input only: {best.text}. That {effect}.{untried} To repeat it:"
+    effect += f": {amount} {'less' if best.gain < 0 else 'more'}" if best.gain else ""
+    return f"Best setting, for this input only: {best.text}. That {effect}.{untried}"
 
 
 def repeating_option(trials: SettingTrials) -> str:

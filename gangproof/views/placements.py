@@ -129,6 +129,7 @@ def _losses(result: ComparisonReport) -> Iterator[Block]:
     from gangproof.render.comparison import explained_policies
     from gangproof.render.losses import LOSS_COLUMNS, loss_lines, loss_rows, repeating_option, setting_sentence
 
+    yield from (rule.text for rule in result.dropped_rules)
     if len(result.comparison.policies) > 1:
         yield Table(LOSS_COLUMNS, loss_rows(result.comparison.policies), limit=None)
     has_picture = False
@@ -212,6 +213,8 @@ def _on_nodes(
 ) -> Iterator[Block]:
     """Yield the figure, and the same as a table. The gangs in ``marked`` are lost, or cause a loss."""
     placed = {cell.application for placement in placements.values() for cell in placement.assignments}
+    placed.update(pod.application for pod in cluster.running)
+    placed.update(cell.application for placement in placements.values() for cell in placement.partial)
     # The figure of a single gang shows its task groups.
     marked = placed.intersection(marked) if len(cluster.applications) > 1 else ()
     if marked:

@@ -193,6 +193,8 @@ def compare(
     found, note = None, "the search was skipped"
     if witness:
         left = max(deadline - time.monotonic(), 0.0)
+        if not studies.fewest_nodes:  # on an input of that size, the search would take all the time that it gets
+            left = min(left, time_limit / WITNESS_SHARE)
         found, note = _witness(cluster, policies, tuple(results), solution, left, seed, names, known)
     metrics = measure(questions[0].cluster, solution.placement)
     return Comparison(tuple(results), solution, refused, metrics, found, note, moves=moves)
@@ -324,7 +326,9 @@ def _witness(
         contender = (contenders or {}).get(losing.name) or Contender(cluster)
         search = Search(losing.name, policies[losing.name], seconds, seed, objectives=objectives)
         part = keep_packing_cause(search, contender.cluster, losing.placement, losing.losses)
-        if witness := find_witness(part, search, proven=search.falls_short(part), cost=losing.seconds):
+        if witness := find_witness(
+            part, search, proven=search.falls_short(part), cost=losing.seconds + solution.seconds
+        ):
             return witness, ""
         if not losing.standing.falls_short:
             return None, f"no smaller case was found in which {losing.name} loses by packing alone"

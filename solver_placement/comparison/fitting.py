@@ -27,6 +27,13 @@ class Addition(NamedTuple):
     placement: Placement | None = None
 
 
+class Proof(NamedTuple):
+    """The ``solution`` in which a gang fits at a ``turn``."""
+
+    turn: Turn
+    solution: Solution
+
+
 class Fitting:
     """Remembers its answers: a gang that fits at a turn also fits at an easier one, and so do equal gangs."""
 
@@ -37,7 +44,7 @@ class Fitting:
         self._begun = {pod.application for pod in repacking.cluster.running}
         kueue = repacking.cluster.settings.kueue
         self._workloads = {workload.name: workload for workload in (kueue.workloads if kueue else ())}
-        self.proofs: dict[str, tuple[Turn, Solution]] = {}
+        self.proofs: dict[str, Proof] = {}
         """By gang, the first turn at which the solver has placed it."""
 
     def known(self, gang: str, turns: Sequence[Turn]) -> bool | None:
@@ -63,7 +70,7 @@ class Fitting:
             return False
         has_room = best.objective.weight == len(cluster.applications)
         if has_room:
-            self.proofs.setdefault(gang, (turn, best))
+            self.proofs.setdefault(gang, Proof(turn, best))
         if has_room or best.bound < len(cluster.applications):
             self._remember(gang, turn, has_room)
         return has_room

@@ -24,7 +24,7 @@ from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.room import Room
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
 from solver_placement.comparison.shrink import with_gangs
-from solver_placement.comparison.turns import DecisionOrder, with_turns
+from solver_placement.comparison.turns import DecisionOrder, Turn, with_turns
 from solver_placement.comparison.yardstick import Yardstick
 
 HELD_BY_PENDING_GANG: Final = "held_by_pending_gang"
@@ -109,10 +109,10 @@ class LossSearch:
         packing, repacked = self.packing_loss(Allowance(allowance.deadline))
         answers = self.passed_over(policy, packing.gangs, replace(allowance))
         passed_over = tuple(gang for gang, answer in answers.items() if answer)
-        price = order_price(self._yardstick, best, self._repacking, self._room, replace(allowance))
+        price = order_price(self._yardstick, best, self._repacking, self._fitting, replace(allowance))
         decisions = dict(self._decisions(passed_over[:_MAX_EXPLAINED], replace(allowance))) if explains else {}
         if repacked is None and passed_over and (proof := self._fitting.proofs.get(passed_over[0])):
-            repacked = self._as_whole(proof[1].placement, proof[0].victims, passed_over[:1])
+            repacked = self._as_whole(proof.solution.placement, proof.turn, passed_over[:1])
         others = [gang for gang in self._placeable if answers.get(gang, False) is False]
         for_held_back = replace(allowance, calls=allowance.calls - 1)
         held_back = tuple(filter(None, (self._held_back(gang, for_held_back) for gang in others)))
@@ -147,7 +147,9 @@ class LossSearch:
                 break
         gangs = tuple(gang for gang, answer in answers.items() if answer)
         loss = self._loss(gangs, addition.bound)
-        return loss, self._as_whole(addition.placement, (), gangs) if gangs and addition.placement else None
+        return loss, self._as_whole(
+            addition.placement, self._repacking.end, gangs
+        ) if gangs and addition.placement else None
 
     def passed_over(
         self, policy: Callable[[Cluster], Placement], certain: Collection[str], allowance: Allowance
@@ -197,7 +199,9 @@ class LossSearch:
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
         """Return None for a gang that the nodes had no room for, with or without the rule."""
         rules = self.rules
-        turns = [turn.without_holders() for turn in rules.turns(gang)] or [self._repacking.end]
+        turns = [turn.without_holders(self._yardstick.placement.pending) for turn in rules.turns(gang)] or [
+            self._repacking.end
+        ]
         if not (turns := [turn for turn in turns if self._room.has_nodes(gang, turn)]):
             return None
         reason = rules.reason(gang)
@@ -212,7 +216,8 @@ class LossSearch:
             text = f"it exceeds the share of queue {self._repacking.gangs[gang].queue}"
             return replace(held, rule=ReasonCode.FAIR_SHARE.value, reason=text, holders=())
         # Pods on other nodes can block it too, because the earlier gangs cannot move there.
-        holders = holders or tuple(sorted({cell.application for turn in rules.turns(gang) for cell in turn.held_pods}))
+        holding = {cell.application for turn in rules.turns(gang) for cell in turn.held_pods}
+        holders = holders or tuple(sorted(holding.intersection(self._repacking.pending)))
         is_blocked = holders and self._fitting.known(gang, rules.turns(gang)) is False
         if is_blocked and self._fitting.fits(gang, turns, allowance) is not False:
             text = f"pods or placeholders of {sample(list(holders), 3)} took the room at its turn"
@@ -234,10 +239,10 @@ class LossSearch:
     def _needed_by(self, gang: str) -> int:
         return needed_by(self._repacking.gangs[gang], self._resource)
 
-    def _as_whole(self, answer: Placement, staying: Collection[str], added: Collection[str]) -> Placement:
+    def _as_whole(self, answer: Placement, turn: Turn, added: Collection[str]) -> Placement:
         """Return the solver's answer to a part of the input as a placement of all of it."""
         own = self._yardstick.placement
-        admitted = {*own.admitted, *added}.intersection(answer.admitted)
+        admitted = {*self._repacking.started[: turn.started], *added}.intersection(answer.admitted)
         chosen = [flavor for flavor in answer.flavors if flavor.application in admitted]
         pinned = admitted - {flavor.application for flavor in chosen}
         waiting = sorted({*own.admitted, *own.pending} - admitted)
@@ -245,7 +250,7 @@ class LossSearch:
             tuple(cell for cell in answer.assignments if cell.application in admitted),
             tuple(sorted(admitted)),
             {gang: own.pending.get(gang, "its turn comes later") for gang in waiting},
-            evictions=tuple(eviction for eviction in own.evictions if eviction.victim not in staying),
+            evictions=tuple(eviction for eviction in own.evictions if eviction.victim not in turn.victims),
             flavors=tuple(sorted([*chosen, *(flavor for flavor in own.flavors if flavor.application in pinned)])),
             released=own.released,
         )

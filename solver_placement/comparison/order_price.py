@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
 
 from solver_placement.answer import Phase, Solution
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.repacking import Repacking
-from solver_placement.comparison.room import Room
-from solver_placement.comparison.yardstick import Yardstick, decisive
+from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +26,7 @@ class OrderPrice:
 
 
 def order_price(
-    yardstick: Yardstick, best: Solution, repacking: Repacking, room: Room, allowance: Allowance
+    yardstick: Yardstick, best: Solution, repacking: Repacking, fitting: Fitting, allowance: Allowance
 ) -> OrderPrice | None:
     """Return None if it is not known."""
     standing = yardstick.standing(best)
@@ -35,35 +36,51 @@ def order_price(
     keeps_all = set(repacking.started) <= set(best.placement.admitted) and not repacking.end.grown
     if not standing.gap or (standing.proven and keeps_all):
         return nothing
-    joining = repacking.pending
-    counts_gangs = all(phase.counts_weight for phase in standing.best)
-    if counts_gangs:
-        joining = [gang for gang in joining if room.may_fit(gang, repacking.end, keeps_shares=False)]
-    # A phase that the solver leaves out has no gang that could join.
-    kept = {phase.name: Phase(phase.name, phase.sense, phase.value, phase.value) for phase in standing.policy}
-    if joining or not counts_gangs:
-        if (solution := _keeping_gangs(yardstick, repacking, joining, allowance)) is None:
-            return None
-        kept |= {phase.name: phase for phase in solution.phases}
-    for free in standing.best:
-        least = free.sign * (free.value - kept[free.name].bound)
-        most = free.sign * (free.bound - kept[free.name].value)
+    if all(phase.counts_weight for phase in standing.best) and len(decisive(yardstick.objectives)) == 1:
+        kept: Iterable[Phase] = _adding_gangs(standing, repacking, fitting, allowance)
+    elif not (kept := _solving_again(yardstick, repacking, allowance)):
+        return None
+    for free, keeping in zip(standing.best, kept, strict=False):
+        least = free.sign * (free.value - keeping.bound)
+        most = free.sign * (free.bound - keeping.value)
         if most > 0:
             return OrderPrice(free.name, max(least, 0), most)
     return nothing
 
 
-def _keeping_gangs(
-    yardstick: Yardstick, repacking: Repacking, joining: list[str], allowance: Allowance
-) -> Solution | None:
+def _adding_gangs(standing: Standing, repacking: Repacking, fitting: Fitting, allowance: Allowance) -> Iterator[Phase]:
+    """Yield the phases that count weight, one at a time. This is much faster than the general method."""
+    worth: dict[str, int] = {}
+    reached = 0
+    for phase in standing.policy:
+        if phase.proven and not worth:  # no gang of this priority can join
+            yield phase
+            continue
+        pending = (repacking.gangs[name] for name in repacking.pending)
+        own = {
+            gang.name: max(gang.weight, 0)
+            for gang in pending
+            if phase.name in ("admission", f"priority {gang.priority}")
+        }
+        factor = sum(own.values()) + 1  # an earlier phase outweighs all of this one
+        worth = {name: factor * weight for name, weight in worth.items()} | own
+        earlier = reached * factor
+        addition = fitting.most(worth, allowance, keeps_shares=False)
+        # If the time has run out, the gangs that joined earlier still do.
+        reached = max(sum(worth[name] for name in addition.gangs), earlier)
+        yield replace(phase, value=phase.value + reached - earlier, bound=phase.value + addition.bound - earlier)
+
+
+def _solving_again(yardstick: Yardstick, repacking: Repacking, allowance: Allowance) -> tuple[Phase, ...]:
+    """Return the phases of any objectives, or none if the solver cannot tell."""
     if not (seconds := allowance.take()):
-        return None
-    weights = {gang: repacking.gangs[gang].weight for gang in joining}
+        return ()
+    weights = {gang: repacking.gangs[gang].weight for gang in repacking.pending}
     cluster, start = repacking.question(repacking.end, weights, kept_weight=None, keeps_shares=False)
     if start is None:
-        return None
+        return ()
     keeping = Yardstick(cluster, start, decisive(yardstick.objectives), required=frozenset(start.admitted))
     try:
-        return keeping.solve(time_limit=seconds).accepted()
+        return keeping.solve(time_limit=seconds).accepted().phases
     except ProblemTooLarge:
-        return None
+        return ()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from reference.cluster import Assignment, Cluster, EvictionRule, Placement
@@ -19,7 +19,7 @@ class Turn:
     grown: frozenset[str] = frozenset()
     """Those of them that already have pods above their minimum."""
     held_pods: frozenset[Assignment] = frozenset()
-    """The pods and placeholders of other gangs that stay pending. The node is empty if it is not known."""
+    """The pods and placeholders of other gangs that have not started. The node is empty if it is not known."""
     quota_holders: frozenset[str] = frozenset()
     """The other gangs that have quota of Kueue, and stay pending."""
     victims: frozenset[str] = frozenset()
@@ -35,9 +35,10 @@ class Turn:
             and self.victims <= other.victims
         )
 
-    def without_holders(self) -> Turn:
+    def without_holders(self, pending: Container[str]) -> Turn:
         """Return the turn as it would be if pending gangs held nothing."""
-        return replace(self, held_pods=frozenset(), quota_holders=frozenset())
+        others = frozenset(cell for cell in self.held_pods if cell.application not in pending)
+        return replace(self, held_pods=others, quota_holders=frozenset())
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +74,9 @@ class TurnRecorder:
     def __init__(self, cluster: Cluster, placement: Placement) -> None:
         self._cluster = cluster
         self._gangs = {app.name: app for app in cluster.applications}
+        self._needing_company = {
+            app.name for app in cluster.applications if any(company(group.neighbours) for group in app.task_groups)
+        }
         self._admitted = set(placement.admitted)
         self._cells = cells_by_gang((*placement.assignments, *placement.partial))
         self._order: dict[str, None] = {}
@@ -82,11 +86,15 @@ class TurnRecorder:
         self._held = Counter[tuple[str, str, str]]()
         self._quota_holders: frozenset[str] = frozenset()
         self._victims = _victims_by_cause(cluster, placement)
+        # A gang asks again for the pods that it loses, so they must not also be in its way.
+        self._own_pods = {gang: {pod.name for pod in pods} for gang, pods in cluster.pods_by_gang().items()}
         self._failed_since_release: set[str] = set()
 
     def start(self, gang: str) -> None:
-        """An admitted gang gets its first pod."""
+        """An admitted gang takes its place in the order."""
         self._order.setdefault(gang)
+        if gang not in self._started:
+            self.release(gang)
         self._started.add(gang)
         self.evict_for(gang)
 
@@ -96,8 +104,9 @@ class TurnRecorder:
             self._grown |= {gang}
 
     def hold(self, cell: Assignment) -> None:
-        """A gang that stays pending gets pods, or loses them if the count is negative."""
-        self._order.setdefault(cell.application)
+        """A gang that has not started gets pods, or loses them if the count is negative."""
+        if cell.application not in self._admitted:
+            self._order.setdefault(cell.application)
         key = cell.application, cell.task_group, cell.node
         self._held[key] += cell.count
         if self._held[key] <= 0:
@@ -135,7 +144,7 @@ class TurnRecorder:
         """A gang is tried in vain. Another attempt is a new turn only if something may have become easier."""
         if gang in self._admitted or gang not in self._gangs:
             return
-        needs_company = any(company(group.neighbours) for group in self._gangs[gang].task_groups)
+        needs_company = gang in self._needing_company
         if gang in self._failed_since_release and not needs_company:
             return
         self._failed_since_release.add(gang)
@@ -145,14 +154,14 @@ class TurnRecorder:
             self._grown,
             frozenset(Assignment(*key, count) for key, count in self._held.items() if key[0] != gang),
             self._quota_holders - {gang},
-            frozenset(pod for cause, pods in self._victims.items() if cause != gang for pod in pods),
+            frozenset(pod for pods in self._victims.values() for pod in pods) - self._own_pods.get(gang, set()),
         )
         turns = self._turns.setdefault(gang, [])
         if turn not in turns and (needs_company or not any(earlier.is_as_easy_as(turn) for earlier in turns)):
             turns.append(turn)
 
-    def finish(self, text: str, *, retries: bool = False, blocked: Iterable[str] = ()) -> DecisionOrder:
-        """Let the gangs without a step come last. With ``retries``, every pending gang gets a last turn.
+    def finish(self, text: str, *, retried: Container[str] = (), blocked: Iterable[str] = ()) -> DecisionOrder:
+        """Let the gangs without a step come last. The ``retried`` gangs get a last turn too.
 
         Those that are ``blocked`` by the head of a strict queue get none.
         """
@@ -163,7 +172,7 @@ class TurnRecorder:
         for cause in list(self._victims):
             self.evict_for(cause)
         for gang in submitted:
-            if retries or gang not in self._turns:
+            if gang in retried or gang not in self._turns:
                 self.refuse(gang)
         turns = {gang: tuple(own) for gang, own in self._turns.items()} | dict.fromkeys(blocked, ())
         return DecisionOrder(tuple(self._order), text, turns=turns)
@@ -194,4 +203,5 @@ def with_turns(
         recorder.place(gang)
         if gang in reserving:
             recorder.reserve_quota(gang)
-    return replace(recorder.finish(order.text, retries=order.is_assumed, blocked=blocked), is_assumed=order.is_assumed)
+    retried = placement.pending if order.is_assumed else ()
+    return replace(recorder.finish(order.text, retried=retried, blocked=blocked), is_assumed=order.is_assumed)

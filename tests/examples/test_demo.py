@@ -26,13 +26,7 @@ def test_each_result_fits_a_screen_and_the_named_pages_have_pictures(tmp_path):
 
 def test_both_placements_are_printed(capsys):
     assert run(["compare", str(ROOT / "examples/greedy-loses"), "--placements"]) == 0
-    rows = re.findall(r"^(\S+) +gpu-\d +(\w+) x (\d)$", capsys.readouterr().out, re.MULTILINE)
-    pods = sorted((side.partition("-")[0], gang, int(count)) for side, gang, count in rows)
-    assert pods == [
-        ("optimal", "train", 1),
-        ("optimal", "train", 1),
-        ("optimal", "tune", 4),
-        ("yunikorn", "tune", 1),
-        ("yunikorn", "tune", 1),
-        ("yunikorn", "tune", 2),
-    ]
+    rows = re.findall(r"^gpu-\d +(\w+ x \d) +(\w+ x \d)$", capsys.readouterr().out, re.MULTILINE)
+    greedy, optimal = map(sorted, zip(*rows, strict=True))
+    assert greedy == ["tune x 1", "tune x 1", "tune x 2"]
+    assert optimal == ["train x 1", "train x 1", "tune x 4"]

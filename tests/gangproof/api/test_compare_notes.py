@@ -42,7 +42,7 @@ def test_a_rule_that_is_dropped_for_all_is_in_the_answer():
     assert result.comparison.solution.objective.weight == 2
     (rule,) = gp.to_json(result)["dropped_rules"]
     assert (rule["feature"], rule["unsupported_by"]) == ("topology", ["first-fit", "best-fit"])
-    assert comparison_text(result).split("\n\n")[1] == paragraph(rule["text"])
+    assert comparison_text(result).split("\n\n")[0] == paragraph(rule["text"])
     assert rule["text"] in islice(placements.comparison(result), 3)
     assert "--option" not in rule["text"]
 

@@ -84,6 +84,8 @@ def test_cluster_commands_agree_on_every_example(command, example, agree):
     function = getattr(gangproof, FUNCTIONS.get(command, [command.replace("-", "_")])[-1])
     if command == "explain-pending":  # its sample runs must end by their steps, whatever the load
         agree(function(path, time_limit=120), command, path, "--time-limit", 120)
+    elif command == "compare":  # each of its searches must end by itself, and none by its share of the time
+        agree(function(path, time_limit=3600), command, path, "--time-limit", 3600)
     else:
         agree(function(path), command, path)
 
