@@ -348,7 +348,7 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
     if not all(gang.pods for gang in problem.gangs):
         # A composite can be satisfied with no pods, which column generation cannot price.
         names = DEFAULT if effort.fewest_nodes else DEFAULT[:1]
-        return _lexicographic(Offer(cluster), frozenset(), names, method, starts).solve(effort)
+        return _lexicographic(Offer(cluster), frozenset(), names, method, starts, effort).solve(effort)
     found = Found(problem.empty(), 0, 0)
     if problem.gangs:
         start = greedy_start(problem)
@@ -364,12 +364,17 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
 
 
 def _lexicographic(
-    offered: Offer, first: frozenset[str], names: Sequence[str], method: str, starts: Iterable[Placement]
+    offered: Offer,
+    first: frozenset[str],
+    names: Sequence[str],
+    method: str,
+    starts: Iterable[Placement],
+    effort: Effort,
 ) -> Lexicographic:
     from solver_placement.classes.question import Question
     from solver_placement.phases.lexicographic import Lexicographic
 
-    return Lexicographic(Question(offered, names, first), names, method, starts)
+    return Lexicographic(Question(offered, names, first), names, method, starts, effort)
 
 
 def _in_phases(
@@ -381,7 +386,7 @@ def _in_phases(
     effort: Effort,
 ) -> Answer:
     """Solve for any objectives. A large admission problem starts from a solution that ignores inter-pod rules."""
-    phases = _lexicographic(offered, first, names, method, starts)
+    phases = _lexicographic(offered, first, names, method, starts, effort)
     if names[0] == "admission" and not phases.preliminary and not phases.exact and not phases.first_is_proven:
         plain, _ = reduce_to(as_resources(offered.cluster), frozenset(Feature) - NEIGHBOURS, "")
         part = replace(effort.until(0.4 * effort.left()), fewest_nodes=False)

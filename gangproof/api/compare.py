@@ -341,9 +341,15 @@ def _configured(row: Row, cluster: Cluster) -> Row:
 
 
 def _tried_settings(rows: Sequence[Row], found: Compared, allowance: Allowance) -> dict[str, SettingTrials]:
+    """A run cannot be interrupted, so none begins that would end after the deadline."""
     asked = {row.label: replace(row, cluster=found.clusters[row.label]) for row in rows}
     return {
-        result.name: try_settings(asked[result.name], result.placement, result.losses, replace(allowance))
+        result.name: try_settings(
+            asked[result.name],
+            result.placement,
+            result.losses,
+            replace(allowance, deadline=allowance.deadline - result.seconds),
+        )
         for result in found.comparison.policies
         if result.losses
     }

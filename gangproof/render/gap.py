@@ -70,8 +70,8 @@ def _at_bound_text(result: PolicyResult) -> str:
     if not has_more_nodes:
         return text
     nodes = result.objective_gaps[-1]
-    if (own, best) != (nodes.value, nodes.best):
-        return f"{text} With the running pods, it keeps {counted(own, 'node')} busy, where {best:,} would do."
+    if not nodes.bound or (own, best) != (nodes.value, nodes.best):
+        return f"{text} It keeps {counted(own, 'node')} busy, where {best:,} would do."
     text += f" It uses {counted(nodes.value, 'node')}"
     if nodes.best == nodes.bound:
         return f"{text}; the fewest possible is {nodes.best:,} (gap {percent(nodes.gap or Fraction(0))})."

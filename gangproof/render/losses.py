@@ -76,6 +76,10 @@ def loss_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
         yield f"- {decision_text(losses.decisions[gangs[0]], ' or '.join(gangs))}"
     if losses.unknown_reasons:
         yield f"- The policy gives no cause for {_names(losses.unknown_reasons)}; a rule of its own may be the reason."
+    if result.doubts:
+        yield f"- This holds in the model. It is unknown what really happens to {_names(list(result.doubts))}."
+    if result.worst_gap > result.gap:
+        yield "- This holds with ties broken by name. Other outcomes of its random ties lose more."
     yield from _held_back_lines(losses)
     if result.gap:
         yield f"Price of order and fair shares: {_price_text(losses, cluster)}"

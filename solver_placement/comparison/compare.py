@@ -167,6 +167,7 @@ def compare(
     studies = studies or Studies()
     known = {name: (contenders or {}).get(name) or Contender(cluster) for name in policies}
     runs = {name: _run(known[name].cluster, policy) for name, policy in policies.items()}
+    is_late = deadline - time.monotonic() < time_limit / 2  # a slow policy must not leave the losses without time
     yardsticks = {name: Yardstick(known[name].cluster, run.valid_part, names) for name, run in runs.items()}
     questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), names)])
     seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
@@ -183,9 +184,11 @@ def compare(
             result = replace(result, own_optimum=best)
         if not result.refusals:
             share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
-            allowance = Allowance(time.monotonic() + share, calls_within(cluster, time_limit))
+            now = time.monotonic()
+            least = time_limit / 3 / len(yardsticks) if is_late else 0
+            allowance = Allowance(now + max(share, least), calls_within(cluster, time_limit))
             result = _with_losses(result, policies[name], known[name], yardstick, best, studies, allowance)
-            result = _studied(result, known[name], yardstick, optima, studies, allowance.deadline)
+            result = _studied(result, known[name], yardstick, optima, studies, now + share)
         results.append(result)
     moves = None
     if studies.moves and results and results[0].standing.proven and not results[0].refusals:

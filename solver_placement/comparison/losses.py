@@ -19,7 +19,7 @@ from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, Rules, cause_of
 from solver_placement.comparison.order_price import OrderPrice, order_price
-from solver_placement.comparison.regrets import Regret, each_regret, with_holders
+from solver_placement.comparison.regrets import Regret, regrets_within, with_holders
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.room import Room
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
@@ -191,7 +191,7 @@ class LossSearch:
             if start is None:
                 continue
             order = DecisionOrder((*(name for name in self._order.gangs if name != gang), gang), self._order.text)
-            regrets = each_regret(Yardstick(cluster, start, ("admission",)), best, order, allowance)
+            regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
                 position = self._order.gangs.index(regret.gang) + 1
                 yield gang, replace(with_holders(regret, self._yardstick.placement, ()), position=position)

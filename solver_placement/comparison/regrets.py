@@ -80,12 +80,19 @@ def find_regrets(
     if phase is None:
         return Regrets()
     can_bisect = calls >= len(yardstick.cluster.applications).bit_length()
-    found = tuple(each_regret(yardstick, best, order, Allowance(deadline, calls if can_bisect else 0)))
+    found = tuple(regrets_within(yardstick, best, order, Allowance(deadline, calls if can_bisect else 0)))
     unexplained = abs(phase.bound - phase.value) - sum(regret.cost for regret in found)
     return Regrets(found, unexplained, order.text, best_has_moves=bool(best.placement.moves))
 
 
-def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, allowance: Allowance) -> Iterator[Regret]:
+def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, deadline: float) -> Iterator[Regret]:
+    """Like ``regrets_within``, with any number of calls."""
+    return regrets_within(yardstick, best, order, Allowance(deadline))
+
+
+def regrets_within(
+    yardstick: Yardstick, best: Solution, order: DecisionOrder, allowance: Allowance
+) -> Iterator[Regret]:
     """Yield the regrets in order of decision, until one cannot be proved."""
     standing = yardstick.standing(best)
     if standing.open_phase is None or yardstick.start is None:

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable
 
 from reference.cluster import Cluster, Placement, Reason, ReasonCode
 from solver_placement.answer import Solution
-from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.held_back import NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses
 from solver_placement.comparison.regrets import Regrets, each_regret
@@ -50,7 +49,7 @@ def keep_cause(
             return False
         if largest is None:
             return True
-        found = each_regret(yardstick, solution, order(part), Allowance(search.deadline))
+        found = each_regret(yardstick, solution, order(part), search.deadline)
         return any(regret.kind is largest.kind for regret in found)
 
     search.has_same_cause = has_same_cause

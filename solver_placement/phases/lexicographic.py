@@ -50,7 +50,17 @@ TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; 
 class Lexicographic:
     """The search for the best packing of ``question`` by the objectives ``names``. Raises ProblemTooLarge."""
 
-    def __init__(self, question: Question, names: Sequence[str], method: str, starts: Iterable[Placement]) -> None:
+    def __init__(
+        self,
+        question: Question,
+        names: Sequence[str],
+        method: str,
+        starts: Iterable[Placement],
+        effort: Effort | None = None,
+    ) -> None:
+        starts = tuple(starts)
+        # Without a start, the greedy packing is the only answer, so it is completed even after the deadline.
+        self._may_fill = lambda: not starts or effort is None or effort.left() > 0
         self.question, self.method = question, method
         phases: list[list[Goal]] = []
         if (most := question.offered.max_launches) is not None:
@@ -77,7 +87,7 @@ class Lexicographic:
         self.exact = self._patterns is not None or method == "nodes" or (method == "auto" and self._cells <= FEW_CELLS)
         """Whether the whole problem goes to CP-SAT at once."""
         self._first_solved = False
-        self.offer(Filler(question, question.base).fill(self.goals).packing())
+        self.offer(Filler(question, question.base, self._may_fill).fill(self.goals).packing())
         for placement in starts:
             self.offer(question.pack(placement))
 
@@ -104,7 +114,7 @@ class Lexicographic:
         if not question.rules:
             self.offer(question.pack(placement))
         if question.rules or any(gang.missed for gang in question.problem.gangs):
-            self.offer(Filler(question, question.base).follow(placement).packing())
+            self.offer(Filler(question, question.base, self._may_fill).follow(placement).packing())
         self._first_solved = not question.rules and not question.moving and len(self.goals) > 1
 
     def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:

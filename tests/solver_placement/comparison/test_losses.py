@@ -8,7 +8,10 @@ import gangproof as gp
 from gangproof.api.compare import compare_policies
 from gangproof.api.inputs import policy_name
 from reference.cluster import GangStyle
+from reference.framework import get_policy
 from reference.validate import validate
+from solver_placement.fuzzing.search import Search
+from solver_placement.fuzzing.trial import Subject
 from tests.helpers.solver_placement import brute_force_losses as brute_force
 from tests.helpers.solver_placement.brute_force_losses import GPU, perfect_packer, random_cluster
 
@@ -84,3 +87,17 @@ def test_no_scheduler_can_pack_a_single_node_badly(policy, seeds):
         cluster = random_cluster(seed, nodes=(1,), queues="ab", priorities=True, styles=tuple(GangStyle))
         *_, losses = compared(cluster, policy)
         assert not losses.may_have_loss, seed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue", "yunikorn", "yunikorn-current"])
+def test_the_better_packing_is_valid_with_every_rule(policy):
+    search = Search(Subject(get_policy(policy), None), 0, lambda: False)
+    search.random_clusters(120, search.subject.features)
+    for trial in search.sample:
+        cluster, placement, losses = compared(trial.cluster, policy)
+        assert set(losses.packing.gangs) <= set(losses.passed_over) <= placement.pending.keys()
+        assert not {held.gang for held in losses.held_back}.intersection(losses.passed_over)
+        if losses.packing.gangs:
+            assert not validate(cluster, losses.repacked)
+            assert set(losses.repacked.admitted) == {*placement.admitted, *losses.packing.gangs}
