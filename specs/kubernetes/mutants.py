@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language import Machine, all_, first, ite, min_, require
+from model.language import Machine, all_, first, ite, min_, require, sum_
 from model.language.mutation import (
     Body,
     disabled,
@@ -14,8 +14,8 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
+from specs._support.names import state_of
 from specs.kubernetes.design import Condition, Node, PodGroup, Queue
-from specs.kubernetes.former import State
 from specs.kubernetes.machine import kubernetes
 from specs.kubernetes.parameters import Cycle, Edition
 from specs.kubernetes.unequal_pods import Pods
@@ -36,19 +36,19 @@ _mutant: Final = Faults(kubernetes, SMALL)
 
 
 def _takes_a_new_snapshot(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def refresh(g: PodGroup) -> None:
         """The snapshot is refreshed between two pods of g."""
         require(s.cycles(g), s.todo > 0, ~s.simulates())
         for n in Node:
-            s.resources[0].snapshot[n] = s.used(n, s.resources[0])
+            s.snapshot[n] = sum_(s.assumed[b, n] + s.bound[b, n] for b in PodGroup)
 
     return refresh
 
 
 def _waits_for_two_pods(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def pre_enqueue(g: PodGroup) -> None:
         require(s.queue[g] == Queue.OUTSIDE, s.object[g], s.seen[g] > s.scheduled[g], s.seen[g] >= 2)
@@ -58,7 +58,7 @@ def _waits_for_two_pods(m: Machine) -> Body:
 
 
 def _fails_silently(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def bind_fails(g: PodGroup, n: Node) -> None:
         """The pod is forgotten, and its group stays where it is."""
@@ -72,7 +72,7 @@ def _fails_silently(m: Machine) -> Body:
 
 
 def _binds_what_fits(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def decide_unschedulable(g: PodGroup) -> None:
         """The group is unschedulable, but the pods that were placed are assumed."""
@@ -81,14 +81,14 @@ def _binds_what_fits(m: Machine) -> Body:
         s.scheduled[g] += ite(s.simulates(), 0, s.proposals(g))
         for n in Node:
             s.assumed[g, n] += ite(s.simulates(), 0, s.proposed[g, n])
-        s.tell_unschedulable(g)
+        s.tell(g, Condition.UNSCHEDULABLE)
         s.end_cycle(g)
 
     return decide_unschedulable
 
 
 def _marks_gated_groups(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def tell_gated(g: PodGroup) -> None:
         """A gated group is marked unschedulable."""
@@ -99,7 +99,7 @@ def _marks_gated_groups(m: Machine) -> Body:
 
 
 def _binds_nominations(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def bind_nominated(g: PodGroup, n: Node) -> None:
         """A nominated pod is bound without a further cycle."""
@@ -112,7 +112,7 @@ def _binds_nominations(m: Machine) -> Body:
 
 
 def _sees_victims_gone(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def look_again(g: PodGroup) -> None:
         """The cycle of g sees that all victims have left, but keeps its snapshot."""

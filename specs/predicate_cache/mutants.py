@@ -13,9 +13,9 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
+from specs._support.names import state_of
 from specs.mutant import Mutant
 from specs.predicate_cache.design import Annotation, Checked, Constraint, Job, Node, Replica, TaskGroup, Workload
-from specs.predicate_cache.former import State
 from specs.predicate_cache.machine import predicate_cache
 from specs.predicate_cache.parameters import Edition
 
@@ -23,7 +23,7 @@ _NEVER: Final = ("all_jobs_can_run", "every_job_is_scheduled")
 
 
 def _without_room(m: Machine) -> Callable[[Job, Replica, Node], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def check_node(j: Job, r: Replica, n: Node) -> None:
         require(s.turn == j, s.task == r, s.checked[n] == Checked.NOT_YET)
@@ -33,7 +33,7 @@ def _without_room(m: Machine) -> Callable[[Job, Replica, Node], None]:
 
 
 def _empty_key(m: Machine) -> Callable[[Job, Replica, Node], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def check_node(j: Job, r: Replica, n: Node) -> None:
         require(s.turn == j, s.task == r, s.checked[n] == Checked.NOT_YET)

@@ -15,11 +15,11 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
+from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
 from specs.ray.machine import ray
 from specs.ray.parameters import CALM, Timers
-from specs.ray.state import State
 
 _mutant: Final = Faults(ray, CALM)
 _ONE_NODE: Final = {**CALM, "instances": 1, "max_workers": 1, "jobs": 1}
@@ -29,7 +29,7 @@ def _moves(source: Status, target: Status, phase: Loop) -> Edit:
     """Add an action that makes an invalid transition."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
-        s = m.attached(State)
+        s = state_of(m)
 
         def moved(i: Instance) -> None:
             require(s.loop == phase, s.status[i] == source)
@@ -41,7 +41,7 @@ def _moves(source: Status, target: Status, phase: Loop) -> Edit:
 
 
 def _choosing_again(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def terminate_idle_again(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_STOP_REQUESTED, s.needed() < s.counted() - s.chosen)
@@ -51,11 +51,11 @@ def _choosing_again(m: Machine) -> Callable[[Instance], None]:
 
 
 def _counts_drains(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def terminate_idle(i: Instance) -> None:
         draining = count_(s.status[j] == Status.RAY_STOP_REQUESTED for j in Instance)
-        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.seen_node[i] == Node.IDLE)
+        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.reported(i) == Node.IDLE)
         require(s.needed() < s.counted() + draining)
         s.status[i] = Status.RAY_STOP_REQUESTED
         s.order[i] = Order.ASKED
@@ -64,7 +64,7 @@ def _counts_drains(m: Machine) -> Callable[[Instance], None]:
 
 
 def _reads_jobs_later(m: Machine) -> Callable[[], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def read_jobs_again() -> None:
         require(s.loop == Loop.SYNC)

@@ -18,11 +18,11 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
+from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
-from specs.ray.machine import Phases, ray
+from specs.ray.machine import ray
 from specs.ray.parameters import CALM, Timers
-from specs.ray.state import State
 
 _RECONFIGURED: Final = {**CALM, "reconfigure": True, "repaired": True, "retries": 0}
 
@@ -31,10 +31,14 @@ _report: Final = Faults(ray).report
 
 
 def _drains_installing(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def terminate_unstarted(i: Instance) -> None:
-        require(s.loop == Loop.SCALE, s.staying() > s.most, among(s.status[i], Status.ALLOCATED, Status.RAY_INSTALLING))
+        require(
+            s.loop == Loop.SCALE,
+            s.staying_workers() > s.most,
+            among(s.status[i], Status.ALLOCATED, Status.RAY_INSTALLING),
+        )
         installing = s.status[i] == Status.RAY_INSTALLING
         s.status[i] = ite(installing, Status.RAY_STOP_REQUESTED, Status.TERMINATING)
         s.order[i] = ite(installing, Order.FORCED, Order.ASKED)
@@ -46,10 +50,10 @@ def _refuses(status: Status) -> Write:
     """The transition assertion fails, so the row is unchanged and the loop aborts."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
-        s = m.attached(State)
+        s = state_of(m)
 
         def terminated(i: Instance) -> None:
-            require(s.loop == Loop.SYNC, s.has_cloud(i), ~s.seen_cloud[i])
+            require(s.loop == Loop.SYNC, s.has_cloud(i), ~s.cloud[i])
             s.loop.next = ite(s.status[i] == status, Loop.REST, Loop.SYNC)
             s.status[i] = ite(s.status[i] == status, status, Status.TERMINATED)
             s.order[i] = Order.NONE
@@ -60,11 +64,11 @@ def _refuses(status: Status) -> Write:
 
 
 def _resends_nothing(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def launch(i: Instance) -> None:
         require(s.loop == Loop.LAUNCH, s.status[i] == Status.QUEUED)
-        require(s.requested() < s.scope.max_concurrent_launches, s.chosen < s.launch_limit(i))
+        require(s.requested() < s.max_concurrent_launches, s.chosen < s.launch_limit(i))
         s.status[i] = Status.REQUESTED
         s.order[i] = ite(s.tries[i] == 0, Order.ASKED, Order.NONE)
         s.chosen.next = s.chosen + 1
@@ -73,11 +77,11 @@ def _resends_nothing(m: Machine) -> Callable[[Instance], None]:
 
 
 def _scales_with_running(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def launch(i: Instance) -> None:
         require(s.loop == Loop.LAUNCH, s.status[i] == Status.QUEUED)
-        require(s.requested() < s.scope.max_concurrent_launches, s.chosen < s.running())
+        require(s.requested() < s.max_concurrent_launches, s.chosen < s.running_in_group(i))
         s.status[i] = Status.REQUESTED
         s.order[i] = Order.ASKED
         s.chosen.next = s.chosen + 1
@@ -86,7 +90,7 @@ def _scales_with_running(m: Machine) -> Callable[[Instance], None]:
 
 
 def _swallows_capped_requests(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def take_as_done(i: Instance) -> None:
         """The group is at its maximum, so the request is dropped without a patch, an error or a retry."""
@@ -98,21 +102,21 @@ def _swallows_capped_requests(m: Machine) -> Callable[[Instance], None]:
 
 
 def _launches_first(m: Machine) -> Callable[[], None]:
-    s, phases = m.attached(State), m.attached(Phases)
+    s = state_of(m)
 
     def next_phase() -> None:
-        require(phases.done())
-        s.loop.next = phases.following([*phases.order[:3], Loop.LAUNCH, Loop.TERMINATE, *phases.order[5:]])
+        require(s.loop != Loop.REST, ~s.has_work())
+        s.loop.next = s.phase_after([*s.phases()[:3], Loop.LAUNCH, Loop.TERMINATE, *s.phases()[5:]])
         s.chosen.next = 0
 
     return next_phase
 
 
 def _terminates_what_is_idle(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def terminate_idle(i: Instance) -> None:
-        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.seen_node[i] == Node.IDLE)
+        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.reported(i) == Node.IDLE)
         require(s.needed() < s.counted() - s.chosen)
         s.status[i] = Status.TERMINATING
         s.order[i] = Order.ASKED
@@ -121,7 +125,7 @@ def _terminates_what_is_idle(m: Machine) -> Callable[[Instance], None]:
 
 
 def _counts_running_jobs_again(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def queue_instance(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.ABSENT)
@@ -132,11 +136,11 @@ def _counts_running_jobs_again(m: Machine) -> Callable[[Instance], None]:
 
 
 def _needs_no_job(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def terminate_idle(i: Instance) -> None:
-        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.seen_node[i] == Node.IDLE)
-        require(s.counted() - s.chosen > s.scope.min_workers)
+        require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.reported(i) == Node.IDLE)
+        require(s.counted() - s.chosen > s.min_workers)
         s.status[i] = Status.RAY_STOP_REQUESTED
         s.order[i] = Order.ASKED
         s.chosen.next = s.chosen + 1
@@ -145,7 +149,7 @@ def _needs_no_job(m: Machine) -> Callable[[Instance], None]:
 
 
 def _reads_nodes_later(m: Machine) -> Callable[[Instance], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def read_node_again(i: Instance) -> None:
         require(s.loop == Loop.SYNC)

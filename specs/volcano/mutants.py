@@ -7,9 +7,9 @@ from typing import Final
 
 from model.language import Expr, Ite, Machine, Quantified, all_, any_, implies, ite, require
 from model.language.mutation import Body, disabled, drop_guard, rewritten, with_update, without_update
+from specs._support.names import state_of
 from specs.mutant import Faults, Mutant
 from specs.volcano.design import Job, Namespace, Phase, Queue, Quota, Session
-from specs.volcano.former import Preemption, State
 from specs.volcano.machine import volcano
 from specs.volcano.parameters import Edition, Layout
 
@@ -20,7 +20,7 @@ _JobAction = Callable[[Queue, Namespace, Job], None]
 
 
 def _dropped(m: Machine) -> _JobAction:
-    s = m.attached(State)
+    s = state_of(m)
 
     def discard(q: Queue, n: Namespace, j: Job) -> None:
         require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j), ~s.fits(q, n))
@@ -31,7 +31,7 @@ def _dropped(m: Machine) -> _JobAction:
 
 
 def _one_turn_only(m: Machine) -> _JobAction:
-    s = m.attached(State)
+    s = state_of(m)
 
     def commit(q: Queue, n: Namespace, j: Job) -> None:
         require(s.turn[q, n, j], s.placed(q, n, j) == s.goal(q, n, j))
@@ -45,25 +45,26 @@ def _one_turn_only(m: Machine) -> _JobAction:
 
 
 def _overused_too(m: Machine) -> _JobAction:
-    s = m.attached(State)
+    s = state_of(m)
 
     def pop_job(q: Queue, n: Namespace, j: Job) -> None:
         require(s.session == Session.OPEN, ~s.someone_has_the_turn(), s.wants(q, n, j) & ~s.tried[q, n, j])
-        require(s.queue_is_first(q, n), s.namespace_is_first(q, n), s.job_is_first(q, n, j))
+        require(s.queue_is_first(q), s.namespace_is_first(q, n), s.job_is_first(q, n, j))
         s.turn[q, n, j] = True
 
     return pop_job
 
 
 def _queue_first(m: Machine) -> _JobAction:
-    s = m.attached(State)
+    s = state_of(m)
 
     def is_later(p: Queue, q: Queue) -> Expr:
         later = s.in_queue[q] * s.deserved(p) <= s.in_queue[p] * s.deserved(q)
         return implies(any_(s.has_candidate(p, k) for k in Namespace), later)
 
     def has_less(q: Queue, n: Namespace, k: Namespace) -> Expr:
-        return implies(s.has_candidate(q, k), s.share(q, n) * s.weight[k] <= s.share(q, k) * s.weight[n])
+        is_less = s.namespace_share(q, n) * s.weight[k] <= s.namespace_share(q, k) * s.weight[n]
+        return implies(s.has_candidate(q, k), is_less)
 
     def pop_job(q: Queue, n: Namespace, j: Job) -> None:
         require(s.session == Session.OPEN, ~s.someone_has_the_turn(), s.is_candidate(q, n, j), s.job_is_first(q, n, j))
@@ -74,11 +75,11 @@ def _queue_first(m: Machine) -> _JobAction:
 
 
 def _seen_at_once(m: Machine) -> Callable[[Namespace, Quota], None]:
-    s = m.attached(State)
+    s = state_of(m)
 
     def change_quota(n: Namespace, k: Quota) -> None:
-        require(s.left["quota_changes"] > 0)
-        s.left["quota_changes"].next = s.left["quota_changes"] - 1
+        require(s.quota_changes_left > 0)
+        s.quota_changes_left.next = s.quota_changes_left - 1
         s.quota[n, k] = 2
         s.weight[n] = 2
 
@@ -348,14 +349,14 @@ _SEEDED = (
 
 
 def _by_present_shares(m: Machine) -> Body:
-    s, p = m.attached(State), m.attached(Preemption)
+    s = state_of(m)
 
     def choose_victim(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> None:
-        require(p.preemptor[q, n, j], p.needs_more(q, n, j), ~p.has_place(q, n), k != n)
+        require(s.preemptor[q, n, j], s.needs_more(q, n, j), ~s.has_place(q, n), k != n)
         require(
-            s.bound[q, k, i] - p.evicted[k, i] > s.least(q, k, i), p.weighted_share(q, n, 0) < p.weighted_share(q, k, 0)
+            s.bound[q, k, i] - s.evicted[k, i] > s.least(q, k, i), s.weighted_share(q, n, 0) < s.weighted_share(q, k, 0)
         )
-        p.evicted[k, i] += 1
+        s.evicted[k, i] += 1
 
     return choose_victim
 

@@ -6,10 +6,10 @@ from typing import Final
 
 from model.language import Machine, first, require
 from model.language.mutation import Body, disabled, drop_guard, rewritten, with_action, with_update, without_update
+from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.yunikorn.current.mutants import MUTANTS as CURRENT
 from specs.yunikorn.design import App, AppState, Node, Policy
-from specs.yunikorn.former import State
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Gate, Queues
 
@@ -24,10 +24,10 @@ _mutant: Final = Faults(yunikorn, everywhere={"edition": Edition.SEED})
 
 
 def _runs_at_once(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def allocate_placeholder(a: App, n: Node) -> None:
-        require(s.asks[a] > 0, s.used(n) < s.capacity[n], s.fits_leaf(a, 1))
+        require(s.asks[a] > 0, s.has_room(n), s.fits_quota(1))
         s.asks[a] -= 1
         s.placeholders[a, n] += 1
         s.state[a] = AppState.RUNNING
@@ -36,7 +36,7 @@ def _runs_at_once(m: Machine) -> Body:
 
 
 def _drops_asks(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def confirm_ask_release(a: App) -> None:
         require(s.asks[a] > 0, s.allocated(a) > 0)
@@ -47,7 +47,7 @@ def _drops_asks(m: Machine) -> Body:
 
 
 def _times_out_in_the_queue(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def time_out_in_the_queue(a: App) -> None:
         require(s.asks[a] == s.size[a])
@@ -59,7 +59,7 @@ def _times_out_in_the_queue(m: Machine) -> Body:
 
 
 def _resumes(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def resume(a: App) -> None:
         require(s.asks[a] == s.size[a])
@@ -339,10 +339,10 @@ _LIFE_CYCLE = (
 
 
 def _in_strict_order(m: Machine) -> Body:
-    s = m.attached(State)
+    s = state_of(m)
 
     def allocate_placeholder(a: App, n: Node) -> None:
-        require(first(a, s.waits), s.timed_out(a) == 0, s.used(n) < s.capacity[n], s.fits_leaf(a, s.asks[a]))
+        require(first(a, s.is_in_line), s.timed_out(a) == 0, s.has_room(n), s.fits_quota(s.asks[a]))
         s.asks[a] -= 1
         s.placeholders[a, n] += 1
 

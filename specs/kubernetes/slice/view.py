@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine, ite, sum_
+from specs._support.names import state_of
 from specs._support.slices import Slice
 from specs.kubernetes.design import Node, PodGroup
-from specs.kubernetes.former import State
 from specs.kubernetes.machine import kubernetes
 from specs.kubernetes.parameters import Cycle
 from specs.kubernetes.slice.machine import kubernetes_slice
@@ -28,7 +28,7 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = full.attached(State)
+    s = state_of(full)
 
     def proposed(g: PodGroup, n: Node) -> Expr:
         return ite(s.simulates(), 0, s.proposed[g, n])
@@ -39,7 +39,7 @@ def _view(full: Machine) -> dict[str, Any]:
         "proposed": proposed,
         "assumed": lambda g, n: s.assumed[g, n],
         "bound": lambda g, n: s.bound[g, n],
-        "node_used": lambda n: s.used(n, s.resources[0]) + sum_(proposed(g, n) for g in PodGroup),
+        "node_used": lambda n: sum_(s.assumed[g, n] + s.bound[g, n] + proposed(g, n) for g in PodGroup),
         "failed": lambda: s.failures,
     }
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine
+from specs._support.names import state_of
 from specs._support.slices import Slice
 from specs.volcano import design
-from specs.volcano.former import State
 from specs.volcano.machine import volcano
 from specs.volcano.parameters import Layout
 from specs.volcano.slice.machine import Job, volcano_slice
@@ -27,10 +27,10 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = full.attached(State)
+    s = state_of(full)
 
     def drained() -> Expr | int:
-        left = s.left.get("drains")
+        left = getattr(s, "drains_left", None)
         return 0 if left is None else max(full.values(left.domain)) - left
 
     return {

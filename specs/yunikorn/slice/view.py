@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from model.language import Expr, Machine, among, ite, sum_
+from specs._support.names import state_of
 from specs._support.slices import Slice, one_number
 from specs.yunikorn.design import App, AppState
-from specs.yunikorn.former import State
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Queues
 from specs.yunikorn.slice.machine import yunikorn_slice
@@ -31,7 +31,7 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = full.attached(State)
+    s = state_of(full)
 
     def life(a: App) -> Expr:
         over = among(s.state[a], AppState.COMPLETED, AppState.KILLED, AppState.REJECTED)
@@ -49,7 +49,7 @@ def _view(full: Machine) -> dict[str, Any]:
         "counted": lambda a, q: ite(s.queue[a] == q, s.held(a), 0),
         "node_used": s.used,
         "leaf_used": lambda q: sum_(ite(s.queue[a] == q, s.held(a), 0) for a in App),
-        "parent_used": s.parent_used,
+        "parent_used": lambda: sum_(s.held(a) for a in App),
     }
 
 
