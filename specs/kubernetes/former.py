@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 from typing import Any, Final
 
-from model.language import Expr, Machine, Scalar, Table, Variable, Variation, ite, min_, sum_
-from model.language.released.former import FormerGuards, excuse_added, keep_former
+from model.language import Expr, Machine, Scalar, Table, Variable, Variation, after, implies, ite, min_, sum_
+from model.language.released.former import FormerGuards, FormerHelpers, excuse_added, keep_former, keep_former_helpers
 from specs.kubernetes.design import Condition, Misfit, Node, PodGroup, Queue
 from specs.kubernetes.parameters import Scope
 
@@ -90,7 +90,9 @@ def with_former_names(base: Machine, scope: Scope) -> Variation:
     """Return ``base`` with the released names in ``state``, and the released texts of its guards."""
     new = Variation(base)
     excuse_added(new, _ADDED_PROPERTIES)
-    keep_former(new, state=State(new, scope), guards=_GUARDS)
+    state = State(new, scope)
+    keep_former(new, state=state, guards=_GUARDS)
+    keep_former_helpers(new, Helpers(state))
     return new
 
 
@@ -213,3 +215,30 @@ class State:
 def keep_former_enums(machine: Machine) -> None:
     """With ``requests``, a variation's ``state`` had these too, although that machine does not use them."""
     keep_former(machine, state=SimpleNamespace(Condition=Condition, Misfit=Misfit, Queue=Queue))
+
+
+class Helpers(FormerHelpers):
+    """The other helpers that `show` printed in version 0.2.0."""
+
+    def __init__(self, state: State) -> None:
+        self._state = state
+
+    def given_up(self, g: PodGroup) -> Expr:
+        """Whether the cycle cannot place enough pods of ``g``."""
+        s = self._state
+        return ((s.todo == 0) | s.is_hopeless(g)) & ~s.is_feasible(g)
+
+    def evicted(self, v: PodGroup) -> Expr:
+        """Whether this step evicts ``v``."""
+        return ~self._state.disrupted[v] & after(self._state.disrupted[v])
+
+    def has_room_without(self, v: PodGroup, g: PodGroup, n: Node) -> Expr:
+        """Whether the pods of ``g`` that this step nominates fit on ``n`` once ``v`` has left."""
+        s = self._state
+        wanted = after(s.nominated[g, n])
+
+        def fits(resource: Resource) -> Expr:
+            staying = s.used(n, resource) - resource.of(v, s.bound[v, n])
+            return staying + s.kept(g, n, resource) + resource.of(g, wanted) <= resource.capacity
+
+        return implies(wanted > 0, s.every(fits))

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
-from model.language import Machine, Variation, require
-from model.language.released.former import FormerGuards, excuse_added, keep_former
-from specs.ray.design import Instance
-from specs.ray.parameters import Scope
+from model.language import Expr, Machine, Variation, among, any_, require
+from model.language.released.former import FormerGuards, FormerHelpers, excuse_added, keep_former, keep_former_helpers
+from specs.ray.design import Instance, Loop, Node, Order, Status
+from specs.ray.parameters import Scope, Timers
 from specs.ray.state import Phases, State
 
 
@@ -34,6 +34,7 @@ def with_former_names(base: Machine, scope: Scope) -> Variation:
     excuse_added(new, _ADDED_PROPERTIES)
     keep_former(new, state=state, guards=_GUARDS | _GUARDS_OF_TWO_GROUPS if scope.types > 1 else _GUARDS)
     new.attach(phases)
+    keep_former_helpers(new, Helpers(state))
     return new
 
 
@@ -199,3 +200,42 @@ _GUARDS_OF_TWO_GROUPS: Final[dict[str, FormerGuards]] = {
         "(s.counted_of(i) < least) | others": "is_needed",
     },
 }
+
+
+class Helpers(FormerHelpers):
+    """The other helpers that `show` printed in version 0.2.0."""
+
+    def __init__(self, state: State) -> None:
+        self._state = state
+
+    def stuck(self, i: Instance, status: Status) -> Any:
+        """Whether the row may time out in ``status`` now."""
+        s = self._state
+        is_stuck = (s.loop == Loop.STUCK) & (s.status[i] == status)
+        if s.scope.timers is Timers.SLOW:
+            is_stuck &= s.order[i] == Order.NONE
+        if s.scope.split and status is Status.REQUESTED:
+            is_stuck &= s.extra == s.seen_extra
+        elif s.scope.split:
+            is_stuck &= s.cloud[i] == s.seen_cloud[i]
+            if status is not Status.TERMINATING:
+                is_stuck &= s.node[i] == s.seen_node[i]
+        if s.scope.current and status in (Status.RAY_RUNNING, Status.RAY_STOP_REQUESTED, Status.RAY_STOPPING):
+            is_stuck &= s.seen_node[i] != Node.NONE  # a missing node is handled first
+        return is_stuck
+
+    def over(self) -> Any:
+        """Whether the scaling phase finds more workers than a maximum allows."""
+        s = self._state
+        return (s.loop == Loop.SCALE) & any_(s._call("is_in_excess", j) for j in Instance)
+
+    def goes_before(self, j: Instance, is_other_idle: Expr) -> Any:
+        """Whether ``j`` is terminated before a running worker when there are too many."""
+        s = self._state
+        first = [Status.QUEUED, Status.ALLOCATED]
+        if s.scope.current or not s.scope.repaired:
+            first.append(Status.RAY_INSTALLING)
+        if not s.scope.repaired:
+            first.append(Status.REQUESTED)
+        is_idle = (s.status[j] == Status.RAY_RUNNING) & (s.seen_node[j] == Node.IDLE)
+        return among(s.status[j], *first) | (is_idle & ~is_other_idle)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final
 
-from model.language import Expr, Machine, Variation, all_, any_, implies, ite, sum_
+from model.language import Expr, Machine, Variation, after, all_, any_, implies, ite, share, sum_
 from model.language.expressions import lift
-from model.language.released.former import FormerGuards, excuse_added, keep_former
+from model.language.released.former import FormerGuards, FormerHelpers, excuse_added, keep_former, keep_former_helpers
 from specs.volcano.design import Job, Namespace, Queue
 from specs.volcano.parameters import Edition, Events, Scope
 
@@ -106,7 +106,9 @@ _GUARDS: Final[dict[str, FormerGuards]] = {
 def keep_former_names(m: Machine, scope: Scope, edition: Edition, repaired: bool, events: Events) -> None:
     """Let variations of ``m`` use the released names and guard texts."""
     excuse_added(m, _ADDED_PROPERTIES)
-    keep_former(m, state=State(m, scope, edition, repaired, events), guards=_GUARDS)
+    state = State(m, scope, edition, repaired, events)
+    keep_former(m, state=state, guards=_GUARDS)
+    keep_former_helpers(m, Helpers(state))
     if any(variable.name == "preemptor" for variable in m.variables):
         keep_former(m, state=Preemption(m))
 
@@ -222,3 +224,39 @@ class Preemption(_Names):
     def is_over(self) -> Expr:
         """Whether every job with pending tasks has given up."""
         return ~any_(self.may_try(q, n, j) for q in Queue for n in Namespace for j in Job)
+
+
+class Helpers(FormerHelpers):
+    """The other helpers that `show` printed in version 0.2.0."""
+
+    larger = staticmethod(larger)
+    smaller = staticmethod(smaller)
+
+    def __init__(self, state: State) -> None:
+        self._state = state
+        self._is_shipped = state.edition is Edition.SHIPPED
+
+    def may_be_next(self, q: Queue, k: Namespace) -> Expr:
+        """Whether namespace ``k`` competes for a turn in ``q``."""
+        s = self._state
+        return any_(s.has_candidate(p, k) for p in Queue) if self._is_shipped else lift(s.has_candidate(q, k))
+
+    def has(self, q: Queue, n: Namespace) -> Expr:
+        """The share, by what is bound, with which namespace ``n`` competes in ``q``."""
+        s = self._state
+        return sum_(s.bound_share(p, n) for p in Queue) if self._is_shipped else s.bound_share(q, n)
+
+    def stays_ahead(self, q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+        """Whether job ``i`` of ``k`` has more after this step than job ``j`` of ``n`` had before it."""
+        s = self._state
+        by_namespace = share(s.share(q, n), s.weight[n]) < share(after(s.share(q, k)), s.weight[k])
+        return ite(k == n, s.bound[q, n, j] < after(s.bound[q, k, i]), by_namespace)
+
+    def could_take(self, q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> Expr:
+        """Whether job ``j`` of ``n`` lacks one task, and may take it from job ``i`` of ``k``."""
+        s = self._state
+        lacks_one = s.wants(q, n, j) & (s.goal(q, n, j) == s.bound[q, n, j] + 1)
+        has_spare = (s.bound[q, k, i] > s.least(q, k, i)) & (s.memory[k] >= s.memory[n])
+        of_taker = share(s.share(q, n) + s.dominant[n], s.weight[n])
+        of_victim = share(s.share(q, k) - s.dominant[k], s.weight[k])
+        return lift(lacks_one & has_spare & (of_taker < of_victim))

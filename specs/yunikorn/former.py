@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import Any, Final
 
-from model.language import Expr, Machine, Table, Variable, Variation, any_, ite, sum_
-from model.language.released.former import FormerGuards, excuse_added, keep_former
+from model.language import Expr, Machine, Table, Variable, Variation, after, all_, among, any_, implies, ite, sum_
+from model.language.released.former import FormerGuards, FormerHelpers, excuse_added, keep_former, keep_former_helpers
 from specs.yunikorn.design import App, AppState, Node, Policy
 from specs.yunikorn.parameters import Gate, Queues, Scope, Timers
 
@@ -40,14 +40,16 @@ _NOT_TIMED_OUT: Final = {"s.timed_out(a) == 0": "not_timed_out"}
 _IS_SLOW: Final = {"s.no_message_in_flight()": "timer_is_slow"}
 
 
-def with_former_names(base: Machine, checked: Scope) -> Variation:
+def with_former_names(base: Machine, checked: Scope, is_strict: bool = False) -> Variation:
     """Return ``base`` with the released constants, names in ``state``, and texts of guards."""
     new = Variation(base)
     if not checked.hierarchy:
         new.constant("queue", App, checked.queue_of)
         new.constant("leaf_quota", App, checked.leaf_quotas)
     excuse_added(new, _ADDED_PROPERTIES)
-    keep_former(new, state=State(new, checked), guards=_guards(checked))
+    state = State(new, checked)
+    keep_former(new, state=state, guards=_guards(checked))
+    keep_former_helpers(new, Helpers(state, is_strict))
     return new
 
 
@@ -113,6 +115,11 @@ class State:
         self.no_message_in_flight: Callable[[], Expr] = s.no_message_in_flight
         self._is_in_line: Callable[[App], Expr] = s.is_in_line
         self._has_turn: Callable[[App], Expr] = s.has_turn
+        self._is_over: Callable[[App], Expr] = s.is_over
+
+    def is_over(self, a: Any, app: App | None = None) -> Expr:
+        """Whether it is in a final state. In version 0.2.0, the first argument was the state."""
+        return self._is_over(a if app is None else app)
 
     def waits(self, a: App) -> Expr:
         """Whether placeholder asks are pending."""
@@ -173,3 +180,30 @@ class State:
     def no_other_node_has_room(self, n: Node) -> Expr:
         """Whether all nodes but one are full."""
         return ~any_((k != n) & (self.used(k) < self.capacity[k]) for k in Node)
+
+
+class Helpers(FormerHelpers):
+    """The other helpers that `show` printed in version 0.2.0."""
+
+    def __init__(self, state: State, is_strict: bool) -> None:
+        self._state = state
+        self._is_strict = is_strict
+
+    def leaves(self, source: AppState, *targets: AppState) -> Expr:
+        """Whether each application that leaves ``source`` in this step enters one of ``targets``."""
+        state = self._state.state
+        return all_(
+            implies((state[a] == source) & (after(state[a]) != source), among(after(state[a]), *targets)) for a in App
+        )
+
+    def respects(self, a: App, b: App) -> Expr:
+        """Whether ``a`` has not passed ``b``, or was allowed to."""
+        s = self._state
+        if self._is_strict:
+            return s.held(a) == 0
+        return (s.held(a) == 0) | ((s.size[a] < s.size[b]) & ~(s.has_turn(a) & s.has_turn(b)))
+
+    def is_idle(self, a: App) -> Expr:
+        """Whether no application in the queue of ``a`` has the turn."""
+        s = self._state
+        return ~any_((s.queue[b] == s.queue[a]) & s.has_turn(b) for b in App)

@@ -109,7 +109,7 @@ def yunikorn_seed(
         m = variations.without_timeout(m)
     if timers is Timers.FREE:
         m = variations.fast_timers(m)
-    released = with_former_names(m, checked)
+    released = with_former_names(m, checked, is_strict=strict_order or gate is Gate.NONE)
     released.base = document
     released.picture(partial(picture, checked))
     return released

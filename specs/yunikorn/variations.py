@@ -14,11 +14,11 @@ def two_leaves(base: Machine, leaf_quota: int = 0) -> Variation:
     new = Variation(base)
     s = new.state
     leaf_quota = leaf_quota or s.quota
-    leaves = [number % 2 for number in range(len(s.sizes))]
+    leaf_of = [number % 2 for number in range(len(s.sizes))]
     gang_size: Table[App] = s.size
     quota: int = s.quota
-    queue = new.constant("queue", App, leaves)
-    limit = new.constant("leaf_quota", App, [leaf_quota] * len(leaves))
+    queue = new.constant("queue", App, leaf_of)
+    limit = new.constant("leaf_quota", App, [leaf_quota] * len(leaf_of))
 
     def leaf_has_room(a: App) -> Expr:
         return sum_(ite(queue[b] == queue[a], s.allocated(b) + s.running(b), 0) for b in App) < limit[a]
@@ -52,9 +52,9 @@ def two_leaves(base: Machine, leaf_quota: int = 0) -> Variation:
         """The leaf queues together do not exceed their parent's quota (Y11)."""
         return sum_(s.held(a) for a in App) <= quota
 
-    fitting = [(size, leaf) for size, leaf in zip(s.sizes, leaves, strict=True) if size <= leaf_quota]
+    fitting = [(size, leaf) for size, leaf in zip(s.sizes, leaf_of, strict=True) if size <= leaf_quota]
     accepts_gangs = not _has(new, "fair_gangs_are_rejected")
-    if accepts_gangs and len(fitting) < len(leaves):
+    if accepts_gangs and len(fitting) < len(leaf_of):
         new.expect("reject_oversized", "oversized_gangs_are_rejected")
     if _has(new, "order_is_kept"):
         new.excuse("order_is_kept", unless=len({leaf for _, leaf in fitting}) < len(fitting))

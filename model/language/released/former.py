@@ -17,6 +17,18 @@ FormerGuards: TypeAlias = Mapping[str, str | tuple[str, ...]]
 """For each former source text or name of a guard, the names of the guards that have taken its place."""
 
 
+class FormerHelpers:
+    """Helpers that 0.3.0 lacked. Its users were free to take their names, so they hide nothing else in ``state``."""
+
+    _gives_way = True
+
+
+def keep_former_helpers(machine: Machine, helpers: FormerHelpers) -> None:
+    """Let variations of ``machine`` call ``helpers``."""
+    machine.attach(helpers)
+    machine._former_states.append(helpers)
+
+
 def keep_former(machine: Machine, *, state: object = None, guards: Mapping[str, FormerGuards] | None = None) -> None:
     """Let variations of ``machine`` select guards by their former texts, and find the attributes of ``state``.
 
