@@ -14,7 +14,8 @@ import operator
 import types
 import typing
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any, ParamSpec, TypeAlias, TypeVar
+from pathlib import Path
+from typing import Any, Final, ParamSpec, TypeAlias, TypeVar
 
 from model.language.sizes import Size
 
@@ -23,6 +24,9 @@ R = TypeVar("R")
 
 Kinds: TypeAlias = tuple[type, ...]
 """The types that an annotation allows: int, bool, tuple, or enums."""
+
+WRAPPERS: Final[dict[tuple[Path, str], Callable[[Any], Any]]] = {}
+"""Decorators for bundled spec functions, by file and name. The file does not mention them, so a copy has none."""
 
 
 def checked_parameters(spec: Callable[P, R]) -> Callable[P, R]:
@@ -35,11 +39,17 @@ def checked_parameters(spec: Callable[P, R]) -> Callable[P, R]:
     def build(*arguments: P.args, **keywords: P.kwargs) -> R:
         call = inspect.signature(spec).bind(*arguments, **keywords)
         call.arguments.update(converted_arguments(spec, call.arguments))
-        machine = spec(*call.args, **call.kwargs)
+        machine = _wrapped(spec)(*call.args, **call.kwargs)
         note_call(machine, spec, call.arguments)
         return machine
 
     return build
+
+
+def _wrapped(spec: Callable[P, R]) -> Callable[P, R]:
+    code = getattr(spec, "__code__", None)
+    wrapper = None if code is None else WRAPPERS.get((Path(code.co_filename).resolve(), code.co_name))
+    return spec if wrapper is None else wrapper(spec)
 
 
 def note_call(machine: object, spec: Callable[..., object], arguments: Mapping[str, Any]) -> None:

@@ -13,13 +13,13 @@ from typing import Any, Final, ParamSpec
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.lineage import Bundled
-from model.language.marks import BUNDLED
-from model.language.parameters import converted_arguments
+from model.language.parameters import WRAPPERS, converted_arguments
 from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
 from specs._released import frozen_function, function_of_third
 from specs._released.sharing import accept_live_enums
 from specs._support.parameters import shown
+from specs.registry import SOURCE_DESIGNS
 
 P = ParamSpec("P")
 
@@ -45,10 +45,12 @@ def rebuild(build: Callable[[], Machine], release: Release | None) -> Machine | 
 def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
     """Mark a bundled spec function, so that its stored files outlive a change of it. Also checks its parameters.
 
-    ``legacy=True`` calls its frozen copy instead, so the body ignores it. A user's copy of the file is not marked.
+    ``legacy=True`` calls its frozen copy instead, so the body ignores it.
     """
-    if not str(_file_of(spec)).startswith(BUNDLED):
-        return checked_parameters(spec)
+    return checked_parameters(_with_releases(spec))
+
+
+def _with_releases(spec: Callable[P, Machine]) -> Callable[P, Machine]:
     is_design = spec.__name__ == _DESIGN
 
     @functools.wraps(spec)
@@ -72,7 +74,12 @@ def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
         m.bundled = Bundled.of(_call_text(spec, given), m, is_frozen=release is not None)
         return m
 
-    return checked_parameters(build)
+    return build
+
+
+# Users copy a design.py, so it has only the public decorator. Its package imports this module.
+_SPECS: Final = Path(__file__).resolve().parents[1]
+WRAPPERS.update({(_SPECS / name / "design.py", _DESIGN): _with_releases for name in SOURCE_DESIGNS})
 
 
 def _added_properties(design: Callable[..., Machine], machine: Machine) -> frozenset[str]:
@@ -83,7 +90,7 @@ def _added_properties(design: Callable[..., Machine], machine: Machine) -> froze
 
 
 def _file_of(spec: Callable[..., Machine]) -> Path:
-    return Path(inspect.unwrap(spec).__code__.co_filename)
+    return Path(inspect.unwrap(spec).__code__.co_filename).resolve()
 
 
 def _frozen(spec: Callable[..., Machine], given: dict[str, Any], release: Release) -> Machine:
