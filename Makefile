@@ -14,7 +14,7 @@
 #   test-newest      Run the demo, a review, the language tests and a binding on the newest Python
 #   test-lowest      Run the README on the lowest versions that pyproject.toml allows
 #   test-page        Test the review page and the page of --html (needs Chromium)
-#   test-upstream    Test the real Ray and YuniKorn against their specs (needs Go); UPSTREAM_SCALE=10 tests more
+#   test-upstream    Test the real Ray, YuniKorn and those in REAL against their specs (Go); UPSTREAM_SCALE=10 tests more
 #   test-snapshot    Test `snapshot` and `check --manifests` on a local API server (needs micromamba)
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
@@ -179,13 +179,28 @@ crosswise: $(READY) $(TLC_JAR)
 test-page: $(READY)
 	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q --suite browser $$(grep -rl --include='test_*.py' mark.browser tests)
 
-.PHONY: test-upstream
-test-upstream: $(READY) peer-ray $(VENV)/upstream/yunikorn-driver
-	$(PYTEST) --suite upstream --timeout=3600 tests/examples/upstream
+# The first build of each takes three or four CPU minutes, so REAL may select fewer.
+REAL ?= kubernetes volcano volcano-1.7
 
-# Without optimisation, the first build is much faster.
-$(VENV)/upstream/yunikorn-driver: $(wildcard $(addprefix examples/real-yunikorn/,*.go go.mod go.sum)) | $(READY)
-	CGO_ENABLED=0 go build -C examples/real-yunikorn -gcflags='all=-N -l -dwarf=false' -o $(abspath $@)
+.PHONY: test-upstream
+test-upstream: $(READY) peer-ray $(addprefix $(VENV)/upstream/,yunikorn-driver $(REAL))
+	REAL='$(REAL)' $(PYTEST) --suite upstream --timeout=3600 tests/examples/upstream
+
+# Optimisation is off because compiling takes longer than any test run.
+go_build   = CGO_ENABLED=0 GOGC=400 go build -C $(1) -gcflags='all=-N -l -dwarf=false' -o $(abspath $@)
+go_sources = $(wildcard $(addprefix $(1)/,*.go *.mod *.sum))
+
+$(VENV)/upstream/yunikorn-driver: $(call go_sources,examples/real-yunikorn) | $(READY)
+	$(call go_build,examples/real-yunikorn)
+
+$(VENV)/upstream/kubernetes: $(call go_sources,examples/real-kubernetes) | $(READY)
+	$(call go_build,examples/real-kubernetes) -ldflags=-s
+
+$(VENV)/upstream/volcano: $(call go_sources,examples/real-volcano) | $(READY)
+	$(call go_build,examples/real-volcano) -ldflags=-s
+
+$(VENV)/upstream/volcano-1.7: $(call go_sources,examples/real-volcano) | $(READY)
+	$(call go_build,examples/real-volcano) -ldflags=-s -modfile v1_7.mod -tags v1_7
 
 # Set KUBERNETES_BIN to a directory with your own etcd, kube-apiserver and kubectl to install nothing.
 KUBERNETES_BIN ?= $(VENV)/kubernetes/bin
@@ -229,16 +244,13 @@ $(VENV)/peer-ray/.ready $(VENV)/peer-ray-2.48/.ready: | $(READY)
 	@$(BIN)/python -m pip --python $(@D)/bin/python install $(PIP_OPTS) $(RAY)
 	@touch $@
 
-# Optimisation is off because compiling takes longer than any test run.
 KUBE_VERSION := k8s.io/component-base/version
-KUBE_BUILD   := CGO_ENABLED=0 go build -C bench/peers/kubernetes -gcflags='all=-N -l -dwarf=false'
 
 .PHONY: peer-kubernetes
-peer-kubernetes: $(VENV)/peer-kubernetes/kube-apiserver
+peer-kubernetes: $(VENV)/peer-kubernetes/kube-apiserver $(VENV)/upstream/kubernetes
 
-$(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main.go inprocess/main.go go.mod) | $(READY)
-	$(KUBE_BUILD) -o $(abspath $(@D))/kube-scheduler-inprocess ./inprocess
-	$(KUBE_BUILD) -o $(abspath $@) \
+$(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main.go go.mod) | $(READY)
+	$(call go_build,bench/peers/kubernetes) \
 		-ldflags '-X $(KUBE_VERSION).gitVersion=v1.37.2 -X $(KUBE_VERSION).gitMajor=1 -X $(KUBE_VERSION).gitMinor=37'
 	ln -sf kube-apiserver $(@D)/kube-scheduler
 
@@ -246,7 +258,7 @@ $(VENV)/peer-kubernetes/kube-apiserver: $(addprefix bench/peers/kubernetes/,main
 peer-kueue: $(VENV)/peer-kubernetes/kueue-peer
 
 $(VENV)/peer-kubernetes/kueue-peer: $(addprefix bench/peers/kueue/,main.go go.mod) | $(READY)
-	$(subst /kubernetes,/kueue,$(KUBE_BUILD)) -o $(abspath $@)
+	$(call go_build,bench/peers/kueue)
 
 # An environment that sees the packages of $(VENV) and adds the optional backends.
 $(VENV)/clusters/.ready: | $(READY)

@@ -1,6 +1,28 @@
 """The budget of the tests that run real schedulers. The scheduled workflow raises it, and chooses another seed."""
 
+import json
 import os
+import sys
+from pathlib import Path
+
+import pytest
+
+import gangproof
 
 SCALE = int(os.environ.get("UPSTREAM_SCALE", "1"))
 SEED = int(os.environ.get("UPSTREAM_SEED", "0"))
+SELECTED = os.environ.get("REAL", "kubernetes volcano volcano-1.7").split()
+"""The programs that `make test-upstream` has built."""
+
+
+def program_options(name):
+    """Return the options of a driver or policy. The first answer includes the program's start, on a busy machine."""
+    if name not in SELECTED:
+        pytest.skip(f"REAL does not select {name}")
+    return {"program": str(Path(sys.prefix, "upstream", name)), "timeout": 120}
+
+
+def replayed(spec, driver, program, run, **keywords):
+    """Replay a saved run with its own parameters."""
+    parameters = json.loads(run.read_text(encoding="utf-8"))["parameters"]
+    return gangproof.fuzz_driver(spec, driver, replay=run, options=program_options(program), **parameters, **keywords)

@@ -2,37 +2,39 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
+import random
+import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
 from bench.peers.kubernetes.clusters import Case, Object, priority_classes
-from bench.peers.kubernetes.control_plane import ControlPlane, find_program
+from bench.peers.kubernetes.control_plane import ControlPlane
+from reference.external.real.program import ask
 
 Driver = Callable[[Case], dict[str, str]]
 PODS = "/api/v1/pods"
+IN_PROCESS = Path(sys.prefix, "upstream", "kubernetes")
+"""The program of examples/real-kubernetes."""
+LONGER_THAN_A_BACKOFF = 40
 
 
 @contextmanager
 def in_process() -> Iterator[Driver]:
     """Drive the scheduler package on a fake API client and a virtual clock."""
-    program = find_program("kube-scheduler-inprocess")
-    if program is None:
-        raise FileNotFoundError("kube-scheduler-inprocess not found: run `make peer-kubernetes`")
-    pipe, environment = subprocess.PIPE, {"GOGC": "800", "GOMAXPROCS": "1"}
-    with subprocess.Popen([program], stdin=pipe, stdout=pipe, text=True, env=environment) as process:
+    if not IN_PROCESS.exists():
+        raise FileNotFoundError(f"{IN_PROCESS} not found: run `make peer-kubernetes`")
+    program = str(IN_PROCESS)
 
-        def run(case: Case) -> dict[str, str]:
-            request = {"configuration": case.configuration, "batches": [case.existing, *case.waiting]}
-            print(json.dumps(request), file=process.stdin, flush=True)
-            return json.loads(process.stdout.readline())
+    def run(case: Case) -> dict[str, str]:
+        ask(program, configuration=case.configuration, create=case.existing)
+        for batch in case.waiting:
+            # The spacing decides whose backoff ends first, so repeated runs show both sides of such races.
+            ask(program, create=batch, quietSeconds=random.randint(3, 8))
+        return ask(program, quietSeconds=LONGER_THAN_A_BACKOFF)["nodes"]
 
-        try:
-            yield run
-        finally:
-            process.kill()
+    yield run
 
 
 @contextmanager

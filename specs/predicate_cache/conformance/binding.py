@@ -38,7 +38,6 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.plugins.plugin import Key
 from specs._support.sessions import Report, SessionFollower, SessionPoint, lead
 from specs._support.walking import Call, Divergence
-from specs.predicate_cache import design as spec
 from specs.predicate_cache.design import Annotation, Constraint, First, Selection, Template, Workload, cluster
 from specs.predicate_cache.parameters import Edition as SpecEdition
 
@@ -66,7 +65,11 @@ class Subject:
 
 def subject_for(machine: Machine) -> Subject:
     """Build the subject for a machine. Raise ValueError for ``repaired``, which no code implements."""
-    p: Mapping[str, Any] = machine.parameters
+    return subject_of(machine.parameters)
+
+
+def subject_of(p: Mapping[str, Any]) -> Subject:
+    """Build the subject for the parameters of the spec."""
     if p["repaired"]:
         raise ValueError("the binding requires repaired=false")
     annotation, first = Annotation(p["annotation"]), First(p["first"])
@@ -76,7 +79,7 @@ def subject_for(machine: Machine) -> Subject:
     )
     jobs = tuple(
         JobSpec(name, QUEUE, len(tasks), tasks, phase=PodGroupPhase.INQUEUE)
-        for name in machine.sorts[spec.Job].names
+        for name in (f"job{number + 1}" for number in range(p["jobs"]))
         for tasks in [tuple(_tasks(name, templates, annotation, first))]
     )
     nodes = tuple(

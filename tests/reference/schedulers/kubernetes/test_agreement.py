@@ -14,8 +14,7 @@ from hypothesis import strategies as st
 
 from bench.peers.kubernetes.agreement import predicted_outcome, real_outcomes, recordings
 from bench.peers.kubernetes.clusters import Case, random_case
-from bench.peers.kubernetes.control_plane import find_program
-from bench.peers.kubernetes.drivers import Driver, in_process
+from bench.peers.kubernetes.drivers import IN_PROCESS, Driver, in_process
 from bench.peers.kubernetes.experiments import EXAMPLE, SNAPSHOTS, group, node, pod
 from reference.manifests import load
 from reference.schedulers import schedule
@@ -63,7 +62,7 @@ def test_the_example_places_the_pods_that_the_real_scheduler_places() -> None:
 
 @pytest.fixture(scope="module")
 def scheduler() -> Iterator[Driver]:
-    if find_program("kube-scheduler-inprocess") is None:
+    if not IN_PROCESS.exists():
         pytest.skip("needs `make peer-kubernetes`")
     with in_process() as driver:
         yield driver

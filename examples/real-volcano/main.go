@@ -1,0 +1,101 @@
+// Command real-volcano runs one session of Volcano's unmodified scheduler for each line of JSON, and answers with its
+// steps. It keeps no state, and opens no socket.
+package main
+
+import (
+	"encoding/json"
+	"io"
+	"log"
+	"os"
+	"runtime/debug"
+
+	v1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	"volcano.sh/apis/pkg/apis/scheduling/v1beta1"
+	_ "volcano.sh/volcano/pkg/scheduler/actions" // registers them
+	"volcano.sh/volcano/pkg/scheduler/cache"
+	"volcano.sh/volcano/pkg/scheduler/conf"
+	"volcano.sh/volcano/pkg/scheduler/framework"
+	"volcano.sh/volcano/pkg/scheduler/plugins"
+)
+
+type request struct {
+	Actions []string
+	// Plugins are one tier.
+	Plugins         []conf.PluginOption
+	Configurations  []conf.Configuration
+	Nodes           []*v1.Node
+	Pods            []*v1.Pod
+	Quotas          []*v1.ResourceQuota
+	PriorityClasses []*schedulingv1.PriorityClass
+	Groups          []*v1beta1.PodGroup
+	Queues          []*v1beta1.Queue
+	// FailBind makes the n-th binding of the session fail, counting from 1.
+	FailBind int
+}
+
+func fill(objects *cache.SchedulerCache, input request) {
+	for _, node := range input.Nodes {
+		addNode(objects, node)
+	}
+	for _, class := range input.PriorityClasses {
+		objects.AddPriorityClass(class)
+	}
+	for _, queue := range input.Queues {
+		objects.AddQueueV1beta1(queue)
+	}
+	for _, quota := range input.Quotas {
+		objects.AddResourceQuota(quota)
+	}
+	for _, group := range input.Groups {
+		objects.AddPodGroupV1beta1(group)
+	}
+	for _, pod := range input.Pods {
+		objects.AddPod(pod)
+	}
+}
+
+func runSession(input request) []step {
+	seen := &observer{bindsToFailure: input.FailBind}
+	framework.RegisterPluginBuilder(seen.Name(), func(framework.Arguments) framework.Plugin { return seen })
+	options := append([]conf.PluginOption{{Name: seen.Name()}}, input.Plugins...)
+	for i := range options {
+		plugins.ApplyPluginConfDefaults(&options[i])
+	}
+	conf.EnabledActionMap = map[string]bool{}
+	for _, name := range input.Actions {
+		conf.EnabledActionMap[name] = true
+	}
+	objects := emptyCache()
+	fill(objects, input)
+	session := framework.OpenSession(observedCache{objects, seen}, []conf.Tier{{Plugins: options}}, input.Configurations)
+	defer framework.CloseSession(session)
+	for _, name := range input.Actions {
+		action, exists := framework.GetAction(name)
+		if !exists {
+			log.Fatalf("Volcano has no action %q", name)
+		}
+		seen.action = name
+		action.Execute(session)
+	}
+	return seen.steps
+}
+
+func main() {
+	debug.SetGCPercent(800) // the heap is small, so this saves much CPU time
+	requests := json.NewDecoder(os.Stdin)
+	replies := json.NewEncoder(os.Stdout)
+	for {
+		var input request
+		err := requests.Decode(&input)
+		if err == io.EOF {
+			return
+		}
+		if err == nil {
+			err = replies.Encode(runSession(input))
+		}
+		if err != nil {
+			log.Fatal(err)
+		}
+	}
+}

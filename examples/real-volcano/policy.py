@@ -1,0 +1,72 @@
+"""Volcano as a policy: `exec:python policy.py`, or `policy.py:POLICY`, which keeps its process."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from functools import partial
+
+from session import PROGRAM, bindings, member, pod_group, priority_class, queue, run_session
+
+from reference.cluster import Cluster, Queue, QueueTree, Resources
+from reference.cluster.features import Feature
+from reference.external.real import objects
+from reference.external.real.policies import Counts, in_batches, serve, waiting_pods
+from reference.framework import Policy
+
+_PLUGINS = ("priority", "gang", "drf", "predicates", {"name": "capacity", "enabledHierarchy": True}, "nodeorder")
+
+
+def schedule(cluster: Cluster, program: str = PROGRAM) -> Counts:
+    """Run the allocate action, with the queues' maxima as capabilities."""
+    return in_batches(cluster, partial(_bind, program), QueueTree(_unknown_limits(cluster.queues.root)))
+
+
+def _unknown_limits(own: Queue) -> Queue:
+    """Volcano does not limit the number of pods or jobs, and takes a capability of 0 for none."""
+    maximum = Resources({name: limit for name, limit in own.maximum.items() if name == "pods" or not limit})
+    return replace(own, maximum=maximum, children=tuple(map(_unknown_limits, own.children)))
+
+
+def _queues(cluster: Cluster) -> list[objects.Object]:
+    """Volcano manages its own root, so the cluster's is below it. It refuses a capability above the parent's."""
+    queues = [queue("root")]
+    for own in cluster.queues:
+        limits: dict[str, int] = {}
+        for ancestor in cluster.queues.path(own.name):
+            limits |= {name: min(limit, limits.get(name, limit)) for name, limit in ancestor.maximum.items()}
+        limits.pop("pods", None)
+        name = f"root.{own.name}"
+        queues.append(queue(name, parent=name.rpartition(".")[0], capability=objects.quantities(limits)))
+    return queues
+
+
+def _bind(program: str, cluster: Cluster) -> dict[str, str]:
+    groups = {}
+    for age, gang in enumerate(cluster.applications):
+        group = pod_group(f"gang{age}", f"root.{gang.queue}", gang.members, priority=gang.priority)
+        group["metadata"]["creationTimestamp"] = datetime.fromtimestamp(age, UTC).isoformat()
+        groups[gang.name] = group
+    pods = objects.occupants(cluster)
+    pods += [member(waiting.pod, groups[waiting.gang.name], waiting.group.name) for waiting in waiting_pods(cluster)]
+    # Nothing is evicted, so one job stands for all that run in a queue.
+    running = {pod.queue: pod_group(f"running.{pod.queue}", f"root.{pod.queue}", 1) for pod in cluster.running}
+    for number, pod in enumerate(cluster.running):
+        pods.append(member(objects.pod(f"running-{number}", pod.resources, node=pod.node), running[pod.queue]))
+    steps = run_session(
+        program,
+        ["allocate", "backfill"],
+        _PLUGINS,
+        nodes=[objects.node(node) for node in cluster.nodes],
+        queues=_queues(cluster),
+        priorityClasses=[priority_class(gang.priority) for gang in cluster.applications],
+        groups=[*groups.values(), *running.values()],
+        pods=pods,
+    )
+    return bindings(steps)
+
+
+POLICY = Policy("real-volcano", schedule, frozenset({Feature.PRIORITY}))
+
+if __name__ == "__main__":
+    serve(schedule, PROGRAM)
