@@ -130,6 +130,14 @@ class Subject:
 
     def apply(self, event: Call) -> list[Call]:
         """Apply one of ``events`` to the scheduler, and return the corresponding actions."""
+        was_rejected = self.scheduler.queue.place(ROOT) is Place.UNSCHEDULABLE
+        calls = self._apply(event)
+        if was_rejected and event[0] != "bind_fails":
+            # The spec has one root, which nothing can overtake. So it does not wait for the rest of its backoff.
+            self.scheduler.backoff_expires(ROOT)
+        return calls
+
+    def _apply(self, event: Call) -> list[Call]:
         name, arguments = event
         scheduler = self.scheduler
         match name:

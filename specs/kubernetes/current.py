@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from model.language import Machine, Variation, ite, require
+from model.language import Machine, Variation, ite, require, when
 from specs.kubernetes.design import Node, PodGroup, Queue
 from specs.kubernetes.faults import forget_pod
 
 
 def current(base: Machine, waiting: str = "waiting_at_permit") -> Variation:
     """All differences from the documentation. ``waiting`` names the variable of the pods that wait at Permit."""
-    return permit(judged_from_the_start(the_rest_backs_off(quorum_before_the_queue(base))), waiting)
+    queued = retried_after_backoff(the_rest_backs_off(quorum_before_the_queue(base)))
+    return permit(judged_from_the_start(queued), waiting)
 
 
 def quorum_before_the_queue(base: Machine) -> Variation:
@@ -26,6 +27,34 @@ def the_rest_backs_off(base: Machine) -> Variation:
     new = Variation(base)
     new.replace_helper("queue_of_the_rest", lambda: Queue.BACKOFF)
     return new.remove("the_rest_is_tried_at_once")
+
+
+def retried_after_backoff(base: Machine) -> Variation:
+    """No event wakes a rejected group. It waits for its own backoff, so a lower priority can take freed room first.
+
+    The group is in backoffQ all along. UNSCHEDULABLE stands for the retries that fail because nothing has changed.
+    """
+    new = Variation(base)
+    s = new.state
+
+    @new.replace_helper("notice_pod")
+    def notice_pod(g: PodGroup) -> None:
+        s.seen[g] += 1
+        with when(s.cycles(g)):
+            s.event_seen.next = True
+        with when(s.queue[g] == Queue.UNSCHEDULABLE):
+            s.queue[g] = Queue.BACKOFF
+
+    @new.replace_helper("wake")
+    def wake(but: PodGroup | None = None) -> None:
+        with when(~s.no_cycle()):
+            s.event_seen.next = True
+        for b in PodGroup:
+            waits = s.queue[b] == Queue.UNSCHEDULABLE
+            with when(waits if but is None else waits & (b != but)):
+                s.queue[b] = Queue.BACKOFF
+
+    return new
 
 
 def judged_from_the_start(base: Machine) -> Variation:

@@ -111,6 +111,13 @@ def scopes(parameters_of):
     return [f"{spec} {parameters}".strip() for spec in SAMPLES for parameters in parameters_of(spec)]
 
 
+CORRECTIONS += [
+    (scope, "graph", "an event put a rejected group of the current edition into activeQ at once")
+    for scope in (*scopes(SAMPLES.get), *scopes(rows_of_sizes))
+    if scope.split()[0] == "kubernetes" and not any(word in scope for word in ("edition=", "pod_by_pod", "requests="))
+]
+
+
 def assert_unchanged(scope):
     def is_corrected(key):
         return any(

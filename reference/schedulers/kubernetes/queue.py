@@ -1,16 +1,20 @@
 """The scheduling queue on a virtual clock: PreEnqueue, activeQ, backoffQ and the unschedulable pool.
 
 Its entries are roots: a hierarchy of groups, one PodGroup, or one pod.
+
+In v1.37.2 no event wakes a rejected group: it is tried again after each backoff. Those tries fail until something
+changes, so they are skipped here. The group waits in the pool, and after an event until its next try would be due.
 """
 
 from __future__ import annotations
 
 import enum
 import heapq
+import math
 from dataclasses import dataclass
 
 from reference.schedulers.kubernetes.groups import Shape
-from reference.schedulers.kubernetes.options import Options
+from reference.schedulers.kubernetes.options import Edition, Options
 
 
 class Place(enum.Enum):
@@ -41,6 +45,8 @@ class Queued:
     until: int = 0
     since: int = 0
     shape: Shape = ()
+    members: int = 0
+    """The pending pods of a group at its last cycle. It is 0 for a single pod."""
 
     def order(self) -> tuple[int, tuple[int, int], str]:
         """QueueSort: priority, then time."""
@@ -116,9 +122,30 @@ class SchedulingQueue:
         self._put(entry, Place.UNSCHEDULABLE)
 
     def _hold(self, entry: Queued) -> None:
-        doubled = self.options.backoff_initial << min(max(entry.attempts - 1, 0), 62)
-        entry.until = self.now + min(doubled, self.options.backoff_max)
+        entry.until = self.now + self._backoff(entry)
         entry.timestamp = (self.now, self.number())
+
+    def _is_retried(self, entry: Queued) -> bool:
+        return entry.members > 0 and self.options.edition is Edition.CURRENT
+
+    def _backoff(self, entry: Queued) -> int:
+        doubled = self.options.backoff_initial << min(max(entry.attempts - 1, 0), 62)
+        return min(doubled, self._longest_backoff(entry))
+
+    def _longest_backoff(self, entry: Queued) -> int:
+        """For a group, it grows with the square root of its pods."""
+        longest = self.options.backoff_max
+        return math.isqrt(longest * longest * entry.members) if self._is_retried(entry) else longest
+
+    def _skip_failed_tries(self, entry: Queued) -> None:
+        """Move the end of the backoff to the first try that is not in the past."""
+        while entry.until < self.now and self._backoff(entry):
+            entry.attempts += 1
+            backoff = self._backoff(entry)
+            if backoff == self._longest_backoff(entry):
+                entry.until = self.now + (entry.until - self.now) % backoff
+            else:
+                entry.until += backoff
 
     def drop(self, name: str) -> None:
         """Remove a root that has no pending pod."""
@@ -126,11 +153,16 @@ class SchedulingQueue:
         self._unschedulable.pop(name, None)
 
     def wake(self, name: str) -> bool:
-        """Move an unschedulable root to activeQ, or to backoffQ if its backoff has not ended."""
+        """Move an unschedulable root to activeQ, or to backoffQ if it must wait for the end of a backoff."""
         entry = self._unschedulable.get(name)
         if entry is None:
             return False
-        self._put(entry, Place.BACKOFF if entry.until > self.now else Place.ACTIVE)
+        if self._is_retried(entry):
+            self._skip_failed_tries(entry)
+            entry.until = max(entry.until, self.now)
+            self._put(entry, Place.BACKOFF)
+        else:
+            self._put(entry, Place.BACKOFF if entry.until > self.now else Place.ACTIVE)
         return True
 
     def unschedulable(self) -> list[str]:

@@ -170,6 +170,7 @@ class _Player:
     def _run(self, seconds: int) -> None:
         scheduler = self.scheduler
         end = scheduler.queue.now + seconds
+        scheduler.advance(0)  # a backoff may end just now
         while True:
             while self._cycle():
                 for pod, tracked in list(scheduler.registry.pods.items()):

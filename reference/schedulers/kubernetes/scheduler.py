@@ -199,6 +199,7 @@ class Scheduler:
         if shape != entry.shape:
             self.queue.activate(entry, shape)
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="groups were added or removed")
+        entry.members = sum(1 for _ in registry.pending(root)) if registry.is_group(root) else 0
         wrong = registry.why_invalid(root, self.options.edition)
         if wrong is not None:
             for leaf in registry.leaves_of(root):

@@ -1,8 +1,8 @@
 """The simulation adapter for kube-scheduler.
 
 A gang's controller creates its pods as soon as the queue's quotas allow, in order of arrival. Pods beyond the minimum
-are created one by one, and hold quota while they wait. Preempted pods leave at once. An unschedulable group is not
-retried after kube-scheduler's five minutes, because nothing would have changed.
+are created one by one, and hold quota while they wait. Preempted pods leave at once. A rejected group gets
+freed room only when its backoff ends. Its tries are skipped while nothing changes.
 """
 
 from __future__ import annotations

@@ -66,13 +66,15 @@ def test_every_instant_of_either_is_valid_and_every_metric_is_that_of_the_log(ca
 @pytest.mark.parametrize("policy", BOTH)
 def test_a_gang_waits_for_the_room_of_another(policy: str) -> None:
     found = run(policy, tiny([2, 2], QUEUE), job(gang("a", "root.a", 3), 0, 5000), job(gang("b", "root.a", 2), 100, 9))
-    assert started(found) == {"a": 0, "b": 5000}
+    # kube-scheduler tries it again after backoffs of 1, 2 and 4 seconds.
+    assert started(found) == {"a": 0, "b": 7100 if policy == "kubernetes" else 5000}
 
 
 @pytest.mark.parametrize("policy", BOTH)
 def test_a_gang_that_waits_lets_others_pass(policy: str) -> None:
     jobs = job(gang("a", "root.a", 3), 0, 5000), job(gang("b", "root.a", 2), 1, 50), job(gang("c", "root.a", 1), 2, 50)
-    assert started(run(policy, tiny([2, 2], QUEUE), *jobs)) == {"a": 0, "b": 5000, "c": 2}
+    retried = 7001 if policy == "kubernetes" else 5000
+    assert started(run(policy, tiny([2, 2], QUEUE), *jobs)) == {"a": 0, "b": retried, "c": 2}
 
 
 @pytest.mark.parametrize("policy", BOTH)

@@ -96,7 +96,7 @@ def test_the_room_that_victims_leave_wakes_what_is_left_of_their_group() -> None
     scope = given(pods=2, min_count=1, nodes=1, misfits=0, failures=0)
     subject = Subject(machine_for(scope))
     play(scope, VICTIM_WAITS, subject)
-    assert subject.scheduler.queue.place("podgroup1") is Place.ACTIVE
+    assert subject.scheduler.queue.place("podgroup1") is Place.BACKOFF
 
 
 def test_unbound_parameters_are_rejected() -> None:
