@@ -9,6 +9,8 @@ Nothing here depends on today's specs. `sharing` lets a user's variation name to
 from __future__ import annotations
 
 import importlib
+import importlib.util
+import inspect
 from collections.abc import Callable
 from typing import Final, cast
 
@@ -48,3 +50,18 @@ def function_of_third(package: str, module: str, name: str) -> Callable[..., Mac
     if package not in _PACKAGES_OF_THIRD:
         return None
     return getattr(importlib.import_module(f"{__name__}.v0_3.{package}.{module}"), name, None)
+
+
+def variation_of_third(live: object) -> object | None:
+    """Return what one of today's variations, or a module of them, was in version 0.3.0. Anything else gives None."""
+    if not (inspect.ismodule(live) or inspect.isfunction(live)):
+        return None
+    module = live.__name__ if inspect.ismodule(live) else str(live.__module__)
+    match module.split("."):
+        # The functions in design.py and machine.py select their frozen copies themselves.
+        case ["specs", package, name] if package in _PACKAGES_OF_THIRD and name not in ("design", "machine"):
+            path = f"{__name__}.v0_3.{package}.{name}"
+            if importlib.util.find_spec(path) is not None:
+                frozen = importlib.import_module(path)
+                return frozen if inspect.ismodule(live) else getattr(frozen, live.__name__, None)
+    return None

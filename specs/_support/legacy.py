@@ -8,15 +8,16 @@ import json
 from collections.abc import Callable
 from contextvars import ContextVar
 from pathlib import Path
-from typing import Any, Final, ParamSpec
+from typing import Any, Final, ParamSpec, cast
 
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.lineage import Bundled
 from model.language.parameters import WRAPPERS, converted_arguments
+from model.language.released.closures import held, restored
 from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
-from specs._released import frozen_function, function_of_third
+from specs._released import frozen_function, function_of_third, variation_of_third
 from specs._released.sharing import accept_live_enums
 from specs._support.parameters import shown
 from specs.registry import SOURCE_DESIGNS
@@ -40,6 +41,15 @@ def rebuild(build: Callable[[], Machine], release: Release | None) -> Machine | 
         return None  # the spec needs something that the release lacked
     finally:
         _RELEASE.reset(token)
+
+
+def with_frozen_variations(function: Callable[..., Machine]) -> Callable[..., Machine]:
+    """Return a user's ``function``. For version 0.3.0, the bundled variations that its file imports are frozen too."""
+    if _RELEASE.get() is not Release.THIRD:
+        return function
+    imported = list(getattr(function, "__globals__", {}).values())
+    counterparts = {id(value): frozen for value in imported if (frozen := variation_of_third(value))}
+    return cast("Callable[..., Machine]", restored(held(function), counterparts)) if counterparts else function
 
 
 def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:

@@ -26,7 +26,7 @@ from model.language.parameters import converted_arguments, note_call, takes_any_
 from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, of_edition
 from specs._support.forwarding import with_forwarded_parameters
-from specs._support.legacy import LEGACY, has_legacy, rebuild
+from specs._support.legacy import LEGACY, has_legacy, rebuild, with_frozen_variations
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
 
@@ -199,7 +199,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
     written = inspect.unwrap(function)
     machine.note_spec(written)
     if machine.rebuild and inspect.isfunction(written) and not written.__code__.co_filename.startswith(BUNDLED):
-        machine.rebuild = functools.partial(rebuild, functools.partial(_call, spec, function, values))
+        machine.rebuild = functools.partial(rebuild, lambda: _call(spec, with_frozen_variations(function), values))
     if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
         machine.name = function.__name__
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}

@@ -17,7 +17,10 @@ from specs._released import frozen_function
 from specs._support.legacy import rebuild
 from specs._support.loading import find_function, load_spec, spec_builder
 from specs.kubernetes.former import State
+from specs.yunikorn import variations
+from specs.yunikorn.design import design
 from specs.yunikorn.machine import yunikorn
+from specs.yunikorn.variations import two_leaves
 from tests.helpers.paths import ROOT
 from tests.helpers.specs.inline_variations import VARIATIONS
 
@@ -167,3 +170,13 @@ def test_such_a_variation_is_also_built_on_the_first_release(build):
 
 def test_a_function_finds_the_state_of_a_frozen_spec():
     assert gangproof.machine("kubernetes", legacy=True).attached(State).seen.name == "seen"
+
+
+@pytest.mark.extended
+def test_imported_variations_are_those_of_the_third_release_too():
+    def mine():
+        return gangproof.combine(design, two_leaves, variations.fast_timers)
+
+    old = gangproof.machine(mine).rebuild(Release.THIRD)
+    assert digest(old).startswith("c28039da79eb64d7")
+    assert all("_released" in claim.at.file for claim in old.properties)
