@@ -118,6 +118,8 @@ def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     refused_before = defaultdict[int, list[str]](list)
     for admissions, gang in run.obstacles.refusals if run.obstacles else ():
         refused_before[cycles_needed[admissions]].append(gang)
+    for gang, cycle in _withdrawn(run, first_cycle, len(cycles)):
+        refused_before[cycle].append(gang)
     for number, (gang, _) in enumerate(cycles):
         for refused in refused_before[number]:
             recorder.refuse(refused)
@@ -132,6 +134,21 @@ def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     tried = set(first_cycle).union(*refused_before.values())
     blocked = (gang.name for gang in run.cluster.applications if gang.queue in strict and gang.name not in tried)
     return recorder.finish(_TRIED, blocked=blocked)
+
+
+def _withdrawn(run: PolicyRun, first_cycle: Mapping[str, int], end: int) -> Iterator[tuple[str, int]]:
+    """Yield each Workload for which kube-scheduler found no domain, with the cycle of the next one in its queue.
+
+    The run was repeated without it, so it is in no log.
+    """
+    gangs = sorted(run.cluster.applications, key=lambda gang: (-gang.priority, gang.submitted, gang.name))
+    next_cycle: dict[str, int] = {}
+    for gang in reversed(gangs):
+        reason = Reason.of(run.placement.pending.get(gang.name, ""))
+        if gang.name in first_cycle:
+            next_cycle[gang.queue] = first_cycle[gang.name]
+        elif reason.code is ReasonCode.NO_TOPOLOGY_DOMAIN and not reason.details:
+            yield gang.name, next_cycle.get(gang.queue, end)
 
 
 def _between_refusals(run: PolicyRun, refuse: Callable[[str], None]) -> Iterator[LogEntry]:

@@ -128,7 +128,7 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequenc
     if result.gap:
         parts.append(paragraph(gap_sentence(result.gap)))
         if result.gap.witness and smallest and not result.file:
-            parts[-1] = paragraph(f"{gap_sentence(result.gap)} -o FILE saves it.")
+            parts[-1] = paragraph(f"{gap_sentence(result.gap)} -o FILE shows and saves the cluster with that gap.")
         elif witness := result.gap.witness:
             parts += [paragraph(witness.sentence), _cluster(witness.cluster)]
             parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))

@@ -251,6 +251,7 @@ class Lexicographic:
         for _ in itertools.islice(itertools.count(), effort.steps):
             if stalled >= min(MAX_IN_VAIN, 2 * nodes) or not self._open(effort):
                 return
+            left_before = effort.left()
             window = windows.choose(question, self.best, self.goals[self._phase], size, rng)
             if self._needs_patterns():
                 layout: Exact = ByPattern(question, window, windows.near_patterns(question, window, rng))
@@ -260,6 +261,8 @@ class Lexicographic:
             solved = self._run(layout, replace(effort, workers=1, patience=0.1)).outcome is Outcome.OPTIMAL
             stalled = stalled + 1 if self._scores[self._phase] == before else 0
             size = min(size + 1, 200) if solved else max(size - 2, 4)
+            if effort.left() < left_before - effort.left():
+                return  # building another window, which cannot be interrupted, would pass the deadline
 
 
 # Released names.

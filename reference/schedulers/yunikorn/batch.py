@@ -6,7 +6,7 @@ No pod finishes, so ``strict`` is off by default. With it, a gang that can never
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import Assignment, Cluster, Eviction, EvictionRule, Placement, RunningPod
@@ -96,12 +96,19 @@ def _observe(core: Core, records: Iterator[Record]) -> tuple[tuple[Record, ...],
     """Collect the records of a run, and the gangs that it tries in vain between them."""
     log: list[Record] = []
     refusals: list[tuple[int, str]] = []
-    core.tried_in_vain = []
+    since_timeout: set[str] = set()
+
+    def note(apps: Sequence[TrackedApplication]) -> None:
+        # Only a timeout frees room. Once the last in line has failed, a backlog need not be listed again.
+        if apps[-1].name not in since_timeout:
+            since_timeout.update(app.name for app in apps)
+            refusals.extend((len(log), app.name) for app in apps)
+
+    core.on_refusal = note
     for record in records:
-        refusals += [(len(log), name) for name in core.tried_in_vain]
-        core.tried_in_vain.clear()
         log.append(record)
-    refusals += [(len(log), name) for name in core.tried_in_vain]
+        if record.event.name is EventName.PLACEHOLDER_TIMEOUT:
+            since_timeout.clear()
     return tuple(log), Obstacles(tuple(refusals))
 
 

@@ -10,7 +10,7 @@ the gate never stops (Y9), and then placeholders by its sort policy:
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from reference.cluster import SortPolicy
 from reference.schedulers.yunikorn.events import Event, EventName
@@ -148,9 +148,9 @@ def placeholder_allocation(core: PartitionState, app: TrackedApplication) -> Eve
     return None
 
 
-def _note_refusals(core: PartitionState, apps: Iterable[TrackedApplication]) -> None:
-    if core.tried_in_vain is not None:
-        core.tried_in_vain.extend(app.name for app in apps)
+def _note_refusals(core: PartitionState, apps: Sequence[TrackedApplication]) -> None:
+    if core.on_refusal and apps:
+        core.on_refusal(apps)
 
 
 def replacements(core: PartitionState, app: TrackedApplication) -> Iterator[Event]:

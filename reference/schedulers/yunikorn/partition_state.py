@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import bisect
 from collections import Counter
+from collections.abc import Callable, Sequence
 
 from reference.cluster import Cluster, Resources, SortPolicy, TaskGroup
 from reference.framework.serial_numbers import serial_numbers
@@ -42,8 +43,8 @@ class PartitionState:
         """How often each placeholder was released, by key."""
         self.epoch = 0
         """Grows whenever something is released, which may let a blocked application start."""
-        self.tried_in_vain: list[str] | None = None
-        """If an observer sets a list, cycles add the applications for which they find no room."""
+        self.on_refusal: Callable[[Sequence[TrackedApplication]], None] | None = None
+        """An observer of the applications, in order, that a cycle finds no room for."""
         self._known = {app.name: app for app in cluster.applications}
         self._keys = serial_numbers(1)
         self._arrivals = serial_numbers()

@@ -30,7 +30,7 @@ SHAPES = {
     own_policy: {"queues": "ab"},
     "kubernetes": {"priorities": True, "topology": True},
     "volcano": {"priorities": True},
-    "kueue": {},
+    "kueue": {"topology": True},
     "yunikorn": {},
     "yunikorn-current": {"styles": tuple(GangStyle)},
 }
@@ -101,3 +101,8 @@ def test_the_better_packing_is_valid_with_every_rule(policy):
         if losses.packing.gangs:
             assert not validate(cluster, losses.repacked)
             assert set(losses.repacked.admitted) == {*placement.admitted, *losses.packing.gangs}
+
+
+@pytest.mark.extended
+def test_a_gang_has_its_turn_when_placeholders_fill_the_cluster():
+    assert check("yunikorn-current", 6119)["held_back"]

@@ -175,6 +175,8 @@ def _of_application(
             if allowed and has_quota:
                 if result := (required_node if request.required_node else _on_some_node)(partition, app, request):
                     return result
+            elif not has_quota and partition.on_refusal and not app.can_replace(request):
+                partition.on_refusal(request)
         if not may_preempt:
             continue
         if (checked := request.preemption_checked) is None or (checked != now and not (now - checked) % RETRY_MS):
@@ -189,8 +191,8 @@ def _on_some_node(partition: PartitionState, app: Application, request: Request)
         reserved = request.key in app.reservations
         allocate(partition, app, request, node)
         return Result(ResultType.ALLOCATED_RESERVED if reserved else ResultType.ALLOCATED, request, node)
-    if partition.on_no_node:
-        partition.on_no_node(request)
+    if partition.on_refusal:
+        partition.on_refusal(request)
     kept = candidate(partition, app, request)
     return None if kept is None else Result(ResultType.RESERVED, request, kept)
 

@@ -198,13 +198,17 @@ class Gangs:
         return self._pending(self.gangs[name]) if name in self.gangs else []
 
     def record_refusals(self) -> list[tuple[int, str]]:
-        """Return a list that gets the number of steps so far and the gang, whenever one of its pods finds no node."""
+        """Return a list that gets the number of steps so far and the gang, when it first finds no room at a time."""
         refusals: list[tuple[int, str]] = []
+        last_time: dict[Gang, int] = {}
 
         def record(ask: Request) -> None:
-            refusals.append((len(self.steps), self._gang_of[ask.key].application.name))
+            gang = self._gang_of[ask.key]
+            if last_time.get(gang) != self.partition.now:
+                last_time[gang] = self.partition.now
+                refusals.append((len(self.steps), gang.application.name))
 
-        self.partition.on_no_node = record
+        self.partition.on_refusal = record
         return refusals
 
     # Cycles and the clock

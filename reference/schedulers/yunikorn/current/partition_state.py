@@ -79,8 +79,8 @@ class PartitionState:
         """The searches for victims. Every change of an allocation or of the configuration clears them."""
         self.choices: Choices | None = None
         """They break the ties between victims. Without them, the pod that the core has seen last goes first."""
-        self.on_no_node: Callable[[Request], None] | None = None
-        """An observer of the asks that a cycle finds no node for."""
+        self.on_refusal: Callable[[Request], None] | None = None
+        """An observer of the asks that a cycle finds no node or no quota for."""
         self._shapes: dict[object, int] = {}
         self.users = UserGroupManager()
         self.configure_limits()
