@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import enum
 import functools
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -112,8 +113,8 @@ def _rewound(machine: Machine, release: Release | None) -> Iterator[Machine]:
         return
     history, today = machine._history, copy.copy(machine)
     steps = [*history.steps, Additions.between(history.names, machine)]
-    names_today = _names_in_state(machine.base)
-    with _rewound(machine.base, release) as base:
+    names_today = _names_in_state(history.base)
+    with _rewound(history.base, release) as base:
         try:
             Variation.__init__(machine, base, today.name)
             machine._history = None
@@ -133,7 +134,7 @@ def _rewound(machine: Machine, release: Release | None) -> Iterator[Machine]:
 
 
 def _names_in_state(machine: Machine) -> dict[str, object]:
-    """Return the helpers and the attached objects, which a user's function may hold under names of its own."""
+    """Return the helpers, enums and attached objects, which a user's function may hold under its own names."""
     from model.language.variations.variation import Variation
 
     state = Variation(machine).state
@@ -144,7 +145,14 @@ def _names_in_state(machine: Machine) -> dict[str, object]:
         for name, each in helpers.items()
         if isinstance(each, FunctionType) and each.__code__.co_filename.startswith(BUNDLED)
     }
+    for variable in machine.variables:
+        if isinstance(variable.domain, enum.EnumType):
+            found |= _enum_and_members(variable.domain)
     return found | {f"class {type(each).__name__}": each for each in machine._attached.values()}
+
+
+def _enum_and_members(kind: Any) -> dict[str, object]:
+    return {f"enum {kind.__name__}": kind} | {f"{kind.__name__}.{member.name}": member for member in kind}
 
 
 def _succeed(variation: Variation, today: Machine) -> None:
@@ -212,6 +220,8 @@ class Call:
     arguments: list[object]
     keywords: dict[str, object]
     body: object = None
+    wider_enum: enum.EnumType | None = None
+    """What `add_members` returned. Later edits hold it."""
 
     def repeat(self, variation: Variation, counterparts: dict[int, object]) -> None:
         """Make the call on ``variation``. ``counterparts`` replaces what the functions hold of the bundled spec."""
@@ -220,6 +230,10 @@ class Call:
         if "fairness" in keywords:
             keywords["fairness"] = [_among_actions(each, variation) for each in keywords["fairness"]]
         result = getattr(variation, self.method)(*arguments, **keywords)
+        if self.wider_enum is not None:
+            before = _enum_and_members(self.wider_enum)
+            now = _enum_and_members(result)
+            counterparts.update({id(before[name]): now[name] for name in before.keys() & now.keys()})
         if self.body is not None:
             result(restored(self.body, counterparts))
 
@@ -235,13 +249,15 @@ def _among_actions(fairness: Fairness, variation: Variation) -> Fairness:
 class History:
     """What was done to a variation. ``names`` are its parts after the last of the ``steps``."""
 
+    base: Machine
+    """What it was copied from. `combine` gives the variation another ``base``."""
     names: set[tuple[str, object]]
     steps: list[Call | Additions] = field(default_factory=list)
 
     @classmethod
     def of(cls, base: Machine) -> History | None:
         """Return an empty history, or None if no bundled spec is behind ``base``."""
-        return None if base.rebuild is None else cls(_names(base))
+        return None if base.rebuild is None else cls(base, _names(base))
 
 
 def keeps_history(cls: C) -> C:
@@ -272,7 +288,8 @@ def _recording(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
                 self._edits += (WordedEdit(wording, before, snapshot(self)),)
             if (history := self._history) is not None and name in _EDITS:
                 by_name = {key: held(value) for key, value in keywords.items()}
-                call = Call(name, list(map(held, arguments)), by_name, held(body))
+                wider_enum = result if name == "add_members" else None
+                call = Call(name, list(map(held, arguments)), by_name, held(body), wider_enum)
                 history.steps += [Additions.between(history.names, before), call]
                 history.names = _names(self)
             return result
