@@ -9,7 +9,7 @@ from gangproof.render.proof import blocked_text, lemmas_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from gangproof.render.verdict import also_violated, instance_text, trace_text, warnings_text
 from model.proof import AnySize, Proof
-from model.verdict import Outcome, typed
+from model.verdict import Outcome, assignment
 
 if TYPE_CHECKING:
     from specs._support.families import SpecFamily
@@ -76,7 +76,7 @@ def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
     """Describe the refinement check, and the parts of the spec that the slice leaves out."""
     if family.slice_ is None or family.full is None:
         return
-    given = " ".join(f"{k}={typed(v)}" for k, v in family.full.parameters.items())
+    given = " ".join(assignment(k, v) for k, v in family.full.parameters.items())
     yield ""
     if report is None:
         yield paragraph(f"The refinement check of {family.full.name} {given} did not finish in time.", indent="  ")
@@ -106,7 +106,7 @@ def _basis(proof: Proof) -> Iterator[str]:
     yield ""
     fewer = f" (at {', '.join(found.fewer)} with fewer actions)" if found.fewer else ""
     deciding = {name for by in found.sorts.values() for name in by}
-    others = " ".join(f"{k}={typed(v)}" for k, v in proof.parameters.items() if k not in deciding)
+    others = " ".join(assignment(k, v) for k, v in proof.parameters.items() if k not in deciding)
     given = f" Fixed parameters: {others}." if others and deciding else ""
     states = "; ".join(f"{count:,} with {size}" for size, count in found.explored.items())
     sums = "1 sum is" if found.counters == 1 else f"{found.counters} sums are"

@@ -47,6 +47,7 @@ class Columns:
 
     def __init__(self, machine: Machine) -> None:
         self._machine: Final = machine
+        self._tables: Final = {table.name: table for table in machine.tables}
         self._index: Final = {(c.variable.name, c.indices): i for i, c in enumerate(machine.cells())}
 
     def value(self, expr: Expr, states: Column, env: Mapping[int, int]) -> Column:
@@ -59,7 +60,9 @@ class Columns:
             case Read(variable=variable, indices=indices):
                 return states[:, self._index[variable.name, self._position(indices, env)]]
             case Lookup(table=table, indices=indices):
-                return np.full(len(states), table.values[self._position(indices, env)], np.int64)
+                return np.full(
+                    len(states), self._tables.get(table.name, table).values[self._position(indices, env)], np.int64
+                )
             case Ite(condition=c, then=t, otherwise=e):
                 test, then, otherwise = (self.value(x, states, env) for x in (c, t, e))
                 return np.where(test != 0, then, otherwise)

@@ -38,6 +38,7 @@ from model.language.properties import Property, PropertyKind
 from model.language.quantifiers import all_, any_, count_, first, max_, min_, sum_
 from model.language.ranking import argmax, argmin, is_argmax, is_argmin
 from model.language.shares import Share, dominant, share
+from model.language.sized import by_size
 from model.language.sorts import Sort
 from model.language.stages import in_order, then
 from model.language.statements import after, choose, require, when
@@ -87,6 +88,7 @@ __all__ = [
     "any_",
     "argmax",
     "argmin",
+    "by_size",
     "checked_parameters",
     "choose",
     "choose_subset",

@@ -26,9 +26,11 @@ from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
 from model.language.released.versions import Release, is_recent
 from model.language.relinking import Unlinker
+from model.language.sized import revealed
+from model.language.sizes import Opaque
 from model.language.slips import Audit, aliases
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import Kind, Recording, closed, record
+from model.language.tracing import Kind, Recording, closed, outside_by_size, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import BooleanTable, Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
@@ -146,6 +148,7 @@ class Machine(DataDeclarations, Displayed):
     @contextlib.contextmanager
     def _transaction(self) -> Iterator[None]:
         """Leave the machine as it was if a change fails."""
+        outside_by_size("a change")
         before = {name: copy.copy(getattr(self, name)) for name in self._CHANGEABLE}
         audit = self._audit.snapshot()
         try:
@@ -297,19 +300,19 @@ class Machine(DataDeclarations, Displayed):
         return scalar
 
     @overload
-    def constant(self, name: str, index: type[T], values: Sequence[int]) -> Table[T]: ...
+    def constant(self, name: str, index: type[T], values: Sequence[int] | int) -> Table[T]: ...
     @overload
     def constant(
-        self, name: str, index: tuple[type[T], type[U]], values: Sequence[Sequence[int]]
+        self, name: str, index: tuple[type[T], type[U]], values: Sequence[Sequence[int]] | int
     ) -> Table[tuple[T, U]]: ...
     @overload
     def constant(
-        self, name: str, index: tuple[type[T], type[U], type[V]], values: Sequence[Sequence[Sequence[int]]]
+        self, name: str, index: tuple[type[T], type[U], type[V]], values: Sequence[Sequence[Sequence[int]]] | int
     ) -> Table[tuple[T, U, V]]: ...
     def constant(self, name: str, index: Any, values: Any) -> Table[Any]:
         """A table of integers or booleans that never change: ``capacity = m.constant("capacity", Node, [2, 3])``."""
         sorts = self._index_sorts(name, index)
-        entries = dict(self._per_element(name, sorts, values))
+        entries = dict(self._per_element(name, sorts, revealed(values)))
         table: Table[Any] = Table(name, sorts, entries)
         if all(isinstance(each, bool) for each in entries.values()):
             table = BooleanTable(name, sorts, {position: int(each) for position, each in entries.items()})
@@ -318,6 +321,7 @@ class Machine(DataDeclarations, Displayed):
                 raise SpecError(
                     f"{name}{list(position)}: a constant must be an int within -2**40..2**40, not {value!r}", where()
                 )
+        table.is_open = isinstance(values, Opaque)
         self.tables.append(table)
         return table
 
@@ -533,6 +537,7 @@ class Machine(DataDeclarations, Displayed):
         An action then need not fire, and the premise of a property need not occur. A ``sometimes`` property is left
         out, because it claims nothing else. With ``unless=True`` nothing changes.
         """
+        unless = revealed(unless)  # no proof reads an excuse
         if not isinstance(unless, bool):
             raise SpecError(f"unless takes True or False, not {unless!r}", where())
         names = self._names_of(parts)
@@ -550,7 +555,7 @@ class Machine(DataDeclarations, Displayed):
         return claim.must_apply
 
     def _names_of(self, parts: Sequence[Callable[..., Any] | Action | str]) -> list[str]:
-        closed("a change")
+        closed("a change", is_excuse=True)
         known = [*(action.name for action in self.actions), *(claim.name for claim in self._claims())]
         names = [part.name if isinstance(part, Action) else getattr(part, "__name__", part) for part in parts]
         for name in names:

@@ -2,20 +2,22 @@
 
 A size may be passed to `Machine.sort` and to `within`. A comparison with an integer is recorded with that integer. Any
 other use, such as arithmetic, ``range`` or formatting, could change the spec with its size, and is recorded with its
-line.
+line. Inside `by_size`, uses are set aside instead, and the result is `Opaque`.
 
 `Size` is not a subclass of int, because Python would then bypass it in ``range(n)`` and ``names[n]``.
 """
 
 from __future__ import annotations
 
+import copy
 import linecache
 import operator
 import sys
 from collections.abc import Callable, Collection, Iterator
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from math import prod
-from typing import Any, Final
+from typing import Any, Final, Self
 
 from model.language.errors import Location, is_language, spec_line
 
@@ -49,34 +51,34 @@ class Record:
     failed: bool = False
 
 
-class Size:
-    """The size ``name``, ``number`` elements, of which every use is recorded."""
+SET_ASIDE: Final[ContextVar[list[tuple[Record, Use]] | None]] = ContextVar("set_aside", default=None)
+"""The uses inside the `by_size` that is running, if any."""
 
-    __slots__ = ("_name", "_number", "_record")
 
-    def __init__(self, name: str, number: int, record: Record) -> None:
+class _Recorded:
+    """Behaves as ``number``, and records every use."""
+
+    __slots__ = ("_name", "_record", "_value")
+
+    def __init__(self, name: str, number: Any, record: Record) -> None:
         self._name: Final = name
-        self._number: Final = number
+        self._value: Final = number
         self._record: Final = record
 
     def _used(self, what: str) -> None:
-        self._record.uses.append(Use(self._name, what, spec_line(sys._getframe(1))))
+        use = Use(self._name, what, spec_line(sys._getframe(1)))
+        if (aside := SET_ASIDE.get()) is None:
+            self._record.uses.append(use)
+        else:
+            aside.append((self._record, use))
 
     def _text(self) -> str:
-        at = spec_line(sys._getframe(1))
-        in_raise = linecache.getline(at.file, at.line).lstrip().startswith("raise ")
-        into = self._record.told if in_raise or self._record.failed else self._record.uses
-        into.append(Use(self._name, "is converted to a string", at))
-        return str(self._number)
+        self._used("is converted to a string")
+        return str(self._value)
 
     def _compare(self, other: object, how: Callable[[Any, Any], Any]) -> Any:
-        if type(other) in (int, bool):
-            at = spec_line(sys._getframe(1))
-            value = int(other)  # type: ignore[call-overload]
-            self._record.compared.setdefault((self._name, value), Use(self._name, f"is compared with {value}", at))
-        else:
-            self._used(f"is compared with {'a size' if isinstance(other, Size) else type(other).__name__}")
-        return how(self._number, other)
+        self._used(f"is compared with {'a size' if isinstance(other, Size) else type(other).__name__}")
+        return how(self._value, other)
 
     def __eq__(self, other: object) -> Any:
         return self._compare(other, operator.eq)
@@ -97,11 +99,12 @@ class Size:
         return self._compare(other, operator.ge)
 
     def __bool__(self) -> bool:
-        return bool(self._compare(0, operator.ne))
+        self._compare(0, operator.ne)
+        return bool(self._value)
 
     def __hash__(self) -> int:
         self._used("is looked up")
-        return hash(self._number)
+        return hash(self._value)
 
     def __repr__(self) -> str:
         return self._text()
@@ -110,44 +113,73 @@ class Size:
         return self._text()
 
     def __format__(self, how: str) -> str:
-        return format(int(self._text()), how)
+        self._text()
+        return format(self._value, how)
 
-    def __copy__(self) -> Size:
+    def __copy__(self) -> Self:
         return self
 
-    def __deepcopy__(self, memo: object) -> Size:
+    def __deepcopy__(self, memo: object) -> Self:
         return self
 
     def __reduce_ex__(self, protocol: object) -> Any:
         self._used("is copied")
-        return (int, (self._number,))
+        return (copy.copy, (self._value,))
 
     def __getattr__(self, name: str) -> Any:
         self._used(f"is queried for its {name}")
-        return getattr(self._number, name)
+        return getattr(self._value, name)
+
+
+class Size(_Recorded):
+    """The size ``name``, ``number`` elements, of which every use is recorded."""
+
+    __slots__ = ()
+
+    def _text(self) -> str:
+        at = spec_line(sys._getframe(1))
+        in_raise = linecache.getline(at.file, at.line).lstrip().startswith("raise ")
+        if not (in_raise or self._record.failed):
+            return super()._text()
+        self._record.told.append(Use(self._name, "is converted to a string", at))
+        return str(self._value)
+
+    def _compare(self, other: object, how: Callable[[Any, Any], Any]) -> Any:
+        if type(other) not in (int, bool) or SET_ASIDE.get() is not None:
+            return super()._compare(other, how)
+        at = spec_line(sys._getframe(1))
+        value = int(other)  # type: ignore[call-overload]
+        self._record.compared.setdefault((self._name, value), Use(self._name, f"is compared with {value}", at))
+        return how(self._value, other)
+
+
+class Opaque(_Recorded):
+    """A result of `by_size` that depends on a `Size`. It may be a number or a collection."""
+
+    __slots__ = ()
 
 
 def _recorded(name: str, what: str) -> Callable[..., Any]:
-    def use(self: Size, *others: Any) -> Any:
+    def use(self: _Recorded, *others: Any) -> Any:
         self._used(what)
-        plain = (other._number if isinstance(other, Size) else other for other in others)
-        return getattr(operator, name)(self._number, *plain)
+        plain = (other._value if isinstance(other, _Recorded) else other for other in others)
+        return getattr(operator, name)(self._value, *plain)
 
     return use
 
 
 def _reflected(name: str, what: str) -> Callable[..., Any]:
-    def use(self: Size, other: Any) -> Any:
+    def use(self: _Recorded, other: Any) -> Any:
         self._used(what)
-        return getattr(operator, name)(other, self._number)
+        return getattr(operator, name)(other, self._value)
 
     return use
 
 
 def _method(name: str, what: str) -> Callable[..., Any]:
-    def use(self: Size, *others: Any) -> Any:
+    def use(self: _Recorded, *others: Any) -> Any:
         self._used(what)
-        return getattr(self._number, name)(*others)
+        return getattr(self._value, name)(*others)
 
     return use
 
@@ -155,19 +187,21 @@ def _method(name: str, what: str) -> Callable[..., Any]:
 _CALCULATION: Final = "is used in arithmetic"
 for _name in ("add", "sub", "mul", "floordiv", "truediv", "mod", "pow", "lshift", "rshift", "and", "or", "xor"):
     _plain = f"{_name}_" if _name in ("and", "or") else _name
-    setattr(Size, f"__{_name}__", _recorded(_plain, _CALCULATION))
-    setattr(Size, f"__r{_name}__", _reflected(_plain, _CALCULATION))
+    setattr(_Recorded, f"__{_name}__", _recorded(_plain, _CALCULATION))
+    setattr(_Recorded, f"__r{_name}__", _reflected(_plain, _CALCULATION))
 for _name in ("neg", "pos", "abs", "invert"):
-    setattr(Size, f"__{_name}__", _recorded(_name, _CALCULATION))
+    setattr(_Recorded, f"__{_name}__", _recorded(_name, _CALCULATION))
 for _name in ("divmod", "rdivmod", "round", "floor", "ceil", "trunc"):
-    setattr(Size, f"__{_name}__", _method(f"__{_name}__", _CALCULATION))
+    setattr(_Recorded, f"__{_name}__", _method(f"__{_name}__", _CALCULATION))
 for _name in ("int", "index", "float"):
-    setattr(Size, f"__{_name}__", _method(f"__{_name}__", "is used as a number"))
+    setattr(_Recorded, f"__{_name}__", _method(f"__{_name}__", "is used as a number"))
+for _name in ("len", "iter", "getitem", "contains"):
+    setattr(Opaque, f"__{_name}__", _method(f"__{_name}__", "is read"))
 
 
 def number_of(size: Any) -> Any:
     """The number behind a `Size`, unrecorded, for error messages. Other values are returned unchanged."""
-    return size._number if isinstance(size, Size) else size
+    return size._value if isinstance(size, Size) else size
 
 
 class Names(tuple[str, ...]):
@@ -221,6 +255,8 @@ def names_of(sort: str, size: Any) -> tuple[str, ...]:
 def within(sizes: Collection[Any], least: int, most: int) -> bool:
     """Whether the product of ``sizes`` is between ``least`` and ``most``. The caller must raise an error if not, and
     otherwise must not depend on the sizes."""
+    if SET_ASIDE.get() is not None:
+        return least <= prod(map(int, sizes)) <= most
     numbers = [number_of(size) for size in sizes]
     record = next((size._record for size in sizes if isinstance(size, Size)), None)
     fits: bool = least <= prod(numbers) <= most

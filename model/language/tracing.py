@@ -21,6 +21,7 @@ from model.language.discarded import check_statements
 from model.language.errors import ERRORS, Location, SpecError, explained, raised_at, where
 from model.language.expressions import Expr, Symbol, read_here
 from model.language.origins import ORIGINS, STAGE, Origins, Site, current_site
+from model.language.sizes import SET_ASIDE
 from model.language.walking import conjunction, walk
 
 if TYPE_CHECKING:
@@ -321,8 +322,16 @@ def record(
     return recording, result
 
 
-def closed(use: str) -> None:
-    """Raise a SpecError that names ``use`` if a body is open."""
+def outside_by_size(use: str) -> None:
+    """Raise a SpecError that names ``use`` inside `by_size`, where a proof would not see that it depends on a size."""
+    if SET_ASIDE.get() is not None:
+        raise SpecError(f"{use} is declared inside by_size(), which may only compute a value or excuse", where())
+
+
+def closed(use: str, *, is_excuse: bool = False) -> None:
+    """Raise a SpecError that names ``use`` if a body is open. `by_size` is a body that allows only excuses."""
+    if not is_excuse:
+        outside_by_size(use)
     if OPEN.recording is not None:
         raise SpecError(f"{use} is declared inside {OPEN.recording.name}; declare it before", where())
 

@@ -12,6 +12,8 @@ from model.language.errors import Location, SpecError, where
 from model.language.expressions import Expr, Lookup, Operand, Read, Symbol, integer, lift
 from model.language.indexing import ComputedElement, Selection
 from model.language.per_element import refuse_text
+from model.language.sized import revealed_domain
+from model.language.sizes import Opaque
 from model.language.sorts import Sort
 from model.language.tracing import OPEN, Kind, recording
 from model.language.types import BOOL, INT, LARGEST, Domain, EnumType, SortType, Type, check_value_domain, domain_type
@@ -142,13 +144,18 @@ class VariableBase:
     ``label`` is its display name, such as ``pod.phase`` for a field of a record.
     """
 
+    is_open = False
+    """Whether `by_size` computes its range from a size that is being recorded."""
+
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], domain: Domain, initial: Initial) -> None:
         self.name = name
         self.label = name
         self.is_generated = False
         self.is_local = False
         self.sorts = sorts
-        self.domain = check_value_domain(domain, name)
+        self.domain = check_value_domain(revealed_domain(domain), name)
+        if isinstance(domain, Opaque):
+            self.is_open = True
         self.initial = _frozen(initial)
         self.at: Location = where()
 
@@ -271,6 +278,9 @@ def local_variable(name: str, sorts: tuple[type[Sort], ...], kind: Type) -> Vari
 
 class Table(_NoValue, Generic[I]):
     """A constant integer per element, per pair or per triple of elements."""
+
+    is_open = False
+    """Whether `by_size` computes its values from a size that is being recorded."""
 
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], values: Mapping[tuple[int, ...], int]) -> None:
         self.name = name

@@ -53,7 +53,7 @@ def load_family(spec: str | Callable[..., Machine], assignments: Sequence[str] =
         slice_, full, small = load_sliced(spec, assignments)
         given = slice_.parameters(parse_assignments(parameters_of(slice_.full), assignments))
         return SpecFamily(_builder(slice_.small), dict(slice_.scale(given)), small, slice_, full)
-    function = find_function(spec) if isinstance(spec, str) else spec
+    function = find_function(spec)
     try:
         given = parse_assignments(parameters_of(function), assignments)
     except ParameterError as error:

@@ -364,6 +364,7 @@ class Variation(Machine):
 
     def change_variable(self, name: str, *, domain: range | None = None, init: Initial | None = None) -> Self:
         """Give the variable ``name`` another range of integers, other initial values, or both."""
+        closed("a change")
         old = next((each for each in self.variables if name in (each.name, each.label)), None)
         if old is None or any(old is each for view in self.views for each in view.variables):
             known = ", ".join(each.name for each in self.variables)

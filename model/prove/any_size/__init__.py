@@ -4,8 +4,9 @@
 - `effects` expresses a value after a step in terms of the state before it.
 - `sums`, `linear` and `terms` turn sums over sorts into counters, and `obligations` proves each rewriting.
 - `ground` instantiates the quantifiers. The solver sees none, so its answers are stable.
-- `candidates` suggests lemmas from small instances, `invariant` keeps the inductive ones, and `support` records which
-  of them each proof uses.
+- `abstraction` leaves out expensive guards, for the first attempts.
+- `candidates` suggests lemmas from small instances, and `support` searches them for an inductive invariant. It asks
+  `invariant` what each step preserves, which builds each `query` from `patterns`.
 
 The prover assumes these facts about finite sums of terms that it has proved non-negative: the sum is non-negative, it
 is at least the total of any distinct elements (or rows), and if it is positive then so is some term. It also assumes

@@ -1,7 +1,7 @@
 """Candidate lemmas, guessed from the states of small instances.
 
 A template has a condition, a term and a bound: if an application is pending, its pods over all nodes sum to at most 0.
-Conditions and terms come from the spec, bounds from the states. `invariant` decides which candidates hold.
+Conditions and terms come from the spec, bounds from the states. `support` decides which candidates hold.
 """
 
 from __future__ import annotations
@@ -13,20 +13,27 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
 import numpy as np
+from numpy.typing import NDArray
 
 from model.export.columns import Column, Columns
-from model.language import Const, Expr, Machine, Op, Quantified, Read, Sort
+from model.language import Action, Const, Expr, Lookup, Machine, Op, Quantified, Read, Sort, Update
 from model.language.types import BOOL, INT, EnumType
 from model.language.walking import children, free_symbols, walk
-from model.prove.any_size.invariant import Candidate
-from model.prove.any_size.linear import linear
-from model.prove.any_size.sums import Sums
+from model.prove.any_size.abstraction import witnesses
+from model.prove.any_size.effects import Step
+from model.prove.any_size.linear import Linear, linear
+from model.prove.any_size.sums import Sums, ghost
 from model.prove.any_size.terms import (
+    ONE,
     TRUE,
+    Candidate,
     all_of,
     both,
     either,
     elements,
+    freshened,
+    is_const,
+    ite_of,
     key_of,
     minus,
     name_of,
@@ -40,6 +47,8 @@ from model.prove.any_size.terms import (
 _MAX_ATOMS = 12
 _MAX_SYMBOLS = 3
 _MAX_SURPLUS = 8
+# The sets to try grow with this power. Four is enough for a pod that is pending, parked, placed or leaving.
+_MAX_COVER = 4
 
 Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
@@ -61,6 +70,8 @@ class Vocabulary:
         self.terms: Final[dict[Scope, dict[str, Expr]]] = {}
         self.members: Final[dict[Scope, dict[str, Expr]]] = {}
         self.flags: Final[dict[Scope, dict[str, Expr]]] = {}
+        self.absences: Final[dict[str, Expr]] = {}
+        """Conditions that no element has some flag."""
         for expr in exprs:
             self._learn(expr)
 
@@ -72,20 +83,34 @@ class Vocabulary:
                 self._add(self.members if isinstance(expr.type, EnumType) else self.atoms, expr)
         elif isinstance(expr, Quantified) and expr.kind == "sum":
             self._add(self.atoms, expr)
+        elif isinstance(expr, Quantified) and expr.type == BOOL:
+            self._counted(expr)
         elif isinstance(expr, Op) and expr.type == BOOL and expr.args[0].type == INT:
             self._compared(minus(*expr.args))
         for each in children(expr):
             self._learn(each)
 
+    def _counted(self, expr: Quantified) -> None:
+        """Where the spec asks whether any element has a flag, lemmas count them. That needs no witness."""
+        flag = expr.body if expr.kind == "any" else no(expr.body)
+        if isinstance(flag, Read) and not list(free_symbols(expr)):
+            count = ghost(expr.symbols, ite_of(flag, ONE, _ZERO))
+            self._add(self.atoms, count)
+            self.absences.setdefault(key_of(count), same(count, _ZERO))
+
     def _compared(self, difference: Expr) -> None:
         form = linear(difference)
         form.constant = 0
-        atoms = [atom for _, atom in form]
-        if 2 <= len(atoms) <= _MAX_ATOMS and all(_is_atom(a) for a in atoms):
-            first = next(iter(form))[0]
-            if first < 0:
-                form.parts = {key: (-c, atom) for key, (c, atom) in form.parts.items()}
-            self._add(self.terms, form.expr())
+        self._add_term(form)
+        # A bound often outlives its conditional summands, such as room that is kept for others.
+        plain = {key: (coefficient, atom) for key, (coefficient, atom) in form.parts.items() if _is_plain(atom)}
+        self._add_term(Linear(0, plain))
+
+    def _add_term(self, form: Linear) -> None:
+        if 2 <= len(form.parts) <= _MAX_ATOMS and all(_is_atom(atom) for _, atom in form):
+            first, _ = next(iter(form))
+            sign = -1 if first < 0 else 1
+            self._add(self.terms, Linear(0, {key: (sign * c, atom) for key, (c, atom) in form.parts.items()}).expr())
 
     def _add(self, into: dict[Scope, dict[str, Expr]], expr: Expr) -> None:
         free = list(free_symbols(expr))
@@ -126,22 +151,62 @@ class Vocabulary:
         return [e for other, found in of.items() if set(other) <= set(scope) for e in found.values()]
 
 
+def related_by(action: Action) -> Iterator[Expr]:
+    """Comparisons that the writes of ``action`` suggest: a cell with its new value, and a number that it changes with
+    the count of the elements that have the enum member which it assigns."""
+    numbers = [Read(u.variable, ()) for u in action.updates if not u.indices and _is_tally(u)]
+    for update in action.updates:
+        if not update.adds:
+            yield same(Read(update.variable, update.indices), freshened(update.value))
+        if update.indices and isinstance(update.value, Const) and isinstance(update.value.type, EnumType):
+            symbols = tuple(sort(sort.__name__.lower()) for sort in update.variable.sorts)
+            count = Quantified("count", symbols, same(Read(update.variable, symbols), update.value))
+            yield from (same(number, count) for number in numbers)
+
+
+def _is_tally(update: Update) -> bool:
+    return update.value.type == INT and (update.adds or update.variable.name in variables_in(update.value))
+
+
+def _is_plain(atom: Expr) -> bool:
+    return isinstance(atom.body if isinstance(atom, Quantified) else atom, Read | Lookup)
+
+
 def _is_atom(expr: Expr) -> bool:
-    return isinstance(expr, Read) or (isinstance(expr, Quantified) and expr.kind == "sum")
+    return isinstance(expr, Read | Lookup) or (isinstance(expr, Quantified) and expr.kind == "sum")
 
 
-def candidates(vocabulary: Vocabulary, samples: Samples, tick: Callable[[], None] = lambda: None) -> list[Candidate]:
-    """Templates that are true in all ``samples``. ``tick`` may raise to cancel."""
+def candidates(
+    vocabulary: Vocabulary, samples: Samples, tick: Callable[[], None] = lambda: None, *, pairs: bool = True
+) -> list[Candidate]:
+    """Templates that are true in all ``samples``. ``tick`` may raise to cancel. ``pairs`` adds the many
+    templates about any two terms, and about two elements of a sort."""
     found: dict[str, Candidate] = {}
     for scope in vocabulary.scopes:
-        for body in _InScope(vocabulary, scope, samples).bodies():
+        for body in _InScope(vocabulary, scope, samples).bodies(pairs):
             tick()
             symbols = tuple(s for s in scope if any(s is f for f in free_symbols(body)))
             found.setdefault(name_of(body).text + str(len(symbols)), Candidate(symbols, body, None, variables_in(body)))
-    for body, symbols in _alone(vocabulary, samples):
+    for body, symbols in _alone(vocabulary, samples) if pairs else ():
         tick()
         found.setdefault(name_of(body).text, Candidate(symbols, body, None, variables_in(body)))
     return list(found.values())
+
+
+def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidate]:
+    """Candidates that a guard about all elements stays true for as long as a flag that its action sets."""
+    for step in steps:
+        closed = [guard for guard in step.guards if not list(free_symbols(guard)) and not witnesses(guard)]
+        universal = [guard for guard in closed if any(isinstance(part, Quantified) for part in walk(guard))]
+        for update in step.action.updates if step.action else ():
+            if update.value.type == BOOL and is_const(update.value, 1):
+                symbols = tuple(sort(sort.__name__.lower()) for sort in update.variable.sorts)
+                flag: Expr = Read(update.variable, symbols)
+                is_set = op_of(">", BOOL, ghost(symbols, ite_of(flag, ONE, _ZERO)), _ZERO) if symbols else flag
+                for guard in universal:
+                    body = _where(is_set, guard)
+                    if values_in(body, (), samples).all():
+                        yield Candidate((), body, None, variables_in(body))
 
 
 def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterator[Candidate]:
@@ -176,15 +241,16 @@ class _InScope:
     def __init__(self, vocabulary: Vocabulary, scope: Scope, samples: Samples) -> None:
         self._vocabulary: Final = vocabulary
         self._scope: Final = scope
-        self._samples: Final = samples
+        kinds = (vocabulary.atoms, vocabulary.terms, vocabulary.members, vocabulary.flags)
+        self._rows: Final = _distinct([e for kind in kinds for e in vocabulary.within(kind, scope)], scope, samples)
         self._columns: Final[dict[int, Column]] = {}
         self._kept: Final[list[Expr]] = []
 
-    def bodies(self) -> Iterator[Expr]:
+    def bodies(self, with_pairs: bool) -> Iterator[Expr]:
         v, scope = self._vocabulary, self._scope
         atoms = list(v.atoms.get(scope, {}).values())[:_MAX_ATOMS]
         pairs = [e for a, b in itertools.combinations(atoms, 2) for e in (plus(a, b), minus(a, b))]
-        terms = [*v.terms.get(scope, {}).values(), *pairs]
+        terms = [*v.terms.get(scope, {}).values(), *(pairs if with_pairs else ())]
         plain = [*atoms, *v.within(v.atoms, scope)] if scope else atoms
         members = v.within(v.members, scope)
         cases = [TRUE, *_cases(members), *_flags(v.within(v.flags, scope))]
@@ -193,8 +259,13 @@ class _InScope:
         ]
         for term in {key_of(t): t for t in [*plain, *terms]}.values():
             yield from self._bounded(term, cases)
+        for term in v.within(v.terms, scope):
+            yield from self._bounded(term, cases)
+            for absence in v.absences.values():
+                yield from self._bounded(term, cases, given=absence)
         for term in atoms:
-            yield from self._bounded(term, [TRUE, *counts], equal_only=True)
+            yield from self._bounded(term, [TRUE, *counts, *v.absences.values()], equal_only=True)
+            yield from self._accompanied(term, [other for other in atoms if other is not term], cases)
         for member in v.members.get(scope, {}).values():
             yield from self._among(member, [*cases, *counts])
         for flag in v.flags.get(scope, {}).values():
@@ -203,25 +274,54 @@ class _InScope:
     def _values(self, expr: Expr) -> Column:
         if id(expr) not in self._columns:
             self._kept.append(expr)
-            self._columns[id(expr)] = values_in(expr, self._scope, self._samples)
+            self._columns[id(expr)] = np.concatenate(
+                [columns.value(expr, states, env) for columns, states, env in self._rows]
+            )
         return self._columns[id(expr)]
 
-    def _bounded(self, term: Expr, cases: Sequence[Expr], equal_only: bool = False) -> Iterator[Expr]:
+    def _bounded(
+        self, term: Expr, cases: Sequence[Expr], equal_only: bool = False, given: Expr = TRUE
+    ) -> Iterator[Expr]:
+        """The bounds of ``term`` in each case, if they are tighter than without the case, and without ``given``."""
         values = self._values(term)
-        low, high = int(values.min()), int(values.max())
+        is_given = self._values(given) != 0
         for case in cases:
-            there = values[self._values(case) != 0] if case is not TRUE else values
+            in_case = self._values(case) != 0
+            there = values[in_case & is_given]
             if not len(there):
-                yield no(case)
+                if given is TRUE:
+                    yield no(case)
                 continue
-            least, most = int(there.min()), int(there.max())
-            if least == most and (case is TRUE or least != low or most != high):
-                yield _where(case, same(term, Const(least)))
+            wider = [values[rows] for rows, without in ((is_given, case), (in_case, given)) if without is not TRUE]
+            least = int(there.min())
+            most = int(there.max())
+            raises_least = all(least > other.min() for other in wider)
+            lowers_most = all(most < other.max() for other in wider)
+            premise = both(case, given)
+            if least == most and (raises_least or lowers_most):
+                yield _where(premise, same(term, Const(least)))
             elif not equal_only:
-                if case is TRUE or least != low:
-                    yield _where(case, op_of(">=", BOOL, term, Const(least)))
-                if case is TRUE or most != high:
-                    yield _where(case, op_of("<=", BOOL, term, Const(most)))
+                if raises_least:
+                    yield _where(premise, op_of(">=", BOOL, term, Const(least)))
+                if lowers_most:
+                    yield _where(premise, op_of("<=", BOOL, term, Const(most)))
+
+    def _accompanied(self, atom: Expr, others: Sequence[Expr], cases: Sequence[Expr]) -> Iterator[Expr]:
+        """In each case, the smallest sets of ``others`` of which one is positive whenever ``atom`` is."""
+        positive = [self._values(other) > 0 for other in others]
+        in_every_case: list[set[int]] = []
+        for case in cases:
+            rows = (self._values(case) != 0) & (self._values(atom) > 0)
+            if not rows.any() or (isinstance(case, Op) and case.op == "!="):
+                continue
+            found = list(_covers([column[rows] for column in positive]))
+            premise = both(case, op_of(">", BOOL, atom, _ZERO))
+            for cover in found:
+                if cover not in in_every_case:
+                    total = functools.reduce(plus, (others[number] for number in sorted(cover)))
+                    yield _where(premise, op_of(">", BOOL, total, _ZERO))
+            if case is TRUE:
+                in_every_case = found
 
     def _among(self, member: Expr, cases: Sequence[Expr]) -> Iterator[Expr]:
         values = self._values(member)
@@ -240,6 +340,17 @@ class _InScope:
 
 
 _ZERO: Final = Const(0)
+
+
+def _covers(columns: Sequence[NDArray[np.bool_]]) -> Iterator[set[int]]:
+    """The minimal sets of ``columns``, by number, that have a true value in every row."""
+    found: list[set[int]] = []
+    for size in range(1, _MAX_COVER + 1):
+        for numbers in itertools.combinations(range(len(columns)), size):
+            is_minimal = not any(smaller.issubset(numbers) for smaller in found)
+            if is_minimal and np.logical_or.reduce([columns[number] for number in numbers]).all():
+                found.append(set(numbers))
+                yield found[-1]
 
 
 def _where(case: Expr, then: Expr) -> Expr:
@@ -290,13 +401,28 @@ def _alone(vocabulary: Vocabulary, samples: Samples) -> Iterator[tuple[Expr, Sco
 
 def values_in(expr: Expr, scope: Scope, samples: Samples) -> Column:
     """The values of ``expr`` in all sample states, for all elements of ``scope``."""
-    parts = []
+    return np.concatenate([columns.value(expr, states, env) for columns, states, env in _rows(scope, samples)])
+
+
+def _rows(scope: Scope, samples: Samples) -> Iterator[tuple[Columns, Column, dict[int, int]]]:
+    """The sample states, once for each choice of elements for ``scope``."""
     for machine, states in samples:
         columns = Columns(machine)
         for positions in itertools.product(*(machine.values(s.domain) for s in scope)):
-            env = {s.uid: p for s, p in zip(scope, positions, strict=True)}
-            parts.append(columns.value(expr, states, env))
-    return np.concatenate(parts)
+            yield columns, states, {s.uid: p for s, p in zip(scope, positions, strict=True)}
+
+
+def _distinct(exprs: Sequence[Expr], scope: Scope, samples: Samples) -> list[tuple[Columns, Column, dict[int, int]]]:
+    """Those `_rows` that differ in ``exprs``. They are few, and say as much about a template as all."""
+    seen: set[bytes] = set()
+    found = []
+    for columns, states, env in _rows(scope, samples):
+        table = np.stack([columns.value(expr, states, env) for expr in (TRUE, *exprs)], axis=1)
+        numbers = {row.tobytes(): number for number, row in enumerate(table)}
+        if new := [number for row, number in numbers.items() if row not in seen]:
+            found.append((columns, states[new], env))
+            seen.update(numbers)
+    return found
 
 
 __all__ = ["Samples", "Scope", "Vocabulary", "candidates", "ordered_sums", "values_in", "variables_in"]

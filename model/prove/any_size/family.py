@@ -10,15 +10,16 @@ import copy
 import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any, Final
 
 from model.language import Machine, SpecError
 from model.language.describe import describe
 from model.language.sizes import names_of
-from model.language.variables import VariableBase
+from model.language.variables import Table, VariableBase
 from model.prove.any_size.effects import uniform_start
 from model.prove.any_size.terms import Unreadable
-from model.prove.any_size.uses import Build, points
+from model.prove.any_size.uses import Build, open_names, points
 
 SIZES: Final = (1, 2, 3, 5)
 """The values tried for a parameter, to find the sorts that it sizes and to compare the texts."""
@@ -34,16 +35,17 @@ _ACTION: Final = "m.action"
 class Family:
     """``machine`` has the actions of all sizes. ``sizes`` maps each size parameter to the names of its sorts.
     ``compared`` counts the sizes compared. ``fewer`` describes the sizes that lack some actions, which preserves
-    safety."""
+    safety. ``open`` names the constants and variables whose values or ranges depend on a size."""
 
     machine: Machine
     sizes: Mapping[str, tuple[str, ...]]
     compared: int
     fewer: tuple[str, ...]
+    open: frozenset[str] = frozenset()
 
 
 def resized(machine: Machine, sizes: Mapping[str, int]) -> Machine:
-    """``machine`` with other numbers of elements. It must have no tables, and its elements must all start alike."""
+    """``machine`` with other numbers of elements. Its elements must all start alike. Its tables are not resized."""
     other = copy.copy(machine)
     other.sorts = {
         sort: replace(d, names=names_of(sort.__name__.lower(), sizes[sort.__name__])) if sort.__name__ in sizes else d
@@ -59,11 +61,30 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         raise Unreadable("two sorts have the same name")
     numbers = [name for name, value in parameters.items() if type(value) is int]
     sizes = {name: found for name in numbers if (found := _decides(build, parameters, name, machine))}
+    try:
+        return _family_over(sizes, build, parameters, machine)
+    except Unreadable:
+        # A parameter that the spec itself limits to one or two chooses between designs, so it may stay fixed.
+        growing = {name: sorts for name, sorts in sizes.items() if _can_grow(build, parameters, name)}
+        if not growing or growing == sizes:
+            raise
+    return _family_over(growing, build, parameters, machine)
+
+
+def _can_grow(build: Build, parameters: Mapping[str, Any], name: str) -> bool:
+    return any(built(build, {**parameters, name: value}) for value in (parameters[name], *SIZES) if value > _FEW)
+
+
+def _family_over(
+    sizes: Mapping[str, tuple[str, ...]], build: Build, parameters: Mapping[str, Any], machine: Machine
+) -> Family:
     # A spec may be simpler with one element, so the reference text has several.
     larger = {name: max(parameters[name], _FEW) for name in sizes}
     widest = built(build, {**parameters, **larger})
     machine = machine if widest is None else widest
-    wanted = _text(machine)
+    opened = open_names(build, parameters, sizes)
+    text_of = partial(_text, opened)
+    wanted = text_of(machine)
     texts = dict[tuple[int, ...], tuple[str, ...] | None]()
     fewer = list[dict[str, int]]()
 
@@ -71,7 +92,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         if (key := tuple(values.values())) in texts:
             return
         other = built(build, {**parameters, **values})
-        texts[key] = theirs = None if other is None else _text(other)
+        texts[key] = theirs = None if other is None else text_of(other)
         if theirs is None:
             return
         if (difference := _difference(wanted, theirs)) is not None:
@@ -81,7 +102,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
 
     for values in _others(parameters, sizes):
         compare(values)
-    for values, text in points(build, parameters, sizes, _text) if sizes else ():
+    for values, text in points(build, parameters, sizes, text_of) if sizes else ():
         compare(values)
         _check_alike(values, text, texts[tuple(values.values())])
     compared = sum(text is not None for text in texts.values())
@@ -89,7 +110,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         raise Unreadable("the spec rejects other sizes, so they cannot be compared")
     for variable in machine.variables:
         variable.initial = uniform_start(machine, variable)  # not a list, which has a length
-    return Family(machine, sizes, compared, _in_words(fewer))
+    return Family(machine, sizes, compared, _in_words(fewer), opened)
 
 
 def _check_alike(values: dict[str, int], recorded: tuple[str, ...] | str, plain: tuple[str, ...] | None) -> None:
@@ -141,16 +162,24 @@ def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
         return None
 
 
-def _text(machine: Machine) -> tuple[str, ...]:
-    """The text of ``machine`` without the numbers of elements: declarations, actions and properties."""
-    lines = describe(machine).splitlines()
+def _text(opened: frozenset[str], machine: Machine) -> tuple[str, ...]:
+    """The text of all that a proof relies on: declarations, actions and safety properties, but no numbers of elements
+    and no values of what is ``opened``."""
+    safety = copy.copy(machine)
+    safety.properties = [claim for claim in machine.properties if claim.kind.is_universal]
+    lines = describe(safety).splitlines()
+
+    def values(part: Table[Any] | VariableBase, known: object) -> object:
+        return "by size" if part.is_open or part.name in opened else known
+
     rest = [
         line for line in lines if not any(f"m.{kind}(" in line for kind in ("sort", "constant", "variable", "scalar"))
     ]
-    sorts = [f"sort {s.__name__} ordered={d.ordered} symmetric={d.symmetric}" for s, d in machine.sorts.items()]
-    tables = [f"constant {t.name}: {sorted(set(t.values.values()))}" for t in machine.tables]
+    sorts = [f"sort {s.__name__} ordered={d.ordered}" for s, d in machine.sorts.items()]
+    tables = [f"constant {t.name}: {values(t, sorted(set(t.values.values())))}" for t in machine.tables]
     variables = [
-        f"{v.name}: {[s.__name__ for s in v.sorts]} {v.domain} from {_start(machine, v)}" for v in machine.variables
+        f"{v.name}: {[s.__name__ for s in v.sorts]} {values(v, v.domain)} from {_start(machine, v)}"
+        for v in machine.variables
     ]
     blocks = "\n".join(rest).split(_DECORATOR)
     return (*sorts, *tables, *variables, *(f"m.{block.strip()}" for block in blocks))

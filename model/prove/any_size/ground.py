@@ -14,11 +14,11 @@ from typing import Final
 
 import z3
 
-from model.language import Const, Expr, Ite, Op, Quantified, Read, Sort, Symbol
+from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
 from model.language.types import BOOL, SortType, Type, domain_type
 from model.language.walking import walk
 from model.prove.any_size.sums import ghost
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.terms import TRUE, Unreadable, no
 from model.prove.any_size.words import Words
 from model.prove.arithmetic import Formula
 from model.prove.solving import is_refuted
@@ -28,6 +28,24 @@ Env = Mapping[int, Formula]
 
 MAX_GENERATIONS: Final = 2
 """The longest chain of witnesses that are introduced for other witnesses."""
+
+# Encoding this many subformulas takes several seconds. Nested quantifiers over several sorts can need millions.
+_MAX_FORMULAS: Final = 30_000
+
+
+class TooLarge(Exception):
+    """Instantiation has made more formulas than one query may have."""
+
+
+@dataclass(frozen=True, slots=True)
+class Pattern:
+    """A ``formula`` that holds with any elements in place of ``blanks``, the terms of ``symbols``. ``leaves`` are its
+    cells, counters and other parts about which there are facts."""
+
+    symbols: tuple[Symbol, ...]
+    blanks: Env
+    formula: Formula
+    leaves: Mapping[str, Expr]
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +62,8 @@ class Universal:
     bound: Formula | None = None
     """For min or max, the term that bounds ``body``."""
     greatest: bool = False
+    pattern: Pattern | None = None
+    """If set, it stands for ``condition`` and ``body``."""
 
 
 class Ground:
@@ -63,7 +83,7 @@ class Ground:
         self.reads: Final[dict[str, tuple[Formula, Read]]] = {}
         self.counters: Final[dict[str, tuple[Formula, Quantified, Env]]] = {}
         self._opaque: Final = opaque
-        self._known: Final[dict[tuple[int, tuple[int, ...], str], tuple[Expr, Env, Formula]]] = {}
+        self._known: Final[dict[tuple[int | str, tuple[int, ...], str], tuple[Expr, Env, Formula]]] = {}
         self._universals: Final[list[Universal]] = []
         self._done: Final[list[set[tuple[int, ...]]]] = []
         self._counted_at: Final[dict[str, int]] = {}
@@ -113,8 +133,16 @@ class Ground:
     def _kept(self, expr: Expr, env: Env, sign: str) -> Formula:
         if isinstance(expr, Symbol):
             return env[expr.uid]
-        mine = {uid: env[uid] for uid in self.words.free(expr)}
-        key = (id(expr), tuple(each.get_id() for each in mine.values()), sign)
+        name: int | str
+        if isinstance(expr, Quantified | Read):
+            # Equal quantifiers share their witnesses, wherever they are written.
+            canonical = self.words.name(expr)
+            name = canonical.text
+            mine = {symbol.uid: env[symbol.uid] for symbol in canonical.free}
+        else:
+            name = id(expr)
+            mine = {uid: env[uid] for uid in self.words.free(expr)}
+        key = (name, tuple(term.get_id() for term in mine.values()), sign)
         if key not in self._known:
             self.words.deadline.check()
             self._known[key] = (expr, mine, self._of(expr, mine, sign))
@@ -127,6 +155,8 @@ class Ground:
                 return terms.truth(bool(raw)) if expr.type == BOOL else terms.constant(raw)
             case Read():
                 return self._read(expr, env)
+            case Lookup():
+                return self._lookup(expr, env)
             case Ite(condition=c, then=t, otherwise=e):
                 test = self.truth(c, env, "=")
                 if expr.type == BOOL:
@@ -143,15 +173,15 @@ class Ground:
     def _op(self, expr: Op, env: Env, sign: str) -> Formula:
         op, args = expr.op, expr.args
         if op == "~":
-            return z3.Not(self.truth(args[0], env, _OTHER[sign]))
+            return z3.Not(self.truth(args[0], env, OPPOSITE[sign]))
         if op == "=>":
-            return z3.Or(z3.Not(self.truth(args[0], env, _OTHER[sign])), self.truth(args[1], env, sign))
+            return z3.Or(z3.Not(self.truth(args[0], env, OPPOSITE[sign])), self.truth(args[1], env, sign))
         if op in ("&", "|"):
             parts = [self.truth(a, env, sign) for a in args]
             return z3.And(parts) if op == "&" else z3.Or(parts)
-        if op in ("<", "<=", ">", ">=") and isinstance(args[0].type, SortType):
-            raise Unreadable(f"{expr!r} depends on the order of an unbounded number of elements", expr.at)
         a, b = (self.truth(x, env, "=") if x.type == BOOL else self.number(x, env) for x in args)
+        if is_ordering(expr):
+            a, b = self._positions(a, b)
         match op:
             case "==":
                 return a == b
@@ -175,12 +205,26 @@ class Ground:
                 return a / b  # of integers, rounded down for what is positive
         return a % b
 
+    def _positions(self, first: Formula, second: Formula) -> list[Formula]:
+        """The places of two elements in the order of their sort. Only equal elements share a place."""
+        places = [self.words.function(f"place in {first.sort().name()}", [e], False) for e in (first, second)]
+        self.clauses.append(z3.Implies(places[0] == places[1], first == second))
+        return places
+
+    def _lookup(self, lookup: Lookup, env: Env) -> Formula:
+        """Each element may have any of the constant's values."""
+        table = lookup.table
+        found = self.words.function(table.name, [self.number(i, env) for i in lookup.indices], False)
+        if table.name not in self.words.open:
+            self.clauses.append(z3.Or([found == value for value in sorted(set(table.values.values()))]))
+        return found
+
     def _read(self, read: Read, env: Env) -> Formula:
         found = self.words.function(read.variable.name, [self.number(i, env) for i in read.indices], read.type == BOOL)
-        key = found.sexpr()
+        key = str(found.get_id())
         if key not in self.reads:
             self.reads[key] = (found, read)
-            if read.type != BOOL:
+            if read.type != BOOL and read.variable.name not in self.words.open:
                 values = self.words.machine.values(read.variable.domain)
                 self.clauses.append(z3.And(values.start <= found, found < values.stop))
         return found
@@ -188,7 +232,7 @@ class Ground:
     def _counter(self, expr: Quantified, env: Env) -> Formula:
         name = self.words.name(expr)
         found = self.words.function(name.text, [env[s.uid] for s in name.free], False)
-        self.counters.setdefault(found.sexpr(), (found, expr, env))
+        self.counters.setdefault(str(found.get_id()), (found, expr, env))
         return found
 
     def _quantified(self, expr: Quantified, env: Env, sign: str) -> Formula:
@@ -218,6 +262,8 @@ class Ground:
                 self._everywhere.append((found, expr, env))
             self._says(found, expr, env, generation, holds_for_all=every_, negated=False)
         if sign != "+":
+            if not every_:
+                self._everywhere.append((z3.Not(found), Quantified("all", expr.symbols, no(expr.body)), env))
             self._says(z3.Not(found), expr, env, generation, holds_for_all=not every_, negated=True)
         return found
 
@@ -248,8 +294,13 @@ class Ground:
         """Assert that ``where`` implies ``body`` for all ``symbols``."""
         self._universal(Universal(where, symbols, body, env, 0))
 
+    def holds_everywhere(self, pattern: Pattern) -> None:
+        """Assert ``pattern`` for all elements."""
+        self._universal(Universal(self.words.terms.truth(True), pattern.symbols, TRUE, {}, 0, pattern=pattern))
+
     def close(self) -> None:
-        """Instantiate the universal formulas for the known elements, and add the facts about counters."""
+        """Instantiate the universal formulas for the known elements, and add the facts about counters.
+        Raises TooLarge."""
         while self._instances() or self._counted():
             pass
         self._vanishing()
@@ -259,7 +310,7 @@ class Ground:
         while number < len(self._universals):
             universal, done = self._universals[number], self._done[number]
             number += 1
-            for env, generation in list(self.tuples(universal.symbols)):
+            for env, generation in self.tuples(universal.symbols):
                 latest = max(generation, universal.generation)
                 key = tuple(each.get_id() for each in env.values())
                 if key in done or latest > MAX_GENERATIONS:
@@ -272,7 +323,13 @@ class Ground:
         return count > 0
 
     def _instance(self, universal: Universal, env: Env) -> None:
-        self.words.deadline.check()
+        self._check_budget()
+        if (pattern := universal.pattern) is not None:
+            for leaf in pattern.leaves.values():
+                self.number(leaf, env)
+            filled = [(blank, env[uid]) for uid, blank in pattern.blanks.items()]
+            self.clauses.append(z3.substitute(pattern.formula, *filled))
+            return
         if universal.bound is not None:
             value = self.number(universal.body, env)
             fits = universal.bound >= value if universal.greatest else universal.bound <= value
@@ -281,6 +338,11 @@ class Ground:
         body = self.truth(universal.body, env, "-" if universal.negated else "+")
         self.clauses.append(z3.Implies(universal.condition, z3.Not(body) if universal.negated else body))
 
+    def _check_budget(self) -> None:
+        self.words.deadline.check()
+        if len(self._known) + len(self.clauses) > _MAX_FORMULAS:
+            raise TooLarge
+
     def _counted(self) -> bool:
         """A sum of non-negative terms is at least the total of any distinct elements or, over several sorts, rows."""
         # A witness inside a summand does not become a summand, or instantiation would not terminate.
@@ -288,8 +350,10 @@ class Ground:
         counted, size = self._counted_at, sum(map(len, self.elements.values()))
         fresh = [key for key in self.counters if counted.get(key) != size]
         for key in fresh:
-            counted[key] = size
             found, expr, env = self.counters[key]
+            if key not in counted and (total := self.words.split(expr)) is not None:
+                self.clauses.append(found == self.number(total, env))
+            counted[key] = size
             if not self.words.never_negative(expr):
                 continue
             self.clauses.append(found >= 0)
@@ -308,19 +372,32 @@ class Ground:
         for where, expr, env in self._everywhere:
             for found, counter, inside in list(self.counters.values()):
                 if tuple(map(_sort, expr.symbols)) == tuple(map(_sort, counter.symbols)):
-                    if self._vanishes(expr, env, counter, inside):
+                    key = (self._text(expr, env), self._text(counter, inside))
+                    if key not in self.words.vanishing:
+                        self.words.vanishing[key] = self._vanishes(expr, env, counter, inside)
+                    if self.words.vanishing[key]:
                         self.clauses.append(z3.Implies(where, found == 0))
+
+    def _text(self, expr: Expr, env: Env) -> tuple[str, ...]:
+        name = self.words.name(expr)
+        return (name.text, *(env[symbol.uid].decl().name() for symbol in name.free))
 
     def _vanishes(self, expr: Quantified, env: Env, counter: Quantified, inside: Env) -> bool:
         if not _variables(expr) & _variables(counter):
             return False
         other = Ground(self.words, opaque=True)
-        any_ = [self.words.element(f"each {s.name}", _sort(s)) for s in expr.symbols]
+        any_ = [self.words.element(f"each {number}", _sort(s)) for number, s in enumerate(expr.symbols)]
         here = {**env, **{s.uid: e for s, e in zip(expr.symbols, any_, strict=True)}}
         there = {**inside, **{s.uid: e for s, e in zip(counter.symbols, any_, strict=True)}}
         solver = self.words.terms.solver()
         solver.add(other.truth(expr.body, here, "="), other.number(counter.body, there) != 0, *other.clauses)
         return is_refuted(solver, self.words.deadline)
+
+    def witness(self, counter: Quantified) -> None:
+        """Give ``counter``, which has no free symbol, an element with a positive term if it is positive."""
+        key = str(self.number(counter, {}).get_id())
+        if key not in self._witnessed:
+            self._witness_of(key)
 
     def _witness_of(self, key: str) -> None:
         self._witnessed.add(key)
@@ -332,22 +409,32 @@ class Ground:
             self.clauses.append(z3.Implies(found > 0, self.number(expr.body, inner) > 0))
 
     def _at_least(self, whole: Formula, symbols: tuple[Symbol, ...], part: Expr, env: Env) -> None:
-        tuples = [inner for inner, _ in self.tuples(symbols, 1)]
-        values = [self.number(part, {**env, **inner}) for inner in tuples]
+        repeated = {key: again for symbol in symbols for key, again in self._repeated(_sort(symbol)).items()}
         terms = []
-        for number, (inner, value) in enumerate(zip(tuples, values, strict=True)):
-            self.words.deadline.check()
-            again = [self.words.terms.every([inner[u] == other[u] for u in inner]) for other in tuples[:number]]
+        for inner, _ in self.tuples(symbols, 1):
+            self._check_budget()
+            value = self.number(part, {**env, **inner})
+            again = [equal for element in inner.values() for equal in repeated[element.get_id()]]
             terms.append(z3.If(z3.Or(again), 0, value) if again else value)
         if terms:
             self.clauses.append(whole >= z3.Sum(terms))
+
+    def _repeated(self, sort: type[Sort]) -> dict[int, list[Formula]]:
+        """For each element that may be a summand, by id, the equalities with those before it."""
+        summed = [element for element, generation in self.elements[sort] if generation <= 1]
+        return {element.get_id(): [element == other for other in summed[:i]] for i, element in enumerate(summed)}
+
+
+def is_ordering(expr: Expr) -> bool:
+    """Whether ``expr`` compares the places of two elements."""
+    return isinstance(expr, Op) and expr.op in ("<", "<=", ">", ">=") and isinstance(expr.args[0].type, SortType)
 
 
 def _variables(expr: Expr) -> set[str]:
     return {each.variable.name for each in walk(expr) if isinstance(each, Read)}
 
 
-_OTHER: Final = {"+": "-", "-": "+", "=": "="}
+OPPOSITE: Final = {"+": "-", "-": "+", "=": "="}
 
 
 def _sort(symbol: Symbol) -> type[Sort]:

@@ -10,11 +10,11 @@ from typing import Final
 
 import z3
 
-from model.language import Quantified, Sort, Symbol
+from model.language import Expr, Quantified, Sort, Symbol
 from model.language.walking import free_symbols
 from model.prove.any_size.ground import Env, Ground
-from model.prove.any_size.sums import Obligation
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.sums import Obligation, by_member, ghost
+from model.prove.any_size.terms import ZERO, Unreadable, key_of, plus, times
 from model.prove.any_size.words import Words
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, ask
@@ -29,6 +29,8 @@ class Obligations:
         self._deadline: Final = deadline
         self._never_negative: Final[dict[str, bool]] = {}
         words.never_negative = self.never_negative
+        self._split: Final[dict[str, Expr | None]] = {}
+        words.split = self.split
 
     def prove(self, obligation: Obligation) -> None:
         """Raise Unreadable if the obligation is false, or OutOfTime if it is undecided."""
@@ -55,6 +57,19 @@ class Obligations:
             env = self._unknowns(list(free_symbols(counter.body)))
             self._never_negative[name] = self._model(ground, ground.number(counter.body, env) < 0) is None
         return self._never_negative[name]
+
+    def split(self, counter: Quantified) -> Expr | None:
+        """The value of ``counter`` in counts of enum members, if it has one; see `by_member`."""
+        key = key_of(counter)
+        if key not in self._split:
+            total: Expr | None = None
+            if (obligation := by_member(counter)) is not None:
+                self.prove(obligation)
+                total = ZERO
+                for piece in obligation.pieces:
+                    total = plus(total, times(piece.coefficient, ghost(piece.rest, piece.atom)))
+            self._split[key] = total
+        return self._split[key]
 
     def _unknowns(self, symbols: list[Symbol]) -> Env:
         found: dict[int, Formula] = {}

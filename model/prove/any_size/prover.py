@@ -3,27 +3,40 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
+
+import numpy as np
 
 from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.export.columns import Column
-from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
+from model.language import Action, Expr, Machine, PropertyKind, Quantified, SpecError
 from model.language.errors import standing_at
 from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN, Property
 from model.language.relinking import inlined
+from model.language.sizes import Size
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
-from model.prove.any_size.candidates import Samples, Vocabulary, candidates, ordered_sums, variables_in
+from model.prove.any_size.abstraction import is_simple, with_simple_guards
+from model.prove.any_size.candidates import (
+    Samples,
+    Vocabulary,
+    candidates,
+    lasting_guards,
+    ordered_sums,
+    related_by,
+    variables_in,
+)
 from model.prove.any_size.effects import Goal, Step, parts_of, range_goals, start_of, staying, step_of, write_goals
 from model.prove.any_size.family import Build, Family, built, family_of, resized
-from model.prove.any_size.invariant import Assumed, Candidate, Keeping, elements_for, houdini
+from model.prove.any_size.invariant import Candidate, Keeping
 from model.prove.any_size.obligations import Obligations
+from model.prove.any_size.patterns import Patterns
 from model.prove.any_size.sums import Sums
 from model.prove.any_size.support import Support
-from model.prove.any_size.terms import Unreadable, all_of, either, freshened
+from model.prove.any_size.terms import Unreadable, all_of, either, freshened, name_of
 from model.prove.any_size.wording import atoms_in, claim_text
 from model.prove.any_size.words import Words
 from model.prove.solving import Deadline, OutOfTime
@@ -33,6 +46,7 @@ from model.verdict import Outcome, PropertyVerdict
 SAMPLES: Final = 20_000
 """The number of states explored for lemmas at each small size."""
 _DEADLOCK: Final = "deadlock_free"
+_IN_RANGE: Final = "values_in_range"
 _SMALL: Final = (1, 2, 3)
 
 Tell = Callable[[str], None]
@@ -57,18 +71,29 @@ def prove_any_size(
     """
     deadline = deadline or Deadline(time_limit)
 
+    machines: dict[tuple[int, ...], Machine] = {}
+
     @functools.wraps(build)
     def with_auxiliary(**values: Any) -> Machine:
-        return inlined(build(**values).with_auxiliary(), lambda each: each.stage is None)
+        def build_anew() -> Machine:
+            return inlined(build(**values).with_auxiliary(), lambda definition: definition.stage is None)
+
+        if any(isinstance(value, Size) for value in values.values()):
+            return build_anew()  # the call itself is what is recorded
+        # A large spec takes half a second to build, and several phases ask for the same sizes. Only integers vary.
+        numbers = tuple(value for value in values.values() if type(value) is int)
+        if numbers not in machines:
+            machines[numbers] = build_anew()
+        return machines[numbers]
 
     return _Prover(with_auxiliary, parameters, properties, deadline, progress or (lambda _: None)).prove(samples)
 
 
 @dataclass(eq=False)
 class _Read:
-    """A machine as steps and obligations. ``candidates`` are the parts of state invariants, and ``goals`` has each
-    step's other obligations. ``unread`` gives the reason for each unsupported property. ``some_step`` is deadlock
-    freedom."""
+    """A machine as steps and obligations. ``steps`` have only their simple guards. ``candidates`` are the parts of
+    state invariants, and ``goals`` has each step's other obligations. ``unread`` gives the reason for each unsupported
+    property. ``some_step`` is deadlock freedom."""
 
     words: Words
     sums: Sums
@@ -99,6 +124,7 @@ class _Prover:
         # Deadlock freedom takes much longer than the rest, so it is proved only on request.
         self._left_out: Final = () if properties else (*about_runs, _DEADLOCK)
         self._answers: Final[dict[str, Claimed]] = {}
+        self._violated: Final[set[str]] = set()
         self._explored: Final[dict[str, int]] = {}
         self._samples: Final[list[tuple[Machine, Column]]] = []
         self._family: Family | None = None
@@ -131,7 +157,7 @@ class _Prover:
             for size in _SMALL:
                 self._explore({**self._parameters, **dict.fromkeys(family.sizes, size)}, samples)
             with standing_at(self._machine.actions[0].at):
-                self._induction(self._read())
+                self._induction(self._read(family))
         except (Unreadable, OutOfTime) as why:
             self._all_unknown(str(why))
         return Proof(
@@ -172,6 +198,7 @@ class _Prover:
         self._tell(f"exploring up to {samples:,} states with {size}")
         found = Exploration(machine, max_states=samples, time_limit=self._deadline.left, stop=self._deadline.stop)
         self._explored[size] = len(found.states)
+        self._violated.update(p.name for p in found.verdict.properties if p.outcome is Outcome.VIOLATED)
         for name, kind in self._wanted.items():
             verdict = found.verdict[name]
             if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None and name not in self._answers:
@@ -190,25 +217,33 @@ class _Prover:
 
     # ---- reading
 
-    def _read(self) -> _Read:
+    def _read(self, family: Family) -> _Read:
         """Translate the machine. An unsupported step raises Unreadable; an unsupported property is UNKNOWN."""
         machine = self._machine
-        words = Words(machine, self._deadline)
+        words = Words(machine, self._deadline, family.open)
         self._obligations = Obligations(words, self._deadline)
-        sums = Sums(self._obligations.prove, self._deadline.check)
+        sums = Sums(self._obligations.prove, self._deadline.check, family.open)
         self._tell("reading the steps")
-        read = _Read(words, sums, [start_of(machine, sums), *(step_of(a, sums) for a in machine.actions)])
-        read.goals = [{"values_in_range": range_goals(s), "one_write_per_cell": write_goals(s)} for s in read.steps]
+        steps = [step_of(with_simple_guards(action), sums) for action in machine.actions]
+        read = _Read(words, sums, [start_of(machine, sums), *steps])
+        read.goals = [{_IN_RANGE: range_goals(s), "one_write_per_cell": write_goals(s)} for s in read.steps]
+        for variable in machine.variables:
+            if variable.name in family.open:
+                read.unread[_IN_RANGE] = f"{variable.at}: the range of {variable.label} depends on a size"
         for p in machine.properties:
-            if p.kind.is_universal:
+            if p.name in self._open or (p.kind is PropertyKind.ALWAYS and p.name not in self._violated):
                 self._read_claim(read, p)
+        if _DEADLOCK in self._open:
+            self._read_deadlock(read, family)
+        return read
+
+    def _read_deadlock(self, read: _Read, family: Family) -> None:
         try:
-            if self._family is not None and self._family.fewer:
-                raise Unreadable(f"at {self._family.fewer[0]} the spec has fewer actions")
-            read.some_step = sums.normal(freshened(_some_step(machine)))
+            if family.fewer:
+                raise Unreadable(f"at {family.fewer[0]} the spec has fewer actions")
+            read.some_step = read.sums.normal(freshened(_some_step(self._machine)))
         except Unreadable as why:
             read.unread[_DEADLOCK] = str(why)
-        return read
 
     def _read_claim(self, read: _Read, p: Property) -> None:
         parts = parts_of(freshened(p.condition))
@@ -228,88 +263,103 @@ class _Prover:
         for name, why in read.unread.items():
             if name in self._wanted:
                 self._unknown(name, why)
-        usable = [c for c in read.candidates if c.claim not in self._answers or c.claim not in self._wanted]
-        support = self._kept(read, usable)
-        deadlock = _DEADLOCK in self._wanted and _DEADLOCK not in self._answers
-        if deadlock or self._open(support, usable):
-            vocabulary = Vocabulary(self._words_of(read, usable))
-            self._tell("looking for lemmas")
-            samples = self._in_its_words()
-            tried = [*usable, *candidates(vocabulary, samples, self._deadline.check)]
-            support = self._kept(read, tried)
-            # These add counters, which slow down every query, so they are a last resort.
-            if self._open(support, usable) and (ordered := list(ordered_sums(vocabulary, samples, read.sums))):
-                support = self._kept(read, [*tried, *ordered])
-            self._tell("looking for the lemmas that are needed")
-            proved = [name for name in self._provable if support.of(name, usable) is not None]
-            others = [name for name in proved if not any(c.claim == name for c in usable)]
-            if len(proved) == len(self._provable) and not deadlock:
-                support = Support(support.keeping, support.fewer(others), self._deadline)
-        for name in self._provable:
-            self._answer(name, support, usable)
-        if deadlock and _DEADLOCK not in self._answers:
-            self._deadlock(read, support, usable)
-
-    def _open(self, support: Support, usable: Sequence[Candidate]) -> bool:
-        return any(support.of(name, usable) is None for name in self._provable)
+        if not self._open:
+            return
+        patterns = Patterns(read.words)
+        implying = {}
+        if read.some_step is not None:
+            implying[_DEADLOCK] = Keeping(staying(read.sums), patterns, {_DEADLOCK: [Goal((), read.some_step)]})
+        supports = []
+        for keeping, tried in self._attempts(read, patterns):
+            support = Support(keeping, tried, self._deadline)
+            support.implying.update(implying.items())
+            supports.append(support)
+            self._attempt(support, read.candidates)
+            if not self._open:
+                return
+        for name in self._open:
+            # The queries of the last resort are often too large to show a state.
+            self._blocked_by(name, supports[:-1], read.candidates)
 
     @property
-    def _provable(self) -> list[str]:
-        """The open properties that steps must preserve."""
-        return [name for name in self._wanted if name not in self._answers and name != _DEADLOCK]
+    def _open(self) -> list[str]:
+        """The selected properties that have no answer yet."""
+        return [name for name in self._wanted if name not in self._answers]
 
-    def _deadlock(self, read: _Read, support: Support, usable: Sequence[Candidate]) -> None:
-        """Deadlock freedom must follow from the invariant. Try the lemmas of the other proofs first."""
-        assert read.some_step is not None
-        self._tell("proving deadlock freedom")
-        goals = {_DEADLOCK: [Goal((), read.some_step)]}
-        step = staying(read.sums)
-        for holding in (support.chosen, support.holding):
-            assumed = Assumed(read.words, holding, elements_for([step], holding, [goals]))
-            alone = Support([Keeping(step, assumed, goals)], holding, self._deadline)
-            if (core := alone.of(_DEADLOCK, usable)) is not None:
-                self._holds(_DEADLOCK, support.below(*core), "implied by the invariant")
-                return
-        self._blocked_by(_DEADLOCK, alone, usable)
+    def _attempts(self, read: _Read, patterns: Patterns) -> Iterator[tuple[list[Keeping], list[Candidate]]]:
+        """Steps and candidates to prove with, the cheapest first."""
+        keeping = [Keeping(step, patterns, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
+        simple = [c for c in read.candidates if is_simple(Quantified("all", c.symbols, c.body))]
+        yield keeping, simple
 
-    def _words_of(self, read: _Read, usable: Iterable[Candidate]) -> list[Expr]:
-        exprs = [c.body for c in usable]
-        return [*exprs, *(g for step in read.steps for g in step.guards)]
+        self._tell("looking for lemmas")
+        samples = self._in_its_words()
+        vocabulary = Vocabulary(self._words_of(read, read.steps, simple))
+        lemmas: dict[str, Candidate] = {}
+
+        def with_lemmas(*new: Candidate) -> list[Candidate]:
+            for lemma in new:
+                lemmas.setdefault(name_of(lemma.body).text, lemma)
+            return sorted(lemmas.values(), key=lambda lemma: (atoms_in(lemma.body), len(lemma.reads)))
+
+        plain = candidates(vocabulary, samples, self._deadline.check, pairs=False)
+        yield keeping, [*simple, *with_lemmas(*plain, *lasting_guards(read.steps, samples))]
+
+        self._tell("looking for more lemmas, with all guards")
+        whole = [keeping[0]]
+        for action, simpler, goals in zip(self._machine.actions, keeping[1:], read.goals[1:], strict=True):
+            whole.append(_with_all_guards(action, simpler, patterns, goals))
+        vocabulary = Vocabulary(self._words_of(read, [kept.step for kept in whole], read.candidates))
+        parts = [c for c in read.candidates if c in simple or c.claim in self._open]
+        yield whole, [*parts, *with_lemmas(*candidates(vocabulary, samples, self._deadline.check))]
+
+        # These add counters and witnesses, which slow down every query, so they are a last resort.
+        yield whole, [*read.candidates, *with_lemmas(*ordered_sums(vocabulary, samples, read.sums))]
+
+    def _attempt(self, support: Support, parts: Sequence[Candidate]) -> None:
+        """Answer each property as soon as it is proved, so that a time limit loses none. Then shorten the proofs."""
+        proved = []
+        for name in self._open:
+            self._tell(f"proving {name} with {len(support.holding)} candidate lemmas")
+            if (invariant := support.of(name, parts)) is not None:
+                self._holds(name, invariant)
+                proved.append(name)
+            self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})
+        if self._open or _DEADLOCK in proved:
+            return
+        self._tell("looking for the lemmas that are needed")
+        about_steps = [name for name in proved if all(part.claim != name for part in parts)]
+        shorter = Support(support.keeping, support.fewer(about_steps), self._deadline)
+        for name in proved:
+            if (invariant := shorter.of(name, parts)) is not None:
+                self._holds(name, invariant)
+
+    def _words_of(self, read: _Read, steps: Sequence[Step], parts: Sequence[Candidate]) -> Iterator[Expr]:
+        """The expressions whose terms lemmas are made of: invariants, guards and assignments."""
+        yield from (part.body for part in parts)
+        yield from (guard for step in steps for guard in step.guards)
+        for action in self._machine.actions:
+            yield from map(read.sums.normal, related_by(action))
 
     def _in_its_words(self) -> Samples:
         """The samples as states of the translated machine."""
-        if self._machine.tables:
-            return self._samples[:1]
-        return [
-            (resized(self._machine, {s.__name__: d.size for s, d in other.sorts.items()}), states)
-            for other, states in self._samples
-        ]
+        found = []
+        for other, states in self._samples:
+            machine = resized(self._machine, {sort.__name__: declared.size for sort, declared in other.sorts.items()})
+            machine.tables = other.tables
+            found.append((machine, np.asfortranarray(states)))  # templates read whole columns
+        return found
 
-    def _kept(self, read: _Read, tried: Sequence[Candidate]) -> Support:
-        """The inductive subset of ``tried``."""
-        self._tell(f"{len(tried)} properties and candidate lemmas")
-        assumed = Assumed(read.words, tried, elements_for(read.steps, tried, read.goals))
-        keeping = [Keeping(step, assumed, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
-        left = houdini(keeping, tried, self._deadline, self._tell)
-        self._counters = max(self._counters, len({name for k in keeping for name in k.counters}))
-        return Support(keeping, left, self._deadline)
-
-    def _answer(self, name: str, support: Support, usable: Sequence[Candidate]) -> None:
-        rests_on = support.of(name, usable)
-        if rests_on is None:
-            self._blocked_by(name, support, usable)
-        else:
-            self._holds(name, rests_on)
-
-    def _blocked_by(self, name: str, support: Support, usable: Sequence[Candidate]) -> None:
-        blocking = support.blocking(name, usable)
+    def _blocked_by(self, name: str, supports: Sequence[Support], parts: Sequence[Candidate]) -> None:
+        blocking = next(filter(None, (support.blocking(name, parts) for support in reversed(supports))), None)
         if blocking is None:
-            self._unknown(name, "not inductive for any size")
+            self._unknown(name, "the induction for any size is too large to decide")
             return
         how = f"not inductive for any size: {blocking.step.name} may break it"
         self._unknown(name, how, Blocked(1, blocking.state, blocking.step.name))
 
-    def _holds(self, name: str, rests_on: Sequence[Candidate], why: str = "inductive") -> None:
+    def _holds(self, name: str, rests_on: Sequence[Candidate]) -> None:
+        why = "implied by the invariant" if name == _DEADLOCK else "inductive"
         lemmas = tuple(Lemma(claim_text(c.symbols, c.body), atoms_in(c.body)) for c in rests_on if c.claim is None)
         helpers = tuple(dict.fromkeys(c.claim for c in rests_on if c.claim is not None and c.claim != name))
         count = "1 lemma" if len(lemmas) == 1 else f"{len(lemmas)} lemmas"
@@ -318,6 +368,14 @@ class _Prover:
             how += f", with {', '.join(helpers)}"
         told = PropertyVerdict(name, self._wanted[name], Outcome.HOLDS, how)
         self._answers[name] = Claimed(told, Method.ANY_SIZE, 1, lemmas, helpers, seconds=self._deadline.spent)
+
+
+def _with_all_guards(
+    action: Action, simpler: Keeping, patterns: Patterns, goals: Mapping[str, Sequence[Goal]]
+) -> Keeping:
+    if simpler.step.action is action:
+        return simpler
+    return Keeping(step_of(action, simpler.step.sums), patterns, goals, simpler)
 
 
 def _some_step(machine: Machine) -> Expr:

@@ -15,9 +15,9 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.language import Const, Expr, Ite, Lookup, Quantified, Sort, Symbol
-from model.language.types import BOOL
-from model.language.walking import children, free_symbols
+from model.language import Const, Expr, Ite, Lookup, Quantified, Read, Sort, Symbol
+from model.language.types import BOOL, EnumType
+from model.language.walking import children, free_symbols, walk
 from model.prove.any_size.linear import linear
 from model.prove.any_size.terms import (
     ONE,
@@ -36,6 +36,7 @@ from model.prove.any_size.terms import (
     plus,
     rebuilt,
     replaced,
+    same,
     times,
     with_value,
 )
@@ -69,9 +70,13 @@ Prove = Callable[[Obligation], None]
 
 class Sums:
     """Computes normal forms, in which every sum or count is a ghost counter: a sum of one read, condition or nonlinear
-    term. ``prove`` receives each obligation and raises if it is false. ``tick`` may raise to cancel."""
+    term. ``prove`` receives each obligation and raises if it is false. ``tick`` may raise to cancel. The
+    constants in ``open`` may have other values at other sizes."""
 
-    def __init__(self, prove: Prove, tick: Callable[[], None] = lambda: None) -> None:
+    def __init__(
+        self, prove: Prove, tick: Callable[[], None] = lambda: None, open: frozenset[str] = frozenset()
+    ) -> None:
+        self._open: Final = open
         self._prove: Final = prove
         self._tick: Final = tick
         self._known: Final[dict[int, tuple[Expr, Expr]]] = {}
@@ -100,14 +105,7 @@ class Sums:
             return body if isinstance(body, Const) else rebuilt(expr, (body,))
         if isinstance(expr, Lookup):
             values = set(expr.table.values.values())
-            if len(values) != 1:
-                told = ", ".join(map(str, sorted(values)))
-                raise Unreadable(
-                    f"the constant {expr.table.name} differs by element ({told}), so further elements are undefined. "
-                    "Give all elements the same value, or prove without --any-size",
-                    expr.at,
-                )
-            return Const(values.pop())
+            return Const(values.pop()) if len(values) == 1 and expr.table.name not in self._open else expr
         below = children(expr)
         parts = [self.normal(each) for each in below]
         return expr if all(a is b for a, b in zip(below, parts, strict=True)) else rebuilt(expr, parts)
@@ -158,6 +156,31 @@ def ghost(bound: Sequence[Symbol], atom: Expr) -> Quantified:
     used = [s for s in free_symbols(atom) if any(s is b for b in bound)]
     others = sorted((s for s in bound if not any(s is u for u in used)), key=lambda s: str(s.type))
     return Quantified("sum", (*used, *others), atom)
+
+
+def by_member(counter: Quantified) -> Obligation | None:
+    """If each summand depends only on one cell of an enum, split the counter into a count for each member.
+
+    This relates all counts over that variable, however their conditions are written.
+    """
+    cells = {key_of(part): part for part in walk(counter.body) if isinstance(part, Read)}
+    if len(cells) != 1 or any(isinstance(part, Quantified) for part in walk(counter.body)):
+        return None
+    (cell,) = cells.values()
+    if not isinstance(cell.type, EnumType):
+        return None
+    pieces = []
+    for member in map(Const, cell.type.members):
+        summand = _with_cell(counter.body, member)
+        if not isinstance(summand, Const):
+            return None
+        if summand.raw:
+            pieces.append(Piece(summand.raw, TRUE, (), counter.symbols, ite_of(same(cell, member), ONE, ZERO)))
+    return Obligation(counter.symbols, counter.body, tuple(pieces))
+
+
+def _with_cell(expr: Expr, value: Const) -> Expr:
+    return value if isinstance(expr, Read) else rebuilt(expr, [_with_cell(child, value) for child in children(expr)])
 
 
 def _over_values(expr: Quantified, symbol: Symbol) -> Expr:

@@ -1,104 +1,100 @@
-"""Finds a small part of the inductive invariant for the proof of each property."""
+"""Finds a small inductive invariant for each property, starting from the property.
+
+Each step must preserve the property, which may take some candidates. Those must be preserved in turn. A candidate that
+fails although all others are assumed is in no inductive subset, so it is dropped and the search begins again. This
+proves what Houdini proves, but never tests the many candidates that no proof asks for.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Final
 
-from model.prove.any_size.invariant import Blocking, Candidate, Keeping
-from model.prove.any_size.terms import name_of
-from model.prove.needs import all_below
+from model.prove.any_size.invariant import Blocking, Candidate, Keeping, houdini
 from model.prove.solving import Deadline
 
 
 class Support:
-    """Selects from ``holding``, which is inductive. It prefers what is already selected, then properties, then
-    lemmas."""
+    """Selects from ``holding``, the candidates that have not failed. It prefers what is already selected, and then the
+    earlier ones. ``implying`` maps a property to the `Keeping` that proves it, if that is not every step."""
 
     def __init__(self, keeping: Sequence[Keeping], holding: Sequence[Candidate], deadline: Deadline) -> None:
         self.keeping: Final = keeping
-        self.holding: Final = holding
+        self.holding: Final = list(holding)
+        self.implying: Final[dict[Candidate | str, Keeping]] = {}
         self._deadline: Final = deadline
-        self._needs: Final[dict[str | int, list[Candidate] | None]] = {}
-        self._chosen: Final[dict[int, Candidate]] = {id(c): c for c in holding if c.claim is not None}
+        self._chosen: Final[set[Candidate]] = set()
 
     def of(self, claim: str, candidates: Sequence[Candidate]) -> list[Candidate] | None:
         """The candidates that the proof of ``claim`` depends on, or None if there is no proof."""
-        parts = [c for c in candidates if c.claim == claim]
-        if any(c not in self.holding for c in parts):
-            return None
-        if parts:
-            return self.below(*parts)
-        needed = self._core(claim)
-        return None if needed is None else self.below(*needed)
+        return self._invariant(_goals(claim, candidates))
 
     @property
     def chosen(self) -> list[Candidate]:
-        """The properties, and the lemmas selected so far."""
-        return [c for c in self.holding if id(c) in self._chosen]
-
-    def fewer(self, claims: Sequence[str]) -> list[Candidate]:
-        """Drop candidates one by one, longest first, while the rest is inductive and implies ``claims``."""
-        left, again = self.chosen, True
-        while again:
-            # Dropping one candidate can make another unnecessary, so repeat.
-            again = False
-            for each in sorted((c for c in left if c.claim is None), key=lambda c: -len(name_of(c.body).text)):
-                others = [c for c in left if c is not each]
-                if self._enough(others, claims):
-                    left, again = others, True
-        return left
-
-    def _enough(self, of: Sequence[Candidate], claims: Sequence[str]) -> bool:
-        """Whether these are inductive together, and enough for ``claims``."""
-        return all(
-            not keeping.not_kept(of, of, self._deadline)
-            and all(keeping.core(claim, of, self._deadline) is not None for claim in claims)
-            for keeping in self.keeping
-        )
+        """The candidates of the proofs so far."""
+        return [c for c in self.holding if c in self._chosen]
 
     def below(self, *of: Candidate) -> list[Candidate]:
-        """These candidates and their transitive dependencies."""
-        by_id = {id(c): c for c in self.holding}
+        """These candidates, which must have a proof, and their transitive dependencies."""
+        found = self._invariant(of)
+        assert found is not None, "a proved candidate has no proof"
+        return found
 
-        def needs(each: int) -> list[int]:
-            needed = self._core(by_id[each])
-            assert needed is not None, "what is inductive together is not"
-            return [id(c) for c in needed]
+    def fewer(self, claims: Sequence[str]) -> list[Candidate]:
+        """Drop the chosen lemmas one by one, the last first, while the rest is inductive and implies ``claims``."""
+        left = self.chosen
+        goals: list[Candidate | str] = [*claims, *(c for c in left if c.claim is not None)]
+        for lemma in reversed(self.chosen):
+            if lemma.claim is None and lemma in left:
+                without = Support(self.keeping, [c for c in left if c is not lemma], self._deadline)
+                found = without._invariant(goals)
+                left = left if found is None else found
+        return left
 
-        found = all_below([id(c) for c in of], needs)
-        return [c for c in self.holding if id(c) in found]
-
-    def _core(self, goal: Candidate | str) -> list[Candidate] | None:
-        key = goal if isinstance(goal, str) else id(goal)
-        if key not in self._needs:
-            self._needs[key] = self._all_cores(goal)
-        return self._needs[key]
-
-    def _all_cores(self, goal: Candidate | str) -> list[Candidate] | None:
-        """The dependencies of ``goal`` over all steps."""
-        found: dict[int, Candidate] = {}
-        for each in self.keeping:
-            core = each.core(goal, self.chosen, self._deadline)
-            if core is None:
-                core = each.core(goal, self.holding, self._deadline)
-            if core is None:
+    def _invariant(self, goals: Sequence[Candidate | str]) -> list[Candidate] | None:
+        while all(isinstance(goal, str) or goal in self.holding for goal in goals):
+            needed = list(goals)
+            failed = self._extend(needed)
+            if isinstance(failed, str):
                 return None
-            found |= {id(c): c for c in core}
+            if failed is not None:
+                self.holding.remove(failed)
+                continue
+            found = [c for c in self.holding if c in needed]
+            # The verdict does not rest on this search. The check is cheap, because each step remembers its proofs.
+            assert houdini(self.keeping, found, self._deadline, lambda _: None) == found, "not inductive"
             self._chosen.update(found)
-        return list(found.values())
+            return found
+        return None
+
+    def _extend(self, needed: list[Candidate | str]) -> Candidate | str | None:
+        """Append what ``needed`` depends on. Return the first goal that fails, if any."""
+        for goal in needed:
+            for keeping in self._steps_of(goal):
+                preferred = [c for c in self.holding if c in needed or c in self._chosen]
+                core = keeping.core(goal, self.holding, self._deadline, preferred)
+                if core is None:
+                    return goal
+                needed.extend(c for c in core if c not in needed)
+        return None
+
+    def _steps_of(self, goal: Candidate | str) -> Sequence[Keeping]:
+        return [self.implying[goal]] if goal in self.implying else self.keeping
 
     def blocking(self, claim: str, candidates: Sequence[Candidate]) -> Blocking | None:
-        """A counterexample to induction for ``claim``, assuming it and the whole invariant."""
-        parts = [c for c in candidates if c.claim == claim]
-        goals: list[Candidate | str] = [*parts] if parts else [claim]
-        for goal in goals:
-            assumed = [*self.holding, *(c for c in parts if c not in self.holding)]
-            for each in self.keeping:
-                found = each.blocking(goal, assumed, self._deadline)
+        """A counterexample to induction for ``claim``, assuming it and every candidate that has not failed."""
+        assumed = [*self.holding, *(c for c in candidates if c.claim == claim and c not in self.holding)]
+        for goal in _goals(claim, candidates):
+            for keeping in self._steps_of(goal):
+                found = keeping.blocking(goal, assumed, self._deadline)
                 if found is not None:
                     return found
         return None
+
+
+def _goals(claim: str, candidates: Sequence[Candidate]) -> Sequence[Candidate | str]:
+    """The parts of a state invariant. The steps know any other property by its name."""
+    return [c for c in candidates if c.claim == claim] or [claim]
 
 
 __all__ = ["Support"]

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from model.language import After, Const, Expr, Ite, Location, Lookup, Op, Quantified, Read, Sort, Symbol
 from model.language.types import BOOL, INT, Type
@@ -17,6 +18,26 @@ class Unreadable(Exception):
 
     def __init__(self, message: str, at: Location | None = None) -> None:
         super().__init__(f"{at}: {message}" if at else message)
+
+
+@dataclass(eq=False)
+class Candidate:
+    """``body``, in normal form, for all ``symbols``. It is part of the property ``claim``, or else a lemma."""
+
+    symbols: tuple[Sort, ...]
+    body: Expr
+    claim: str | None = None
+    reads: frozenset[str] = field(default_factory=frozenset)
+
+
+def numbered(symbols: Iterable[Sort]) -> dict[int, tuple[type[Sort], int]]:
+    """The sort of each symbol, by uid, and how many of that sort precede it."""
+    counted: Counter[type[Sort]] = Counter()
+    found = {}
+    for symbol in symbols:
+        found[symbol.uid] = (type(symbol), counted[type(symbol)])
+        counted[type(symbol)] += 1
+    return found
 
 
 def is_const(expr: Expr, raw: int) -> bool:
@@ -188,7 +209,9 @@ def _text(expr: Expr, bound: Mapping[int, str], free: dict[int, tuple[int, Symbo
         case Lookup(table=table, indices=indices):
             return f"{table.name}[{','.join(_text(i, bound, free) for i in indices)}]"
         case Quantified(kind=kind, symbols=symbols, body=body):
-            inner = {**bound, **{s.uid: f"%{len(bound) + i}:{_sort(s)}" for i, s in enumerate(symbols)}}
+            # A symbol that is bound again keeps its name, so that no two symbols in scope share one.
+            new = [s for s in symbols if s.uid not in bound]
+            inner = {**bound, **{s.uid: f"%{len(bound) + i}:{_sort(s)}" for i, s in enumerate(new)}}
             return f"{kind}<{','.join(inner[s.uid] for s in symbols)}>({_text(body, inner, free)})"
         case Op(op=op, args=args):
             return f"({op} {' '.join(_text(a, bound, free) for a in args)})"

@@ -4,10 +4,10 @@ Suppose that the function only passes its sizes to `Machine.sort`, checks them, 
 integers split the sizes into regions, and the function takes the same path throughout a region. It is called with one
 size from each combination of regions. A comparison with a new integer splits the regions, until no call makes one. A
 size check makes no region, because a refused size is outside the family; each check is made to fail once, to confirm
-that the spec is then refused. Any other use of a size is unsupported.
+that the spec is then refused. Any other use of a size is unsupported, except inside `by_size`.
 
 Reading a sort's size from the machine is also recorded. The function is assumed to be deterministic, not to inspect the
-type or identity of a size, and not to probe for a size by catching errors.
+type or identity of a size, not to probe for a size by catching errors, and to change no Python object in `by_size`.
 """
 
 from __future__ import annotations
@@ -34,6 +34,7 @@ MAX_COMPARED: Final = 100
 
 _MAX_POINTS: Final = 100
 _MAX_ELEMENTS: Final = 10_000
+_REFUSALS: Final = (ValueError, SpecError, TypeError, AttributeError)
 _UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 
 
@@ -59,6 +60,17 @@ def points(
                 if not isinstance(call(number)[0], str):
                     where = " ".join(f"{name}={value}" for name, value in given.items())
                     raise Unreadable(f"the spec continues after a failed size check at {where}: {_UNKNOWN}")
+
+
+def open_names(build: Build, parameters: Mapping[str, Any], sizes: Iterable[str]) -> frozenset[str]:
+    """The constants and variables whose values or ranges `by_size` computes from ``sizes``."""
+    record = Record()
+    try:
+        machine = build(**{**parameters, **{name: Size(name, parameters[name], record) for name in sizes}})
+    except _REFUSALS:
+        return frozenset()  # `points` reports why
+    variables = [variable.name for variable in machine.variables if variable.is_open]
+    return frozenset([*variables, *(table.name for table in machine.tables if table.is_open)])
 
 
 def _representatives(given: int, compared: Iterable[int]) -> list[int]:
@@ -93,11 +105,11 @@ def _called(
         machine = build(**{**parameters, **{name: Size(name, value, record) for name, value in given.items()}})
         machine.parameters = {}  # those that were given, which the loader keeps
         made = read(machine.finish())
-    except (ValueError, SpecError, TypeError, AttributeError) as error:
+    except _REFUSALS as error:
         made = str(error)
     uses = record.uses + ([] if isinstance(made, str) or refused >= 0 else record.told)
     if uses:
-        raise Unreadable(f"{uses[0]}: {_UNKNOWN}")
+        raise Unreadable(f"{uses[0]}: {_UNKNOWN}. Compute a constant, a range or an excuse inside by_size")
     for (name, number), use in record.compared.items():
         compared[name].setdefault(number, use)
     return made, record.bounds

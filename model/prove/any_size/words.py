@@ -17,10 +17,12 @@ from model.prove.solving import Deadline
 
 
 class Words:
-    """The z3 sorts and functions of one machine."""
+    """The z3 sorts and functions of one machine. Nothing is known of the values of the constants in ``open``, or of the
+    ranges of its variables."""
 
-    def __init__(self, machine: Machine, deadline: Deadline | None = None) -> None:
+    def __init__(self, machine: Machine, deadline: Deadline | None = None, open: frozenset[str] = frozenset()) -> None:
         self.machine: Final = machine
+        self.open: Final = open
         self.deadline: Final = deadline or Deadline(None)
         self.terms: Final = Integers()
         self.sorts: Final = {sort: z3.DeclareSort(sort.__name__, self.terms.context) for sort in machine.sorts}
@@ -28,9 +30,13 @@ class Words:
         self._names: Final[dict[int, tuple[Expr, Name]]] = {}
         self._free: Final[dict[int, tuple[Expr, tuple[int, ...]]]] = {}
         self._called: Final[dict[int, str]] = {}
+        self.vanishing: Final[dict[tuple[object, ...], bool]] = {}
+        """Whether a universal fact makes a counter 0, for the pairs that `Ground` has asked about."""
         self.fresh: Final = itertools.count()
         self.never_negative: Callable[[Quantified], bool] = lambda _: False
         """Whether all summands of a counter are non-negative."""
+        self.split: Callable[[Quantified], Expr | None] = lambda _: None
+        """A counter as a sum of finer counters, if it is one."""
 
     def function(self, name: str, arguments: list[Formula], boolean: bool) -> Formula:
         """``name`` of ``arguments``, a number or a truth value."""

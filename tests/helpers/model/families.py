@@ -14,8 +14,8 @@ from model.strategies import machines
 
 
 def is_family(machine: Machine) -> bool:
-    """Whether it can be had at any size: no tables, no order, and all elements start alike."""
-    if machine.tables or any(d.ordered for d in machine.sorts.values()):
+    """Whether it can be had at any size: no tables, and all elements start alike."""
+    if machine.tables:
         return False
     try:
         for variable in machine.variables:

@@ -45,7 +45,7 @@ CHAPTERS: Final = (
     Chapter(
         "Parameters",
         "A parameter of a spec function has a default, and is an `int`, a `bool`, an enum or a tuple of integers.",
-        ("checked_parameters",),
+        ("checked_parameters", "by_size"),
     ),
     Chapter(
         "Sorts",

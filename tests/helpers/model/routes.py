@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import re
 import time
 from collections import Counter
@@ -120,9 +119,7 @@ class Routes:
             self.answers[f"certificate {found.answer.value}"] += 1
 
     def any_size(self) -> None:
-        family = copy.copy(self.machine)
-        family.sorts = {sort: replace(declared, ordered=False) for sort, declared in family.sorts.items()}
-        if not is_family(family):
+        if not is_family(self.machine):
             return
         build = at_size(self.machine)
         budget = Budget(self.seconds)

@@ -247,14 +247,20 @@ def different(jobs: int = 2) -> Machine:
     return m
 
 
-@pytest.mark.parametrize(
-    ("build", "why"), [(ordered, "depends on the order"), (different, "different initial values of done")]
-)
-def test_an_unsupported_construct_is_unknown_with_its_line(build: Callable[..., Machine], why: str) -> None:
-    proof = proved(build)
+def test_the_order_of_elements_is_known() -> None:
+    assert proved(ordered).outcome is Outcome.HOLDS
+
+    def in_any_order(jobs: int = 1) -> Machine:
+        return mutated(lambda: ordered(jobs), drop_guard("finish", "all_"))
+
+    assert proved(in_any_order, samples=1)["in_order"].verdict.outcome is not Outcome.HOLDS
+
+
+def test_an_unsupported_construct_is_unknown_with_its_line() -> None:
+    proof = proved(different)
     assert proof.outcome is Outcome.UNKNOWN
     for claimed in proof.claimed:
-        assert why in claimed.verdict.how
+        assert "different initial values of done" in claimed.verdict.how
         assert "test_any_size.py:" in claimed.verdict.how
 
 

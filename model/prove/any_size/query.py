@@ -1,0 +1,132 @@
+"""One question to the solver: can this step break this goal, if some candidates hold before it?"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+import z3
+
+from model.language import Quantified, Read, Sort
+from model.prove.any_size.effects import Goal, Step, in_range
+from model.prove.any_size.ground import Ground
+from model.prove.any_size.patterns import Patterns
+from model.prove.any_size.terms import Candidate, numbered
+from model.prove.any_size.wording import state_of
+from model.prove.arithmetic import Formula
+from model.prove.solving import Deadline, OutOfTime, ask, limited_work
+from model.trace import NamedState
+
+# In z3's resource units, about half a minute. Without a limit, a product of variables can keep it busy forever.
+_MAX_WORK: Final = 100_000_000
+# A proof is first sought among the earlier, simpler candidates. Each further try allows this many times more.
+_WIDENING: Final = 4
+
+
+class Query:
+    """The formulas for a ``step`` that fails one of ``goals``. With ``in_domains``, the step is assumed to be no fault.
+    If the count ``witnessed`` is positive, one of its elements is named. Raises TooLarge."""
+
+    def __init__(
+        self,
+        patterns: Patterns,
+        step: Step,
+        goals: Sequence[Goal],
+        assumed: Sequence[Candidate],
+        *,
+        in_domains: bool,
+        witnessed: Quantified | None = None,
+    ) -> None:
+        # Deadlock freedom must find the arguments of a step, so there every positive sum gets a witness.
+        self.ground: Final = Ground(patterns.words, witnesses=step.action is None and not step.is_start)
+        self._step: Final = step
+        self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
+        self._env: Final[dict[int, Formula]] = {}
+        self._model: z3.ModelRef | None = None
+        self._take_step()
+        self._fail(goals)
+        if witnessed is not None:
+            self.ground.witness(witnessed)
+        if in_domains and step.action is not None:
+            self._stay_in_domains()
+        for sort, elements in self.ground.elements.items():
+            if not elements:  # no sort is empty
+                self.ground.element(sort, f"some {sort.__name__}")
+        patterns.assume(assumed, self.ground)
+        self.ground.close()
+        self._solver: Final = z3.SimpleSolver(patterns.words.terms.context)
+        self._solver.add(*self.ground.clauses)
+
+    def _take_step(self) -> None:
+        ground = self.ground
+        for number, symbol in enumerate(self._step.symbols):
+            if isinstance(symbol, Sort):
+                self._env[symbol.uid] = ground.element(type(symbol), f"argument {number}")
+            else:
+                self._env[symbol.uid], inside = ground.words.value(symbol)
+                ground.clauses.append(inside)
+        for guard in self._step.guards:
+            ground.clauses.append(ground.truth(guard, self._env))
+        for symbols, body in self._step.known:
+            ground.holds_for_all(symbols, body, ground.words.terms.truth(True), self._env)
+
+    def _fail(self, goals: Sequence[Goal]) -> None:
+        """The goals share their failing elements, which may or may not be the step's arguments."""
+        places = dict.fromkeys(place for goal in goals for place in numbered(goal.symbols).values())
+        failing = {(sort, number): self.ground.element(sort, f"failing {number}") for sort, number in places}
+        kept = []
+        for goal in goals:
+            own = {uid: failing[place] for uid, place in numbered(goal.symbols).items()}
+            kept.append(self.ground.truth(goal.condition, self._env | own, "-"))
+        self.ground.clauses.append(z3.Not(z3.And(kept)))
+
+    def _stay_in_domains(self) -> None:
+        """A step that leaves a domain is a fault and has no successor, so successors are within the domains."""
+        words = self.ground.words
+        for variable in words.machine.variables:
+            if variable.name in self._step.written - words.open and isinstance(variable.domain, range):
+                symbols = tuple(sort(sort.__name__.lower()) for sort in variable.sorts)
+                fits = in_range(self._step.after(Read(variable, symbols)), variable.domain)
+                self.ground.holds_for_all(symbols, fits, words.terms.truth(True), self._env)
+
+    def core(self, preferred: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
+        """A minimal set of the assumed candidates that rules the failure out, or None. It has as few as it can of those
+        that are not ``preferred``. z3's own core minimisation can overflow the stack (5.4.1)."""
+        cheap = [candidate for candidate in self._literals if candidate in preferred]
+        others = [candidate for candidate in self._literals if candidate not in preferred]
+        core = self._refute([*cheap, *others], deadline)
+        if core is None:
+            return None
+        allowed = _WIDENING**2
+        while allowed < len(others):
+            if (simpler := self._refute([*cheap, *others[:allowed]], deadline)) is not None:
+                core = simpler
+                break
+            allowed *= _WIDENING
+        return self._shrink(self._shrink(core, cheap, deadline), [], deadline)
+
+    def _shrink(self, core: list[Candidate], free: Sequence[Candidate], deadline: Deadline) -> list[Candidate]:
+        """Drop from ``core`` what is not needed if ``free`` may be used instead."""
+        for dropped in reversed(core):
+            if dropped in core and dropped not in free:
+                rest = [candidate for candidate in core if candidate is not dropped and candidate not in free]
+                smaller = self._refute([*free, *rest], deadline)
+                core = core if smaller is None else smaller
+        return core
+
+    def _refute(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
+        try:
+            with limited_work(self._solver.ctx, _MAX_WORK):
+                self._model = ask(self._solver, deadline, [self._literals[candidate] for candidate in assumed])
+        except OutOfTime:
+            deadline.check()
+            return None  # z3 gave up, which proves nothing
+        if self._model is not None:
+            return None
+        used = {literal.get_id() for literal in self._solver.unsat_core()}
+        return [candidate for candidate in assumed if self._literals[candidate].get_id() in used]
+
+    def counterexample(self, deadline: Deadline) -> NamedState | None:
+        """Part of a state that satisfies the assumed candidates, and from which the step fails."""
+        self._refute(list(self._literals), deadline)
+        return None if self._model is None else state_of(self._model, self.ground, self.ground.words.machine)

@@ -1,0 +1,121 @@
+"""`by_size` hides a use of a size only where a proof does not depend on the result."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from model.language import Expr, Machine, SpecError, Variation, all_, by_size
+from model.prove.any_size import prove_any_size
+from model.prove.any_size.family import family_of
+from model.prove.any_size.terms import Unreadable
+from model.verdict import Outcome
+from tests.model.prove.any_size.test_family_uses import Job, Slot, family, spec
+
+pytestmark = pytest.mark.no_cover
+
+SIZES = {"jobs": 2, "slots": 2}
+
+LEAKS: dict[str, Callable[[Any], Any]] = {
+    "condition": lambda jobs: by_size(lambda: jobs > 40),
+    "comparison": lambda jobs: by_size(lambda: jobs * 2) > 40,
+    "arithmetic": lambda jobs: by_size(lambda: jobs * 2) // 40,
+    "length": lambda jobs: len(by_size(lambda: [0] * jobs)) > 40,
+    "iteration": lambda jobs: max(by_size(lambda: range(jobs))) > 40,
+    "member": lambda jobs: 40 in by_size(lambda: range(jobs)),
+    "attribute": lambda jobs: by_size(lambda: range(jobs)).stop > 40,
+    "nested": lambda jobs: by_size(lambda: by_size(lambda: jobs > 40)),
+}
+
+
+@pytest.mark.parametrize("leak", LEAKS)
+def test_a_result_that_decides_anything_else_ends_the_proof(leak: str) -> None:
+    with pytest.raises(Unreadable, match=r"by_size, which depends on jobs, is .*test_by_size\.py:\d+"):
+        family(lambda jobs: 2 if LEAKS[leak](jobs) else 1)
+
+
+def test_excuses_may_depend_on_a_size() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        m = spec(jobs, slots)
+        cells = by_size(lambda: jobs * slots)
+        by_size(lambda: m.excuse("up", unless=cells > 3))
+        return m.excuse("low", unless=by_size(lambda: jobs > slots))
+
+    assert [build(jobs, 2).actions[0].must_fire for jobs in (1, 2)] == [False, True]
+    assert prove_any_size(build, SIZES).outcome is Outcome.HOLDS
+
+
+CHANGES: dict[str, Callable[[Variation], object]] = {
+    "drop_guard": lambda new: new.drop_guard("up", "most"),
+    "replace_write": lambda new: new.replace_write("up", "x", lambda: 2),
+    "change_variable": lambda new: new.change_variable("x", init=2),
+    "remove": lambda new: new.remove("low"),
+    "variable": lambda new: new.scalar("y", bool, init=False),
+}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_no_other_change_is_allowed_inside(change: str) -> None:
+    new = Variation(spec(2, 2))
+    with pytest.raises(SpecError, match="inside by_size"):
+        by_size(lambda: CHANGES[change](new))
+
+
+def test_an_error_inside_does_not_hide_larger_sizes() -> None:
+    def refuse_small(jobs: int) -> None:
+        if jobs < 40:
+            raise ValueError("too few")
+
+    def most(jobs: int) -> int:
+        if jobs <= 10:
+            return 1
+        by_size(lambda: refuse_small(jobs))
+        return 2
+
+    with pytest.raises(Unreadable, match="jobs is compared"):
+        family(most)
+
+
+def test_constants_and_ranges_that_change_only_at_large_sizes_are_not_trusted() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        m = spec(jobs, slots)
+        weight = m.constant("weight", Job, by_size(lambda: 1 + jobs // 40))
+        level = m.scalar("level", by_size(lambda: range(2 - jobs // 40)), init=0)
+
+        @m.action
+        def rise() -> None:
+            level.next = 1
+
+        @m.always
+        def light() -> Expr:
+            return all_(weight[j] <= 1 for j in Job)
+
+        return m
+
+    proof = prove_any_size(build, SIZES)
+    unknown = {verdict.name for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS}
+    assert unknown == {"light", "values_in_range"}
+
+
+def test_a_range_that_is_read_back_ends_the_proof() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        m = spec(jobs, slots)
+        level = m.scalar("level", by_size(lambda: range(2 + jobs // 40)), init=0)
+        m.scalar("copy", level.domain, init=0)
+        return m
+
+    with pytest.raises(Unreadable, match="cannot trace"):
+        family_of(build, SIZES)
+
+
+def test_a_size_that_the_spec_limits_to_two_may_stay_fixed() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        if slots > 2:
+            raise ValueError("one or two slots")
+        m = spec(jobs, slots)
+        m.constant("share", Slot, 2 // slots)
+        return m
+
+    assert family_of(build, SIZES).sizes == {"jobs": ("Job",)}
