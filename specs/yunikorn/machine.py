@@ -95,7 +95,7 @@ def yunikorn_seed(
     for quota blocks those behind it. Raises ValueError for invalid sizes.
     """
     checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
-    document = design(apps, checked.sizes, nodes, checked.capacities, quota, policy)
+    document = design(apps, size, nodes, capacity, quota, policy)
     m = document if reject_fair else variations.fair_accepts_gangs(document)
     if checked.hierarchy:
         m = variations.two_leaves(m, leaf_quota)

@@ -6,6 +6,7 @@ import enum
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from model.language import by_size
 from specs._support.parameters import check_size
 
 MAX_APPS = 16
@@ -117,11 +118,11 @@ def scope(
             f"leaf_quota requires queues=two_leaves; with one leaf, quota is the leaf's; found {leaf_quota}"
         )
     return Scope(
-        _each("size", size, apps, "application"),
-        _each("capacity", capacity, nodes, "node"),
+        by_size(lambda: _each("size", size, apps, "application")),
+        by_size(lambda: _each("capacity", capacity, nodes, "node")),
         quota,
-        (leaf_quota or quota,) * apps,
-        tuple(i % 2 if hierarchy else 0 for i in range(apps)),
+        by_size(lambda: (leaf_quota or quota,) * apps),
+        by_size(lambda: tuple(i % 2 if hierarchy else 0 for i in range(apps))),
         hierarchy,
     )
 

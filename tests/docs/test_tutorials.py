@@ -24,7 +24,10 @@ def steps() -> dict[str, list[Command | File]]:
 
 # The text around the outputs relies on these, so updated outputs must keep them.
 PROMISED = {
-    "gangproof check yunikorn --only": "HOLDS: no_partial_gang_runs, quota_never_exceeded",
+    "gangproof check yunikorn --scopes": "HOLDS",
+    "gangproof check my_design.py:design": "HOLDS: no_partial_gang_runs, quota_never_exceeded",
+    "head -n 3 proof.txt": "for any number of App (apps) and Node (nodes)",
+    "gangproof check yunikorn quota=3 --only": "HOLDS: no_partial_gang_runs, quota_never_exceeded",
     "gangproof check yunikorn queues=two_leaves --html": "VIOLATED: no_starving_gangs, shortest trace 6 steps",
     "gangproof check yunikorn queues=two_leaves gate=reserves": "HOLDS: every property",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",

@@ -1,0 +1,65 @@
+"""The designs, and users' variations of them, have proofs for any size. The first tutorial proves an edited copy."""
+
+from __future__ import annotations
+
+import importlib
+from typing import Any
+
+import pytest
+
+import gangproof
+from model.language import Machine, count_
+from model.verdict import Outcome
+from specs.yunikorn.design import design
+
+pytestmark = [pytest.mark.slow, pytest.mark.no_cover]
+
+INVARIANTS = ("no_partial_gang_runs", "quota_never_exceeded", "node_capacity")
+
+PROVED = {
+    "yunikorn": ((*INVARIANTS, "gangs_start_whole"), {"apps", "nodes"}),
+    "kubernetes": (("decision_is_atomic", "gangs_run_and_leave_whole", "node_capacity"), {"groups", "nodes"}),
+    "volcano": (("no_partial_gang_is_bound", "cluster_capacity"), {"namespaces", "jobs"}),
+    "ray": (("queued_within_maximum", "maximum_is_enforced"), {"instances"}),
+}
+
+
+def assert_proved(spec: Any, properties: tuple[str, ...], sizes: set[str], **parameters: Any) -> None:
+    proof = gangproof.prove(spec, any_size=True, properties=properties, **parameters)
+    assert [verdict.how for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS] == []
+    assert proof.any_size is not None
+    assert {name for names in proof.any_size.sorts.values() for name in names} == sizes
+
+
+@pytest.mark.parametrize("name", PROVED)
+def test_a_design_keeps_its_gangs_and_limits(name: str) -> None:
+    assert_proved(importlib.import_module(f"specs.{name}.design").design, *PROVED[name])
+
+
+def test_gangs_of_unequal_sizes_are_proved_for_any_number_of_nodes() -> None:
+    assert_proved(design, INVARIANTS, {"nodes"}, size=(2, 3))
+
+
+def test_a_variation_of_the_bundled_name_is_proved() -> None:
+    def daemons(**sizes: Any) -> Machine:
+        new = gangproof.vary("yunikorn", **sizes)
+        s = new.state
+        new.replace_helper("has_room", lambda n: s.used(n) + 1 < s.capacity[n])
+        return new.drop_guard("placeholder_timeout", "timer_is_slow")
+
+    assert_proved(daemons, INVARIANTS, {"apps", "nodes"}, capacity=3, quota=3)
+
+
+def test_a_variation_that_fails_only_with_four_nodes_is_not_proved() -> None:
+    def hasty(**sizes: Any) -> Machine:
+        new = gangproof.vary(design(**sizes))
+        s = new.state
+        return new.replace_guard(
+            "replace", "is_reserved", lambda old: old | (count_(s.has_room(n) for n in s.Node) > 3)
+        )
+
+    name = "no_partial_gang_runs"
+    assert gangproof.check(hasty, apps=1, nodes=4)[name].outcome is Outcome.VIOLATED
+    proof = gangproof.prove(hasty, any_size=True, properties=[name])
+    assert proof.outcome is Outcome.UNKNOWN
+    assert proof[name].blocked is not None
