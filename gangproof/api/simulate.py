@@ -39,12 +39,14 @@ from reference.framework.registry import is_external
 from reference.schedulers.packing.heuristic import HeuristicScheduler
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.caveats import run_caveats
+from reference.simulation.default_quota import needs_default_quota
 from reference.simulation.impossible import impossible_jobs
 from reference.simulation.job_table import job_rows
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler
+from reference.simulation.schedulers.dynamics import DynamicsScheduler
 from reference.simulation.settings_file import SettingsFile
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
 from reference.simulation.templates import Templates, WorkloadKind, split_kind
@@ -295,6 +297,8 @@ def _start_policy(
     ):
         flags = {"strict": choice.strict, "release_ms": given.release_ms, "options": choice.options}
         scheduler = make(policy, reduced, choice.order, **flags)  # type: ignore[arg-type]
+        if needs_default_quota(reduced, chosen.name):
+            scheduler = _quickest(scheduler, _without_waiting(reduced), workload)
         return _Start(reduced, reduced, workload, scheduler, [*caveats, *_adapter_caveats(reduced, policy)], dropped)
     analysis = Analysis(reduced if is_live else _without_waiting(reduced), *in_model)
     if policy == default_policy(reduced) and not options:
@@ -309,7 +313,17 @@ def _start_policy(
         raise InputError(what, "batch work in the cluster, or a trace", where="trace")
     caveats += _assumptions(start, chosen, given)
     workload = replace(workload, jobs=(*start.jobs, *workload.jobs))
-    return _Start(reduced, start.cluster, workload, start.scheduler, caveats, dropped)
+    scheduler = start.scheduler if options else _quickest(start.scheduler, analysis.cluster, workload)
+    return _Start(reduced, start.cluster, workload, scheduler, caveats, dropped)
+
+
+def _quickest(scheduler: OnlineScheduler, cluster: Cluster, workload: Workload) -> OnlineScheduler:
+    """Put Kueue's adapter in front of its transition model."""
+    if not isinstance(scheduler, DynamicsScheduler) or scheduler.name != "kueue" or is_external(scheduler.name):
+        return scheduler
+    from gangproof.systems.kueue.simulation import with_adapter  # other policies start faster without it
+
+    return with_adapter(scheduler, cluster, workload)
 
 
 def _caveats(cluster: Cluster, dropped: Sequence[str], more: Sequence[Caveat] = (), *, has_gangs: bool) -> list[Caveat]:

@@ -6,7 +6,7 @@ admit every gang at once, whose pods would then hold the nodes piecemeal. So its
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -85,9 +85,7 @@ class KueueWithDefaultQuota(Scheduler):
     def _follow_nodes(self, nodes: tuple[Node, ...]) -> None:
         if nodes is self._nodes or (sizes := [(node.name, node.available) for node in nodes]) == self._sizes:
             return
-        usable = [node for node in nodes if node.schedulable]
-        capacity = total(node.available for node in usable)
-        self._capacity = capacity if all(PODS in node.capacity for node in usable) else capacity.without_pods()
+        self._capacity = capacity_of(nodes)
         self._nodes, self._sizes, self._fits, self._holders, self._settled = nodes, sizes, {}, {}, None
 
     def _with_quota(self, cluster: Cluster) -> Cluster:
@@ -118,9 +116,20 @@ class KueueWithDefaultQuota(Scheduler):
     def _may_fit(self, group: TaskGroup) -> bool:
         fits = self._fits.get(group)
         if fits is None:
-            room = sum(_room(node, group) for node in self._nodes if node.admits(group.constraints))
-            fits = self._fits[group] = room >= group.min_member
+            fits = self._fits[group] = fits_empty_nodes(self._nodes, group)
         return fits
+
+
+def capacity_of(nodes: Iterable[Node]) -> Resources:
+    """Return the default quota."""
+    usable = [node for node in nodes if node.schedulable]
+    capacity = total(node.available for node in usable)
+    return capacity if all(PODS in node.capacity for node in usable) else capacity.without_pods()
+
+
+def fits_empty_nodes(nodes: Iterable[Node], group: TaskGroup) -> bool:
+    """Return whether the nodes can hold the minimum of a task group."""
+    return sum(_room(node, group) for node in nodes if node.admits(group.constraints)) >= group.min_member
 
 
 def _room(node: Node, group: TaskGroup) -> int:

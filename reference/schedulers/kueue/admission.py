@@ -33,6 +33,13 @@ class Changes:
     has_loops: bool
 
 
+def shape_of(workload: WorkloadState) -> Hashable:
+    """Return a value that is equal for waiting Workloads that get the same nomination."""
+    spec = workload.queue.spec
+    is_by_age = _BY_AGE in (spec.within_cluster_queue, spec.reclaim_within_cohort)
+    return workload.queue, workload.priority, is_by_age and workload.created, workload.spec.pod_sets
+
+
 class Admission:
     """One run. ``preemptors`` has the first preemptor of each victim, or None if it was not preempted in this run.
 
@@ -45,7 +52,7 @@ class Admission:
         """The admissions of this run. A victim can appear again."""
         self.blocked: WorkloadState | None = None
         """The Workload at which the limit stopped the run."""
-        self.workloads = {each.name: each for each in state.holders()}
+        self.workloads: dict[str, WorkloadState] = {}
         self.lines: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self.preemptors: dict[WorkloadState, WorkloadState | None] = {}
         self.released: set[str] = set()
@@ -65,13 +72,18 @@ class Admission:
         self._visited: dict[Hashable, int] = {}
         """For states of cohorts, the length of ``_preemptions`` at the first visit."""
         self._shapes: dict[Hashable, int] = {}
+        self._fill(waiting)
+        self._nominated = {each.queue: each for each in self.workloads.values() if each.spec.is_nominated}
+
+    def _fill(self, waiting: Iterable[Workload]) -> None:
+        """Track all Workloads, and put the waiting ones into their lines."""
+        self.workloads.update((holder.name, holder) for holder in self.state.holders())
         for spec in waiting:
-            workload = self.workloads[spec.name] = state.track(spec)
+            workload = self.workloads[spec.name] = self.state.track(spec)
             if self._prepare(workload):
                 self.lines[workload.queue].append(workload)
         for line in self.lines.values():
             line.sort(key=lambda each: each.rank)
-        self._nominated = {each.queue: each for each in self.workloads.values() if each.spec.is_nominated}
 
     def run(self) -> None:
         """Admit and evict until nothing changes."""
@@ -118,11 +130,8 @@ class Admission:
 
     def _prepare(self, workload: WorkloadState) -> bool:
         """Give a waiting Workload its shape, and return whether it is in a queue."""
-        spec = workload.queue.spec
-        is_by_age = _BY_AGE in (spec.within_cluster_queue, spec.reclaim_within_cohort)
-        key = workload.queue, workload.priority, is_by_age and workload.created, workload.spec.pod_sets
-        workload.shape = self._shapes.setdefault(key, len(self._shapes))
-        return spec.active and workload.spec.is_queued
+        workload.shape = self._shapes.setdefault(shape_of(workload), len(self._shapes))
+        return workload.queue.spec.active and workload.spec.is_queued
 
     def _enqueue(self, workload: WorkloadState) -> None:
         if self._prepare(workload):
@@ -130,6 +139,8 @@ class Admission:
 
     def _release(self) -> list[QuotaNode]:
         """Requeue the evicted Workloads, and return the roots of their cohorts."""
+        if not any(holder.is_evicted for queue in self.state.admitted.values() for holder in queue.values()):
+            return []  # the usual case, which needs no sorting
         victims = [each for each in self.state.holders() if each.is_evicted]
         for each in victims:
             self._nominations.clear()

@@ -1,0 +1,105 @@
+"""Kueue's simulation adapter has the events of the transition model."""
+
+import random
+
+import pytest
+
+from gangproof.systems import scheduler_of
+from gangproof.systems.kueue.simulation import KueueAdapter, with_adapter
+from reference.cluster import Application, Resources, TaskGroup
+from reference.dynamics import Model
+from reference.manifests import System
+from reference.simulation.engine import simulate
+from reference.simulation.schedulers.dynamics import DynamicsScheduler
+from reference.simulation.settings import Settings
+from reference.simulation.workload import Job, Workload
+from tests.helpers.gangproof.claim_objects import machine
+from tests.helpers.gangproof.generated_clusters import KUEUE, running
+from tests.helpers.gangproof.review_objects import obj
+from tests.helpers.gangproof.sample_clusters import read
+
+PREEMPTION = (
+    {"withinClusterQueue": "LowerPriority"},
+    {"withinClusterQueue": "LowerOrNewerEqualPriority", "reclaimWithinCohort": "LowerPriority"},
+    {"reclaimWithinCohort": "Any"},
+    {"reclaimWithinCohort": "Any", "borrowWithinCohort": {"policy": "LowerPriority"}},
+)
+CONFIGURATIONS = (
+    "",
+    "",
+    "fairSharing: {preemptionStrategies: [LessThanOrEqualToFinalShare]}",
+    "waitForPodsReady: {timeout: 20s}",
+    "waitForPodsReady: {timeout: 10m, blockAdmission: true}",
+)
+
+
+def random_cluster(rng):
+    objects = [machine(f"n{number}", "ab"[number % 2], rng.choice([6, 8, 16])) for number in range(rng.randint(2, 5))]
+    if rng.random() < 0.15:
+        return read(objects, None)
+    if rng.random() < 0.2:
+        objects += running("kubernetes", "web", "n0", 1, owner="ReplicaSet")
+    zones = rng.choice(["a", "ab"])
+    for zone in zones:
+        labels = {"topology.kubernetes.io/zone": zone} if zones == "ab" else {}
+        objects.append(obj(KUEUE, "ResourceFlavor", zone, spec={"nodeLabels": labels}))
+    preempts = rng.random() < 0.5
+    for number in range(rng.randint(1, 3)):
+        flavors = [{"name": zone, "resources": [{"name": "cpu", "nominalQuota": rng.randint(3, 9)}]} for zone in zones]
+        spec = {
+            "namespaceSelector": {},
+            "cohortName": rng.choice(["one", "one", "two"]),
+            "queueingStrategy": rng.choice(["BestEffortFIFO"] * 3 + ["StrictFIFO"]),
+            "flavorFungibility": {"whenCanBorrow": rng.choice(["MayStopSearch", "TryNextFlavor"])},
+            "preemption": rng.choice(PREEMPTION) if preempts else {},
+            "resourceGroups": [{"coveredResources": ["cpu"], "flavors": flavors}],
+        }
+        objects.append(obj(KUEUE, "ClusterQueue", f"q{number}", spec=spec))
+    text = f"apiVersion: config.{KUEUE}\nkind: Configuration\n{rng.choice(CONFIGURATIONS)}\n"
+    objects.append(obj("v1", "ConfigMap", "kueue-manager-config", data={"controller_manager_config.yaml": text}))
+    return read(objects, System.KUEUE)
+
+
+def random_jobs(rng, cluster):
+    leaves = [queue.name for queue in cluster.queues.leaves() if not cluster.settings.kueue or ".q" in queue.name]
+    for number in range(25):
+        sizes = [(rng.randint(1, 3), rng.choice([500, 1000, 2000])) for _ in range(rng.choice([1, 1, 2]))]
+        groups = tuple(TaskGroup("wa"[i], count, Resources({"vcore": cpu})) for i, (count, cpu) in enumerate(sizes))
+        gang = Application(f"j{number}", rng.choice(leaves), groups, priority=rng.choice([0, 0, 5]))
+        yield Job(gang, rng.randint(0, 30) * 2000, tuple(rng.randint(1, 30) * 2000 for _ in groups))
+
+
+def compare(seed):
+    """Return the events of the model, those with the adapter, and whether the adapter ran to the end."""
+    rng = random.Random(seed)
+    cluster = random_cluster(rng)
+    workload = Workload(tuple(random_jobs(rng, cluster)))
+    settings = Settings(
+        seed,
+        pod_mtbf_ms=rng.choice([None, 300_000]),
+        node_mtbf_ms=None if cluster.foreign else rng.choice([None, None, 300_000]),
+        node_repair_ms=20_000,
+        patience_ms=100_000,
+        resume=rng.random() < 0.5,
+    )
+    model, spare = (DynamicsScheduler(Model(cluster, scheduler_of("kueue", None))) for _ in range(2))
+    quick = with_adapter(spare, cluster, workload)
+    expected, found = (list(simulate(cluster, workload, scheduler, settings).log) for scheduler in (model, quick))
+    return expected, found, isinstance(quick.active, KueueAdapter)
+
+
+@pytest.mark.parametrize(
+    "seeds",
+    [
+        range(5),
+        pytest.param(range(5, 35), marks=pytest.mark.extended),
+        pytest.param(range(35, 400), marks=pytest.mark.slow),
+    ],
+)
+def test_the_adapter_has_the_events_of_the_model(seeds):
+    completed = 0
+    for seed in seeds:
+        expected, found, is_complete = compare(seed)
+        assert found == expected, seed
+        completed += is_complete
+    assert completed > len(seeds) / 2
