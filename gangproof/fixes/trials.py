@@ -374,6 +374,8 @@ class Trials:
         found = next(iter(lasting(after.cluster, [after.result(question)], time_limit=self._seconds)), None)
         if found is None or found.verdict is not Verdict.HOLDS:
             return replace(fix, lasting=found)
+        if question is Question.NEVER_STARTS and trial.policies and not fix.provided:  # they may refuse new gangs
+            return replace(fix, lasting=Result(question, Verdict.UNKNOWN, trial.policies[0].text))
         if deleted := sorted({name for each in trial.plan.changes for name in each.deletes}):
             text = f"the fix deletes {sample(deleted)}, and another such gang may bring the problem back"
             return replace(fix, lasting=Result(question, Verdict.UNKNOWN, text))

@@ -29,7 +29,7 @@ POLICY_RESOURCES: Final = {f"{name}.{POLICY_GROUP}": kind for kind in POLICY_KIN
 """Each kind by the names under which a snapshot records that it could not discover or list it."""
 _MAY_APPLY: Final = " may apply to workloads, and "
 _MAX_NAMED: Final = 8
-"""A caveat is one sentence. The warnings name every policy."""
+"""A caveat is one sentence, and a cluster can have hundreds of policies."""
 
 
 class _Policy:
@@ -85,8 +85,8 @@ def note_policies(contents: Contents, cluster: Cluster) -> None:
         for (_, effects), matching in by_effects.items():
             affected.setdefault((tuple(matching), effects), []).extend(names)
     contents.notices.caveats.update(dict.fromkeys(_caveats(affected, len(gangs))))
-    for policy in dict.fromkeys(policy for matching, _ in affected for policy in matching):
-        contents.notices.add_general(_text([policy]), policy.source.document.file)
+    for named, _ in affected:
+        contents.notices.add_general(_text(named), named[0].source.document.file)
 
 
 def policies_named_in(caveat: Caveat) -> str:
