@@ -103,8 +103,11 @@ def _made(core: Core, name: str, a: str, where: Sequence[str]) -> None:
                 raise Divergence(f"the core marks {len(record.releases)} placeholders")
         case "confirm_release":
             _is(core.confirm_release(a, _marked(core, a, where[0], parked=False)), Outcome.REMOVED)
-        case _:
+        case "confirm_on_same_node" | "confirm_on_other_node" | "confirm_unschedulable":
             _confirm_replacement(core, name, a, where)
+        case _:
+            advice = "add it to specs/yunikorn/conformance/replayer.py"
+            raise ValueError(f"{name} is not an action that this replayer supports; {advice}")
 
 
 def _confirm_replacement(core: Core, name: str, a: str, where: Sequence[str]) -> None:
