@@ -1,8 +1,4 @@
-"""What a variation has changed in the Python code of a spec: its helpers and its enums.
-
-Bodies refer to a helper through closures, modules and classes, which other machines share. So nothing is rebound. While
-a body of the variation runs, the helper's own code is exchanged for a call of its replacement.
-"""
+"""What a variation has changed in the Python code of a spec: its helpers and its enums."""
 
 from __future__ import annotations
 
@@ -10,13 +6,16 @@ import contextlib
 import enum
 import functools
 import inspect
+from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass, field
-from types import CodeType, FunctionType, MethodType
-from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias
+from types import FunctionType, GeneratorType, MethodType
+from typing import TYPE_CHECKING, Any, NoReturn
 
-from model.language.errors import SpecError, where
+from model.language.environments import Environment
+from model.language.errors import SpecError, definition, where
+from model.language.redirection import BORROWING, copy_of, redirected
 from model.language.types import WIDER_ENUMS
 
 if TYPE_CHECKING:
@@ -24,9 +23,6 @@ if TYPE_CHECKING:
 
 OLD = "old"
 """The parameter by which a replacement gets what it replaces."""
-
-Copies: TypeAlias = Mapping[FunctionType, FunctionType]
-"""For each helper, a copy that runs its own code while the helper is redirected."""
 
 _MAX_DEPTH = 30  # enough for a helper that recurses over Python values, and far below Python's own limit
 
@@ -38,10 +34,16 @@ class Replacement:
     helper: FunctionType
     is_method: bool
     signature: inspect.Signature
+    defaults: Mapping[str, object]
+    """The defaults that ``function`` and the earlier replacements give to the helper's parameters."""
     function: FunctionType
-    wanted: tuple[str, ...]
-    """The parameters of ``function``."""
+    own_signature: inspect.Signature
     earlier: Replacement | FunctionType
+    environment: Environment
+
+    def environments(self) -> list[Environment]:
+        """Return its own environment, and those of the replacements before it."""
+        return [self.environment, *(self.earlier.environments() if isinstance(self.earlier, Replacement) else ())]
 
 
 @dataclass(frozen=True)
@@ -57,14 +59,24 @@ class Amendments:
     def with_helper(self, helper: FunctionType | MethodType, function: FunctionType) -> Amendments:
         """Return these amendments, and ``function`` in place of ``helper``."""
         plain = plain_function(helper)
-        wanted = parameters_among(function, [*inspect.signature(helper).parameters, OLD], plain.__name__)
+        with BORROWING:  # another thread may have redirected the helper
+            signature = inspect.signature(plain)
+            own = inspect.signature(function)
+            wanted = parameters_among(function, [*inspect.signature(helper).parameters, OLD], plain.__name__)
+        earlier = self.helpers.get(plain)
+        defaults = {} if earlier is None else dict(earlier.defaults)
+        for name in wanted:
+            if name in signature.parameters and own.parameters[name].default is not own.empty:
+                defaults[name] = own.parameters[name].default
         replacement = Replacement(
             helper=plain,
             is_method=plain is not helper,
-            signature=inspect.signature(plain),
-            function=_named(function, plain.__name__),
-            wanted=wanted,
-            earlier=self.helpers.get(plain) or _named(plain, f"{OLD}_{plain.__name__}"),
+            signature=signature,
+            defaults=defaults,
+            function=copy_of(function, plain.__name__),
+            own_signature=own,
+            earlier=earlier or copy_of(plain, f"{OLD}_{plain.__name__}"),
+            environment=Environment(function),
         )
         return Amendments({**self.helpers, plain: replacement}, self.enums)
 
@@ -92,18 +104,6 @@ def parameters_among(function: FunctionType, known: list[str], owner: str) -> tu
     return tuple(wanted)
 
 
-def _named(function: FunctionType, name: str) -> FunctionType:
-    """Return a copy of ``function`` that listings show as ``name``."""
-    return copy_of(function, function.__code__.replace(co_name=name))
-
-
-def copy_of(function: FunctionType, code: CodeType) -> FunctionType:
-    """Return a function that runs ``code`` with the names and defaults of ``function``."""
-    other = FunctionType(code, function.__globals__, code.co_name, function.__defaults__, function.__closure__)
-    other.__kwdefaults__ = function.__kwdefaults__
-    return other
-
-
 @dataclass
 class Amending:
     """The bodies that run now belong to ``machine``, even if they were written for one of its bases."""
@@ -111,10 +111,8 @@ class Amending:
     machine: Machine
     amendments: Amendments
     is_rerun: bool
-    targets: dict[FunctionType, Replacement | FunctionType] = field(default_factory=dict)
-    """Where the calls of each replaced or watched helper go."""
     called: set[FunctionType] = field(default_factory=set)
-    """Those of these helpers that have been called."""
+    """The replaced helpers that have been called."""
     arguments: list[object] = field(default_factory=list)
     """What the running body has passed to those helpers. A replacement need not use it."""
     depth: int = 0
@@ -138,16 +136,10 @@ def reader(machine: Machine) -> Machine:
 
 
 @contextlib.contextmanager
-def amending(
-    machine: Machine, rerun_with: Amendments | None = None, watched: Copies | None = None
-) -> Iterator[Amending]:
-    """Read new bodies with the amendments of ``machine``, or read its old bodies again with other amendments.
-
-    The result also notes the calls of the ``watched`` helpers.
-    """
+def amending(machine: Machine, rerun_with: Amendments | None = None) -> Iterator[Amending]:
+    """Read new bodies with the amendments of ``machine``, or read its old bodies again with other amendments."""
     amendments = machine._amendments if rerun_with is None else rerun_with
     current = Amending(machine, amendments, is_rerun=rerun_with is not None)
-    current.targets = {**(watched or {}), **amendments.helpers}
     token = AMENDING.set(current)
     enums_token = WIDER_ENUMS.set(current.amendments.enums)
     try:
@@ -173,50 +165,20 @@ def unamended() -> Iterator[None]:
 def redirected_helpers() -> Iterator[list[object]]:
     """Send the calls of replaced helpers to their replacements. The list collects their arguments."""
     current = AMENDING.get()
-    if current is None:
+    if current is None or not current.amendments.helpers:
         yield []
         return
-    codes = {helper: helper.__code__ for helper in current.targets}
     current.arguments = []
-    try:
-        for helper, code in codes.items():
-            helper.__code__ = _redirection(helper, len(code.co_freevars))
+    with redirected(current.amendments.helpers, _dispatch):
         yield current.arguments
-    finally:
-        for helper, code in codes.items():
-            helper.__code__ = code
-
-
-@functools.lru_cache(maxsize=1_000)
-def _redirection(helper: FunctionType, captured: int) -> CodeType:
-    """Return code that passes its arguments to `_dispatch` for ``helper``."""
-    template = _template(captured)
-    dispatch = functools.partial(_dispatch, helper)
-    return template.replace(co_consts=tuple(dispatch if each is ... else each for each in template.co_consts))
-
-
-@functools.cache
-def _template(captured: int) -> CodeType:
-    """Python requires the new code of a function to capture as many variables as the old."""
-    names = "".join(f"name{number}, " for number in range(captured))
-    source = (
-        f"def outer({names}):\n"
-        "    def redirection(*arguments, **keywords):\n"
-        "        dispatch = ...\n"
-        "        return dispatch(arguments, keywords)\n"
-        f"        return ({names})\n"
-    )
-    outer = next(each for each in compile(source, __file__, "exec").co_consts if isinstance(each, CodeType))
-    return next(each for each in outer.co_consts if isinstance(each, CodeType))
 
 
 def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> object:
     current = AMENDING.get()
-    assert current is not None
+    if current is None or helper not in current.amendments.helpers:  # a call in another thread
+        return copy_of(helper)(*arguments, **keywords)
     current.called.add(helper)
-    target = current.targets[helper]
-    if isinstance(target, FunctionType):
-        return target(*arguments, **keywords)
+    target = current.amendments.helpers[helper]
     if current.depth > _MAX_DEPTH:
         name = helper.__name__
         raise SpecError(f"the replacement of {name} calls itself; take a parameter {OLD}, and call {OLD}(...)", where())
@@ -231,11 +193,28 @@ def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[s
 def _call(target: Replacement | FunctionType, /, *arguments: Any, **keywords: Any) -> object:
     if isinstance(target, FunctionType):
         return target(*arguments, **keywords)
-    bound = target.signature.bind(*arguments, **keywords)
-    bound.apply_defaults()
+    given = target.signature.bind_partial(*arguments, **keywords)
+    given.arguments = OrderedDict({**target.defaults, **given.arguments})
+    given.apply_defaults()
+    for name in target.signature.parameters.keys() - given.arguments.keys():
+        raise SpecError(f"{target.helper.__name__} needs the argument {name}", where())
     owner = arguments[:1] if target.is_method else ()
-    known = {**bound.arguments, OLD: _Old(functools.partial(_call, target.earlier, *owner))}
-    return target.function(**{name: known[name] for name in target.wanted})
+    known = OrderedDict({OLD: _Old(functools.partial(_call, target.earlier, *owner)), **given.arguments})
+    call = inspect.BoundArguments(target.own_signature, known)
+    call.apply_defaults()  # which also drops the arguments that the function does not take
+
+    # A replacement keeps the values of its names. If it has not used them yet, the new ones may be meant.
+    rebound = target.environment.rebound()
+    if not rebound or target.environment.has_run:
+        result = target.environment.run(lambda: target.function(*call.args, **call.kwargs))
+        if not rebound or not isinstance(result, GeneratorType | FunctionType):  # these read their names later
+            return result
+    name = rebound[0].name
+    raise SpecError(
+        f"the replacement of {target.helper.__name__} reads {name}, which has changed since replace_helper; "
+        f"set it before, or give the replacement a parameter {name}={name}",
+        definition(target.function.__code__),
+    )
 
 
 class _Old:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from model.language.definitions import Definition
+from model.language.environments import Rerun
 from model.language.errors import Location, standing_at
 from model.language.expressions import Expr, Symbol
 from model.language.sorts import Sort
@@ -59,7 +60,7 @@ class Action:
     """Whether the verdict is VACUOUS if no reachable state enables it."""
     later_stages: tuple[Stage, ...] = ()
     """All stages but the first, in the order of the source."""
-    rerun: Callable[[], Action] | None = field(default=None, repr=False)
+    rerun: Rerun[Action] | None = field(default=None, repr=False)
     """Records it again; see `rerunning`."""
 
     @property

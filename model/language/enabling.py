@@ -33,7 +33,20 @@ def enabled(action: Action, arguments: Sequence[object]) -> Expr:
     expected = action.parameters if arguments else ()
     if len(given) != len(arguments) or [a.type for a in given] != [p.type for p in expected]:
         raise SpecError(f"enabled({action.name}): expected ({', '.join(map(repr, action.parameters))})", where())
-    by: dict[int, Expr] = {p.uid: a for p, a in zip(expected, given, strict=True)}
+    return _enabled(action, expected, given)
+
+
+def enabled_again(action: Action, before: Enabled) -> Expr:
+    """``before`` for the ``action`` that has replaced its own. Parameters added at the end take any value."""
+    old = before.actions[0].parameters[: len(before.arguments)]
+    first = action.parameters[: len(old)]
+    if [(one.name, one.type) for one in first] == [(one.name, one.type) for one in old]:
+        return _enabled(action, first, before.arguments)
+    return enabled(action, before.arguments)
+
+
+def _enabled(action: Action, parameters: Sequence[Symbol], given: Sequence[Symbol]) -> Expr:
+    by: dict[int, Expr] = {p.uid: a for p, a in zip(parameters, given, strict=True)}
     open_symbols = tuple(s for s in action.symbols if s.uid not in by)
     guard = substitute(action.guard, by)
     _note_reads(guard)

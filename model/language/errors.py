@@ -75,6 +75,17 @@ def nodes_at(at: Location) -> list[ast.expr | ast.stmt]:
     return [node for node in nodes if node.lineno <= at.line <= (node.end_lineno or node.lineno)]
 
 
+def is_diagnostic(at: Location, *others: type[ast.stmt]) -> bool:
+    """Return whether the line belongs to a ``print`` or ``raise`` statement, or to one of the kinds ``others``."""
+    for node in nodes_at(at):
+        match node:
+            case ast.Raise() | ast.Expr(value=ast.Call(func=ast.Name(id="print"))):
+                return True
+            case _ if isinstance(node, others):
+                return True
+    return False
+
+
 def precedence_hint(at: Location | None) -> str:
     """Return advice to append to an error if its line is like ``a == b & c < d``, and otherwise nothing."""
     for node in nodes_at(at) if at else ():
@@ -122,22 +133,22 @@ def spec_line(frame: FrameType) -> Location:
     return line_of(found or frame)
 
 
-_standing: list[Location] = []
+_STANDING: ContextVar[Location | None] = ContextVar("the line that new expressions get", default=None)
 
 
 @contextlib.contextmanager
 def standing_at(at: Location) -> Iterator[None]:
     """Attribute expressions built inside the block to the line ``at``."""
-    _standing.append(at)
+    token = _STANDING.set(at)
     try:
         yield
     finally:
-        _standing.pop()
+        _STANDING.reset(token)
 
 
 def where() -> Location:
     """The innermost line outside the language package: the user's line that is being executed."""
-    return _standing[-1] if _standing else line_of(sys._getframe(1))
+    return _STANDING.get() or line_of(sys._getframe(1))
 
 
 def definition(code: CodeType) -> Location:

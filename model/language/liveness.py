@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from model.language import checks, partial
 from model.language.amendments import reader
+from model.language.environments import Rerun
 from model.language.errors import SpecError, where
 from model.language.expressions import Quantified
 from model.language.fairness import check_fairness
@@ -57,7 +58,8 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
             is_intended = is_property_marked(function.__code__, expr.at)
             return Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed, is_intended=is_intended)
 
-        machine.properties.append(replace(read(), rerun=read))
+        rerun = Rerun.of(function, read)
+        machine.properties.append(replace(rerun(), rerun=rerun))
         partial.check_property(machine, machine.properties[-1])
 
     return declare

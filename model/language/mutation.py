@@ -30,7 +30,7 @@ from model.language.per_element import ActionState
 from model.language.printing.statements import printed_write, wording_of_listing
 from model.language.tracing import Guard, Kind, Recording, Update, record
 from model.language.types import domain_type
-from model.language.variations.guards import Place, split_at
+from model.language.variations.guards import Fingerprint, Place, split_at, written_at
 from model.language.walking import walk
 
 if TYPE_CHECKING:
@@ -235,7 +235,13 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
         count = len(found) or sum(each.variable.name == text for each in action.updates)
         listed = "; ".join(dict.fromkeys(lines.values()))
         raise SpecError(f"{action.name} writes {text} {count} times, expected once. It writes: {listed}", where())
-    return Place(text, len(action.updates), found[0], None)
+    writes = list(map(_fingerprint, action.updates))
+    return Place.of(text, writes[found[0]], writes)
+
+
+def _fingerprint(write: Update) -> Fingerprint:
+    source = written_at(write.origin, write.at), write.variable.name
+    return Fingerprint(source, repr((write.indices, write.value, write.condition)))
 
 
 def rewritten(action: str, write: Write, what: str) -> Edit:
@@ -273,9 +279,7 @@ def _lines(write: Write) -> int:
 
 def _update(action: Action, variable: str | Place) -> Update:
     if isinstance(variable, Place):
-        if variable.count != len(action.updates):
-            raise SpecError(f"the writes of {action.name} have changed, so {variable} is no longer clear", action.at)
-        return action.updates[variable.number]
+        return action.updates[variable.index_in(list(map(_fingerprint, action.updates)), action, where())]
     found = [u for u in action.updates if u.variable.name == variable]
     if len(found) != 1:
         names = ", ".join(u.variable.name for u in action.updates)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import enum
 import itertools
-from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from model.language.environments import Rerun
 from model.language.errors import Location
 from model.language.expressions import Expr, Let, Op, Quantified, Symbol
 from model.language.fairness import Fairness
@@ -72,7 +72,7 @@ class Property:
     """Whether its author accepts that it may check nothing; see `marks`."""
     must_apply: bool = True
     """Whether it is VACUOUS if a premise is never true. Otherwise it HOLDS, with that note."""
-    rerun: Callable[[], Property] | None = field(default=None, repr=False)
+    rerun: Rerun[Property] | None = field(default=None, repr=False)
     """Records it again; see `rerunning`."""
 
 

@@ -141,9 +141,7 @@ class Relinker:
                 found = enabling.any_enabled(actions, meaning.but)
             else:
                 found = (
-                    enabling.enabled(actions[0], meaning.arguments)
-                    if actions
-                    else enabling.marked(Const(False), meaning)
+                    enabling.enabled_again(actions[0], meaning) if actions else enabling.marked(Const(False), meaning)
                 )
         found.origin = expr.origin
         return found

@@ -9,6 +9,7 @@ import ast
 import enum
 import itertools
 import sys
+import threading
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from types import FrameType
@@ -276,8 +277,8 @@ class Recording:
             raise error
 
 
-class _Open:
-    """The open recording and quantifiers. Bodies do not nest, so a stack of recordings would only hide mistakes."""
+class _Open(threading.local):
+    """A thread's open recording and quantifiers. Bodies do not nest, so a stack would only hide mistakes."""
 
     recording: Recording | None = None
     quantifiers: list[Quantifier]

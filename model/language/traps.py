@@ -22,6 +22,7 @@ from model.language.expressions import Expr
 from model.language.indexing import ComputedElement
 from model.language.marks import BUNDLED
 from model.language.order import predecessor, successor
+from model.language.redirection import code_of
 from model.language.variables import Table, VariableBase
 
 _NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
@@ -70,7 +71,7 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
 
     ``bound`` is the object whose method ``function`` is, or None.
     """
-    top, outer = function.__code__, function.__globals__
+    top, outer = code_of(function), function.__globals__
     function.__gangproof_used__ = True  # type: ignore[attr-defined]
     values = {name: outer[name] for name in _names(top) if name in outer}
     for name, cell in zip(top.co_freevars, function.__closure__ or (), strict=True):
@@ -94,8 +95,8 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
             owner, held = None, visible.get(name)
             for attribute in attributes:
                 owner, held = held, static_attribute(held, attribute)
-            if isinstance(held, FunctionType) and id(held.__code__) not in seen:
-                if folder_of(held.__code__.co_filename) == folder:
+            if isinstance(held, FunctionType) and id(code_of(held)) not in seen:
+                if folder_of(code_of(held).co_filename) == folder:
                     yield from _codes(held, seen, owner)
 
 

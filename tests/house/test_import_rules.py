@@ -131,7 +131,8 @@ def test_an_import_of_a_later_layer_is_caught(package: str, other: str, found: i
 LANGUAGE_LAYERS = {
     "terms": "amendments blocks bytecode components definitions discarded enabling errors expressions fairness "
     "indexing leaving marks order origins parameters partial per_element properties quantifiers ranking refused shares "
-    "sized sizes sorts source statements tracing types variables walking",
+    "bindings environments python_state redirection sized sizes sorts source statements tracing types variables "
+    "walking",
     "machine": "carrying checks data liveness machine passes relinking slips stages traps values released.versions",
     "printing": "describe digest lineage printing serializing",
     "variations": "mutation released variations",

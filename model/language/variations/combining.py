@@ -32,7 +32,7 @@ def combine(base: Machine, *variations: Callable[[Machine], Machine]) -> Variati
     combined = base
     for number, proposal in enumerate(proposals):
         try:
-            combined = proposal.function(combined)
+            combined = _applied(proposal, combined)
         except SpecError as error:
             earlier = [each.name for each in proposals[:number] if _breaks(base, each, proposal)]
             names = ", ".join(earlier or (each.name for each in proposals[:number]))
@@ -56,9 +56,22 @@ def _proposal(base: Machine, function: Callable[[Machine], Machine]) -> _Proposa
     return _Proposal(name, function, getattr(alone, "_changes", [])[inherited:])
 
 
+def _applied(proposal: _Proposal, base: Machine) -> Machine:
+    """Apply ``proposal``, whose names and texts must select what they select without the other variations."""
+    result = proposal.function(base)
+    changes = getattr(result, "_changes", [])[len(getattr(base, "_changes", ())) :]
+    selected = [subject for change in changes for subject in change.subjects()]
+    changed = {(change.kind, change.name) for change in changes}
+    for change in proposal.changes:
+        for subject in change.subjects():
+            if subject not in selected and (change.kind, change.name) in changed:
+                raise SpecError(f"{proposal.name} no longer selects {subject}; give it a name of its own", where())
+    return result
+
+
 def _breaks(base: Machine, first: _Proposal, second: _Proposal) -> bool:
     try:
-        second.function(first.function(base))
+        _applied(second, first.function(base))
     except SpecError:
         return True
     return False

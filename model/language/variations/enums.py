@@ -1,14 +1,105 @@
-"""Gives an enum more members. Python's enums are closed, so a new class takes the place of the old one."""
+"""Gives an enum more members. Python's enums are closed, so a new class takes the place of the old one.
+
+In a body of the variation, the two behave as one class: both list all members, and give the same object for a name.
+That object is the *original* member, of the first class that had the name. Everywhere else the old class is unchanged.
+"""
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping, Sequence
+import functools
+import itertools
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from types import CodeType, FunctionType, MappingProxyType
 from typing import Any
 
-from model.language.errors import SpecError, where
-from model.language.types import domain_type
+from model.language import bytecode
+from model.language.environments import Environment, is_library
+from model.language.errors import SpecError, is_language, where
+from model.language.redirection import code_of
+from model.language.types import WIDER_ENUMS, domain_type
 from model.language.variables import OneOf, Scalar, VariableBase
+
+
+def _original(value: object) -> Any:
+    return vars(value).get("_original", value) if isinstance(value, enum.Enum) else value
+
+
+def _widest(kind: Any) -> Any:
+    """Return the enum that ``kind`` stands for, if a body of a variation has called this function's caller."""
+    enums = WIDER_ENUMS.get()
+    if not enums or is_language(sys._getframe(2).f_code):
+        return None
+    return enums.get(kind, kind if kind in enums.values() else None)
+
+
+class _GrowingType(enum.EnumType):
+    """The type of an enum to which some variation has added members."""
+
+    def __iter__(cls) -> Iterator[Any]:
+        widest = _widest(cls)
+        return super().__iter__() if widest is None else map(_original, widest)
+
+    def __reversed__(cls) -> Iterator[Any]:
+        widest = _widest(cls)
+        return super().__reversed__() if widest is None else map(_original, reversed(widest))
+
+    def __len__(cls) -> int:
+        widest = _widest(cls)
+        return super().__len__() if widest is None else len(widest)
+
+    def __getitem__(cls, name: str) -> Any:
+        widest = _widest(cls)
+        return super().__getitem__(name) if widest is None else _original(widest[name])
+
+    def __contains__(cls, value: object) -> bool:
+        widest = _widest(cls)
+        return (widest is not None and isinstance(value, enum.Enum) and value in list(widest)) or super().__contains__(
+            value
+        )
+
+    def __instancecheck__(cls, value: object) -> bool:
+        widest = _widest(cls)
+        return super().__instancecheck__(value) or WIDER_ENUMS.get().get(type(value), type(value)) is widest
+
+    @property
+    def __members__(cls) -> Any:  # type: ignore[override]
+        widest = _widest(cls)
+        if widest is None:
+            return super().__members__
+        return MappingProxyType({name: _original(member) for name, member in widest.__members__.items()})
+
+
+class _WiderType(_GrowingType):
+    def __getattribute__(cls, name: str) -> Any:
+        found = super().__getattribute__(name)
+        return _original(found) if type(found) is cls and _widest(cls) is not None else found
+
+    def __call__(cls, *arguments: Any, **keywords: Any) -> Any:
+        found = super().__call__(*arguments, **keywords)
+        return found if _widest(cls) is None else _original(found)
+
+
+class _Wider(enum.Enum, metaclass=_WiderType):
+    """Outside a body, a member is another object than its original, but equal to it."""
+
+    def __eq__(self, other: object) -> Any:
+        original = _original(self)
+        if isinstance(other, enum.Enum):
+            return original is _original(other)
+        return original == other if isinstance(original, int | str) and isinstance(other, int | str) else NotImplemented
+
+    def __hash__(self) -> int:
+        original = _original(self)
+        return hash(self._name_ if original is self else original)
+
+
+@functools.cache
+def _growing(metaclass: type) -> type:
+    if issubclass(metaclass, _GrowingType):
+        return metaclass
+    return _GrowingType if metaclass is enum.EnumType else type(metaclass.__name__, (_GrowingType, metaclass), {})
 
 
 def with_members(old: object, names: Sequence[Any]) -> type[enum.Enum]:
@@ -24,9 +115,36 @@ def with_members(old: object, names: Sequence[Any]) -> type[enum.Enum]:
             raise SpecError(f"{old.__name__} has a member {name} already", where())
     members = {name: member.value for name, member in old.__members__.items()}
     members |= {name: f"{old.__name__}.{name}" for name in names}  # values that no old member has
-    new: Any = enum.Enum(old.__name__, members, module=old.__module__)  # type: ignore[misc]
+    new: Any = _Wider(old.__name__, members, module=old.__module__)  # type: ignore[call-arg]
+    for member in old:
+        new[member.name]._original = _original(member)
+    for name, method in vars(old).items():
+        if isinstance(method, FunctionType | property | classmethod | staticmethod) and name not in vars(new):
+            if name not in ("__init__", "__eq__", "__hash__"):
+                setattr(new, name, method)
+    old.__class__ = _growing(type(old))
     new.__doc__ = old.__doc__
     return new
+
+
+def check_identity(environments: Sequence[Environment]) -> None:
+    """Raise SpecError if a body may compare with ``is`` a member that was taken from a wider enum outside it."""
+    copies = [member for env in environments for member in env.members if _original(member) is not member]
+    for function in (function for env in environments if copies for function in env.functions()):
+        if not is_library(function.__module__) and _uses_is(code_of(function)):
+            raise SpecError(
+                f"{function.__name__} compares with 'is', but {copies[0]} was taken from the wider enum outside it; "
+                f"compare with ==, or write {copies[0]} inside the function",
+                where(),
+            )
+
+
+def _uses_is(code: CodeType) -> bool:
+    """Return whether ``code`` compares by identity, other than with a constant such as None."""
+    pairs = itertools.pairwise(bytecode.instructions(code))
+    if any(operator.opname == "IS_OP" and operand.opname != "LOAD_CONST" for operand, operator in pairs):
+        return True
+    return any(_uses_is(nested) for nested in code.co_consts if isinstance(nested, CodeType))
 
 
 def widen(variable: VariableBase, enums: Mapping[Any, type[enum.Enum]]) -> None:

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import enum
 import functools
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from model.language.definitions import as_written
 from model.language.errors import Location, SpecError, where
-from model.language.expressions import Let, Op
+from model.language.expressions import Expr, Let, Op, Symbol
+from model.language.origins import Site
 from model.language.printing.statements import printed_guard, wording_of_listing
 from model.language.source import source_of
 from model.language.tracing import Guard
@@ -28,15 +32,73 @@ def guard_text(guard: Guard) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Selects the guard with this ``number``, or one ``operand`` of it, in an action that has ``count`` guards."""
+    """A guard or write that was selected by the ``text`` that `show` prints.
+
+    A replaced helper may change that text, and the order of the guards. So it is found again by its ``source``.
+    """
 
     text: str
-    count: int
-    number: int
-    operand: int | None
+    source: object
+    content: str | None
+    """What it states, if a loop has made several from that source."""
+    copies: int
+    """How many have that source and content. The first is meant."""
 
     def __str__(self) -> str:
         return self.text
+
+    @classmethod
+    def of(cls, text: str, chosen: Fingerprint, others: Sequence[Fingerprint]) -> Place:
+        """Return the place of ``chosen``, which is one of ``others``."""
+        is_unique = sum(other.source == chosen.source for other in others) == 1
+        return cls(text, chosen.source, None if is_unique else chosen.content, others.count(chosen))
+
+    def index_in(self, candidates: Sequence[Fingerprint], action: Action, at: Location) -> int:
+        """Return which of ``candidates`` it is. Raises SpecError if that is no longer clear."""
+        found = [one for one in candidates if one.source == self.source and self.content in (None, one.content)]
+        if len(found) != self.copies:
+            raise SpecError(
+                f"after the change of a helper or an enum, {self.text!r} no longer identifies one line of "
+                f"{action.name}; make that change first, and then select the line as show prints it",
+                at,
+            )
+        return candidates.index(found[0])
+
+
+class Fingerprint(NamedTuple):
+    """Where a guard or write is written, and what it states."""
+
+    source: object
+    content: str
+
+
+def written_at(site: Site | None, at: Location) -> object:
+    """Return what identifies a statement: its line, and the instruction of the body that has led there."""
+    return at, None if site is None else list(site.stack())[-1][1]
+
+
+def _fingerprint(candidate: _Candidate) -> Fingerprint:
+    guard = candidate.guard
+    node = _node(guard)
+    argument = None if node is None else (node.lineno, node.col_offset, node.end_col_offset)
+    source = written_at(guard.origin, guard.at), argument
+    return Fingerprint(source, _content(as_written(guard.condition), guard.origin))
+
+
+def _content(condition: Expr, required: Site | None) -> str:
+    """The result of a helper is known by its arguments, as in a listing, and so stays the same if that is replaced."""
+    if condition.origin is not None and required is not None:
+        for call in condition.origin.call.stack():
+            is_plain = all(isinstance(value, int | str | enum.Enum | Symbol) for value in call.arguments.values())
+            if call.is_helper and call.caller is required.call and call.arguments and is_plain:
+                return f"{call.code.co_name}({', '.join(map(repr, call.arguments.values()))})"
+    return repr(condition)
+
+
+def _candidates(action: Action) -> list[_Candidate]:
+    """Return the whole guards, and then the operands of those that have several."""
+    parts = [part for part in _operands(action) if len(_conjuncts(action.guards[part.number])) > 1]
+    return [*_whole_guards(action), *parts]
 
 
 def selector(machine: Machine, action: Action, text: str) -> str | Place:
@@ -47,11 +109,11 @@ def selector(machine: Machine, action: Action, text: str) -> str | Place:
         return text
     wording = wording_of_listing(machine, action)
     wanted = _words(text.strip().removeprefix("require "))
-    for places in (_whole_guards(action), _operands(action)):
-        for number, operand, guard in places:
-            printed = printed_guard(action, guard, wording)
-            if wanted in (_words(printed), _words(f"{guard.name}: {printed}")):
-                return Place(text, len(action.guards), number, operand)
+    candidates = _candidates(action)
+    for candidate in candidates:
+        printed = printed_guard(action, candidate.guard, wording)
+        if wanted in (_words(printed), _words(f"{candidate.guard.name}: {printed}")):
+            return Place.of(text, _fingerprint(candidate), list(map(_fingerprint, candidates)))
     return text
 
 
@@ -62,9 +124,9 @@ def split_at(action: Action, text: str | Place, at: Location) -> tuple[tuple[Gua
     operands of ``&`` count as conditions. Raises SpecError unless exactly one matches.
     """
     if isinstance(text, Place):
-        if text.count != len(action.guards):
-            raise SpecError(f"the guards of {action.name} have changed; select {text.text!r} by its source", at)
-        return _split(action, text.number, text.operand)
+        candidates = _candidates(action)
+        chosen = candidates[text.index_in(list(map(_fingerprint, candidates)), action, at)]
+        return _split(action, chosen.number, chosen.operand)
     if numbers := _by_former_text(action, text):
         first = action.guards[numbers[0]]
         condition = conjunction(tuple(action.guards[number].condition for number in numbers))

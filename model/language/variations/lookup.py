@@ -7,23 +7,36 @@ from types import FunctionType, MethodType
 from typing import Any, NoReturn
 
 from model.language.data.base import Derived
+from model.language.environments import Directory
 from model.language.errors import SpecError, is_language, where
 from model.language.machine import Machine
+from model.language.redirection import code_of
 from model.language.traps import Namespace
 from model.language.variables import VariableBase
 
 
-class State(Namespace):
+class State(Namespace, Directory):
     """Looks names up in a machine: its attached objects, its parts, and the names of the functions that declare it."""
 
     def __init__(self, machine: Machine) -> None:
         vars(self)["_machine"] = machine
 
-    def _names(self) -> dict[str, object]:
+    def _listed(self) -> list[object]:
+        machine: Machine = vars(self)["_machine"]
+        listed = list(machine._attached.values())
+        for _, values in machine._audit.scopes.values():
+            listed += values.maps if isinstance(values, ChainMap) else [values]
+        return listed
+
+    def _names(self, only: str | None = None) -> dict[str, object]:
+        """Return all names. With ``only``, which is much faster, others may be missing."""
         machine: Machine = vars(self)["_machine"]
         found: dict[str, object] = {}
         for _, values in machine._audit.scopes.values():
-            for name, value in values.items():
+            for name in list(values) if only is None else [only]:
+                if name not in values:
+                    continue
+                value = values[name]
                 if not isinstance(value, VariableBase | Derived | Machine | State):
                     found.setdefault(name, value)
                 elif isinstance(value, Derived) or (isinstance(value, VariableBase) and machine._owns(value)):
@@ -38,11 +51,15 @@ class State(Namespace):
     def __getattr__(self, name: str) -> object:
         if name.startswith("__"):
             raise AttributeError(name)
+        found = self._find(name)
+        return vars(self)["_machine"]._amendments.enums.get(found, found) if isinstance(found, type) else found
+
+    def _find(self, name: str) -> object:
         machine: Machine = vars(self)["_machine"]
         for attached in machine._attached.values():
             if hasattr(attached, name):
                 return getattr(attached, name)
-        names = self._names()
+        names = self._names(name)
         if name not in names:
             known = ", ".join(each.label for each in machine.variables)
             raise AttributeError(f"{machine.name} has nothing named {name}; its variables are {known}", name=name)
@@ -62,14 +79,15 @@ class State(Namespace):
 def helper_named(machine: Machine, helper: object) -> FunctionType | MethodType:
     """Return the helper of ``machine`` with the name ``helper``, or ``helper`` itself if it is a function."""
     owners = [each for each in machine._attached.values() if not any(each is old for old in machine._former_states)]
-    names = State(machine)._names()
     found = helper
     if isinstance(helper, str):
+        names = State(machine)._names(helper)
         found = next((getattr(each, helper) for each in owners if hasattr(each, helper)), names.get(helper))
     if isinstance(found, MethodType) and any(found.__self__ is old for old in machine._former_states):
         return helper_named(machine, found.__name__)
     if isinstance(found, FunctionType | MethodType) and _is_helper(found):
         return found
+    names = State(machine)._names()
     own = {name: each for name, each in names.items() if "<locals>" in getattr(each, "__qualname__", "")}
     own |= {name: getattr(each, name) for each in owners for name in dir(each)}
     known = ", ".join(sorted(name for name, each in own.items() if _is_helper(each) and not name.startswith("_")))
@@ -82,17 +100,16 @@ def _is_helper(value: object) -> bool:
     function = value.__func__ if isinstance(value, MethodType) else value
     if not isinstance(function, FunctionType) or hasattr(function, "__gangproof_declared__"):
         return False
-    return not is_language(function.__code__)
+    return not is_language(code_of(function))
 
 
-def helpers_of(machine: Machine) -> set[FunctionType]:
-    """Return the functions that a variation of ``machine`` is likely to replace: local functions, and methods."""
-    values = [
-        each
-        for _, scope in machine._audit.scopes.values()
-        if isinstance(scope, ChainMap)
-        for each in scope.maps[0].values()
-    ]
-    values += [each for owner in machine._attached.values() for each in vars(type(owner)).values()]
-    functions = (each for each in values if isinstance(each, FunctionType) and _is_helper(each))
-    return {each for each in functions if not each.__name__.startswith("__")}
+def same_definition(machine: Machine, helper: FunctionType, reached: set[FunctionType]) -> list[FunctionType]:
+    """Return the others among ``reached`` that the ``def`` of ``helper`` has made, in a loop or in another call.
+
+    A function that the spec keeps under another name, as in ``fits_cpu = make_check(cpu)``, stands only for itself.
+    """
+    code = code_of(helper)
+    named = State(machine)._names(code.co_name).get(code.co_name)
+    if not isinstance(named, FunctionType) or code_of(named) is not code or (named is not helper and helper in reached):
+        return []
+    return [function for function in {named, *reached} if function is not helper and code_of(function) is code]

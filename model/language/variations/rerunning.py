@@ -6,18 +6,21 @@ Each action and property has a ``rerun``, which records its body again and repea
 from __future__ import annotations
 
 import enum
+import functools
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
-from model.language.amendments import AMENDING, Amendments, Copies, amending
+from model.language.amendments import AMENDING, Amendments, amending
 from model.language.components import Action
 from model.language.definitions import expressions_of
-from model.language.errors import SpecError
+from model.language.environments import Environment, Rerun
+from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.origins import Call
 from model.language.properties import Property
+from model.language.redirection import code_of
 from model.language.types import EnumType
 from model.language.variables import VariableBase
 from model.language.walking import children, walk
@@ -30,50 +33,56 @@ Part = TypeVar("Part", Action, Property)
 
 def edited(old: Part, change: Callable[[Part], Part]) -> Part:
     """Return ``change(old)``, whose ``rerun`` repeats the change."""
-    new = change(old)
+    environment = Environment(change)
+    new = environment.run(lambda: change(old))
     before = old.rerun
     if new is old or before is None:
         return new
-    return replace(new, rerun=lambda: change(before()))
+    rerun = Rerun(lambda: environment.run(functools.partial(change, before())), (*before.environments, environment))
+    return replace(new, rerun=rerun)
 
 
-class Calls(NamedTuple):
-    """The helpers that one run of a body has called, among those that were ``watched``."""
+def environments_of(part: Action | Property, amendments: Amendments) -> list[Environment]:
+    """Return the environments of the body and the edits of ``part``, and of the replacements that they may call."""
+    found = [] if part.rerun is None else list(part.rerun.environments)
+    unreached = dict(amendments.helpers)
+    for environment in found:  # which grows
+        for helper in list(filter(environment.may_call, unreached)):
+            found += unreached.pop(helper).environments()
+    return found
 
-    watched: Collection[FunctionType]
-    called: Collection[FunctionType]
 
-
-def run_again(
-    machine: Variation, part: Part, amendments: Amendments, helper: FunctionType | None, watched: Copies
-) -> Part:
-    """Return ``part`` as it is with ``amendments``, which differ from the machine's in ``helper`` or in an enum.
-
-    The machine remembers which of the ``watched`` helpers an unaffected part calls, which saves later changes a run.
-    """
+def run_again(machine: Variation, part: Part, amendments: Amendments, helpers: Collection[FunctionType]) -> Part:
+    """Return ``part`` as it is with ``amendments``, which differ from the machine's in ``helpers`` or in an enum."""
     if part.rerun is None:
         return part
-    known = machine._calls.get(part.rerun)
-    if known is not None and helper in known.watched and helper not in known.called:
+    environments = environments_of(part, machine._amendments)
+    # A replacement may call any method of an object that it is passed.
+    passes_objects = len(environments) > len(part.rerun.environments) and any(env.has_objects for env in environments)
+    if helpers and not passes_objects and not any(env.may_call(helper) for env in environments for helper in helpers):
         return part
-    with amending(machine, machine._amendments, watched) as run:
-        as_before = part.rerun()
-    if helper is not None and helper not in run.called:
-        machine._calls[part.rerun] = Calls(run.targets, run.called)
-        return part
-    machine._calls.pop(part.rerun, None)
-    if _Shapes(part.name, machine._successors).differ(part, as_before):
-        raise SpecError(
-            f"{part.name} must be read again for this change, but a Python name that it uses, such as the variable of "
-            "a loop, has changed since it was declared; pass such a value as the parameter of a function",
-            part.at,
-        )
-    with amending(machine, amendments):
+    with amending(machine, amendments) as run:
         new = part.rerun()
+    if helpers and run.called.isdisjoint(helpers):
+        return part
+    if not all(environment.is_bundled for environment in environments):
+        _check_repeats(machine, part, part.rerun)
     if isinstance(new, Action):
         return replace(new, must_fire=part.must_fire, rerun=part.rerun)
     premises = () if part.is_auxiliary else new.premises
     return replace(part, condition=new.condition, trigger=new.trigger, premises=premises)
+
+
+def _check_repeats(machine: Variation, part: Part, rerun: Rerun[Part]) -> None:
+    """An environment restores names and containers, but not an iterator, a random number or a file."""
+    with amending(machine, machine._amendments):
+        as_before = rerun()
+    if _Shapes(part.name, machine._successors).differ(part, as_before):
+        raise SpecError(
+            f"{part.name} at {part.at} must be read again for this change, but it uses a Python value that has changed "
+            "since it was declared, such as an iterator; compute that value before the declaration",
+            where(),
+        )
 
 
 def in_place_of(old: Action, new: Action) -> Action:
@@ -89,7 +98,7 @@ def in_place_of(old: Action, new: Action) -> Action:
         run.replaced[new.name] = before()
         return own()
 
-    return replace(new, rerun=rerun)
+    return replace(new, rerun=Rerun(rerun, before.environments + own.environments))
 
 
 def _is_enabled_of(expr: Expr, action: str) -> bool:
@@ -99,20 +108,20 @@ def _is_enabled_of(expr: Expr, action: str) -> bool:
 
 def check_is_current(part: Action | Property, amendments: Amendments) -> None:
     """Raise SpecError if ``part`` has an expression that was built without ``amendments``, and kept."""
-    codes = {id(helper.__code__): helper.__code__ for helper in amendments.helpers}
+    codes = {id(code_of(helper)): code_of(helper) for helper in amendments.helpers}
     checked: set[Call] = set()
     for expr in _own_expressions(part):
         if (code := _builder(expr, codes, checked)) is not None:
             raise SpecError(
                 f"{part.name} uses a result of {code.co_name} that was computed outside it, so the helper cannot be "
                 f"replaced there; call {code.co_name} inside {part.name}",
-                part.at,
+                where(),
             )
         if isinstance(expr.type, EnumType) and expr.type.cls in amendments.enums:
             raise SpecError(
                 f"{part.name} uses {expr!r}, which was computed outside it, so {expr.type.cls.__name__} cannot gain "
                 f"members; compute it inside {part.name}",
-                part.at,
+                where(),
             )
 
 

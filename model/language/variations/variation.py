@@ -6,31 +6,36 @@ import contextlib
 import copy
 import dataclasses
 import enum
+import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from types import FunctionType
+from types import FunctionType, MethodType
 from typing import Any, Self, TypeAlias, TypeVar, overload
 
 from model.language import checks, mutation, partial
-from model.language.amendments import AMENDING, Amendments, amending, copy_of, plain_function
-from model.language.errors import Location, SpecError, definition, where
+from model.language.amendments import AMENDING, Amendments, amending, plain_function
+from model.language.environments import Environment, spec_frames
+from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Expr, Operand
 from model.language.fairness import Fairness, check_fairness
 from model.language.machine import Action, Machine
-from model.language.marks import is_bundled
+from model.language.marks import BUNDLED, is_bundled
 from model.language.mutation import Edit
 from model.language.properties import Property
+from model.language.redirection import code_of
 from model.language.released.history import History, keeps_history
 from model.language.relinking import Relinker
 from model.language.sorts import Sort
 from model.language.tracing import closed
 from model.language.types import check_value_domain, describe_domain, domain_type
 from model.language.variables import Initial, VariableBase, _frozen
+from model.language.variations import missed
 from model.language.variations.changes import Change
-from model.language.variations.enums import widen, with_members
+from model.language.variations.enums import check_identity, widen, with_members
 from model.language.variations.guards import selector
-from model.language.variations.lookup import State, helper_named, helpers_of
+from model.language.variations.lookup import State, helper_named, same_definition
+from model.language.variations.outside import Stretch
 from model.language.variations.removing import data_names, remove_data
-from model.language.variations.rerunning import Calls, check_is_current, edited, in_place_of, run_again
+from model.language.variations.rerunning import check_is_current, edited, environments_of, in_place_of, run_again
 from model.language.variations.weakening import weakened, with_fairness
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -67,11 +72,24 @@ class Variation(Machine):
         self._successors: dict[int, VariableBase] = dict(getattr(base, "_successors", {}))
         self._replaced: list[VariableBase] = list(getattr(base, "_replaced", []))
         self._changes: list[Change] = list(getattr(base, "_changes", []))
-        self._calls: dict[Callable[[], object], Calls] = dict(getattr(base, "_calls", {}))
+        self._offsets: dict[int, int] = dict(getattr(base, "_offsets", {}))
+        """For the code of each scope, by identity, the instruction at which it made its last change."""
         self._settled: dict[int, Expr] = dict(getattr(base, "_settled", {}))
         self._history = History.of(base)
         self._own: dict[tuple[str, str], Location] = {}
-        self._note_scope()
+        super()._note_scope()
+        if (caller := next(spec_frames(), None)) is not None:
+            self._offsets[id(caller.f_code)] = caller.f_lasti
+
+    def _note_scope(self) -> None:
+        """Also check the code that the caller has run since its last change."""
+        super()._note_scope()
+        frame = user_frame(sys._getframe(1))
+        key = id(frame.f_code)
+        since = self._offsets.get(key, 0)
+        self._offsets[key] = frame.f_lasti
+        if self._amendments and key in self._audit.scopes and not frame.f_code.co_filename.startswith(BUNDLED):
+            missed.check_stretch(self, self._amended(), Stretch(*self._audit.scopes[key], range(since, frame.f_lasti)))
 
     # ---- actions
 
@@ -179,6 +197,10 @@ class Variation(Machine):
             return found  # which may have been removed since
         return self._action_named(name)
 
+    def _set_expected(self, names: Collection[str], is_expected: bool) -> None:
+        super()._set_expected(names, is_expected)
+        self._changes += [Change("excuse", name, setting=is_expected) for name in names]
+
     def _set_must_fire(self, names: Collection[str], must_fire: bool) -> None:
         changed = [each for each in self.actions if each.name in names and each.must_fire != must_fire]
         self.actions = [dataclasses.replace(a, must_fire=must_fire) if a in changed else a for a in self.actions]
@@ -261,10 +283,7 @@ class Variation(Machine):
                 raise SpecError(f"a helper is replaced by a function, not by {body!r}", where())
             closed(f"a replacement of {found.__name__}")
             with self._transaction():
-                self._note_scope()
-                self._check_code(body)
-                self._amend(self._amendments.with_helper(found, body), plain_function(found))
-                self._changes.append(Change("helper", found.__name__))
+                self._replace_helper(found, body)
             return found
 
         if function is None:
@@ -284,15 +303,51 @@ class Variation(Machine):
         if any(variable.domain is old for view in self.views for variable in view.variables):
             raise SpecError(f"a record or channel holds {new.__name__}, so it cannot gain members", where())
         with self._transaction():
-            self._amend(self._amendments.with_enum(old, new), None)
+            family = [old, *(first for first, latest in self._amendments.enums.items() if latest is old)]
+            self._begin_amending(family)
+            self._amend(self._amendments.with_enum(old, new), ())
             self._changes += [Change("member", f"{new.__name__}.{name}") for name in names]
         return new
 
-    def _amend(self, amendments: Amendments, helper: FunctionType | None) -> None:
-        """Adopt ``amendments``, which have a new replacement of ``helper``, or a wider enum."""
-        watched = {} if helper is None else {each: copy_of(each, each.__code__) for each in (helper, *helpers_of(self))}
-        actions = [run_again(self, each, amendments, helper, watched) for each in self.actions]
-        claims = {each: run_again(self, each, amendments, helper, watched) for each in self._claims()}
+    def _replace_helper(self, helper: FunctionType | MethodType, body: FunctionType) -> None:
+        plain = plain_function(helper)
+        amendments = self._amendments.with_helper(helper, body)
+        reached = {function for environment in self._environments() for function in environment.functions()}
+        others = same_definition(self, plain, reached)
+        for other in others:
+            amendments = amendments.with_helper(other, body)
+        self._begin_amending([plain, *others])
+        self._check_code(body)
+        self._amend(amendments, [plain, *others])
+        self._changes.append(Change("helper", helper.__name__, at=definition(code_of(plain))))
+
+    def _is_users(self) -> bool:
+        """Whether a user's code has made some part. The project's tests check the bundled variations."""
+        return not all(code.co_filename.startswith(BUNDLED) for code, _ in self._audit.scopes.values())
+
+    def _amended(self) -> missed.Targets:
+        return [*self._amendments.helpers, *self._amendments.enums]
+
+    def _environments(self) -> list[Environment]:
+        parts: list[Action | Property] = [*self.actions, *self._claims()]
+        found = [environment for part in parts if part.rerun for environment in part.rerun.environments]
+        return found + [env for replacement in self._amendments.helpers.values() for env in replacement.environments()]
+
+    def _begin_amending(self, targets: missed.Targets) -> None:
+        offsets = self._offsets.copy()
+        self._note_scope()
+        if self._is_users():
+            missed.check_earlier_code(self, targets, self._environments(), offsets)
+
+    def _amend(self, amendments: Amendments, helpers: Collection[FunctionType]) -> None:
+        """Adopt ``amendments``, which have new replacements of ``helpers``, or a wider enum."""
+        try:
+            actions = [run_again(self, action, amendments, helpers) for action in self.actions]
+            claims = {claim: run_again(self, claim, amendments, helpers) for claim in self._claims()}
+        except SpecError as error:
+            if error.at is None or error.at.file == where().file:
+                raise
+            raise SpecError(f"with this change, {error}", where()) from None
         changed = [each for each in actions if each not in self.actions]
         self._amendments = amendments
         self.actions = actions
@@ -300,7 +355,7 @@ class Variation(Machine):
             self._widen_variables()
             self._put_claims(claims)
             self._relink(changed=changed)
-        self._check_is_current([*self.actions, *self._claims()])
+        self._check_is_current([*self.actions, *self._claims()], are_new=False)
 
     def _widen_variables(self) -> None:
         for old in [each for each in self.variables if each.domain in self._amendments.enums]:
@@ -308,10 +363,14 @@ class Variation(Machine):
             widen(new, self._amendments.enums)
             self._replace_variable(old, new)
 
-    def _check_is_current(self, parts: Iterable[Action | Property]) -> None:
-        for part in parts if self._amendments else ():
+    def _check_is_current(self, parts: Iterable[Action | Property], *, are_new: bool = True) -> None:
+        for part in parts if self._amendments and self._is_users() else ():
             if isinstance(part, Action) or not part.is_generated:
                 check_is_current(part, self._amendments)
+            if self._amendments.enums:
+                check_identity(environments_of(part, self._amendments))
+            if are_new and part.rerun is not None and not part.rerun.environments[-1].is_bundled:
+                missed.check_environments(self, self._amended(), part.rerun.environments[-1:])
 
     # ---- properties
 
@@ -370,6 +429,7 @@ class Variation(Machine):
             known = ", ".join(each.name for each in self.variables)
             problem = f"has no variable {name}; it has {known}" if old is None else f"keeps a data construct in {name}"
             raise SpecError(f"{self.name} {problem}", where())
+        self._note_scope()
         new = copy.copy(old)
         if domain is not None:
             new.domain = check_value_domain(domain, name)

@@ -1,6 +1,10 @@
 """A replaced helper or a wider enum gives the machine that editing the source would give."""
 
 import enum
+import itertools
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -95,7 +99,7 @@ def pool(limit=2, may_stop=True, refund=1, step=1):
 
     @m.always
     def first_is_valid():
-        return among(phase[argmin(Job, key=lambda j: held[j])], *Phase)
+        return among(phase[argmin(Job, key=lambda j: held[j])], Phase.WAITING, Phase.RUNNING, Phase.DONE)
 
     @m.leads_to(fairness=[weak(each(start))])
     def runs_end(j: Job):
@@ -203,9 +207,9 @@ def test_a_result_that_was_computed_outside_a_body_is_not_silently_kept():
     new = Variation(pool())
     kept = new.state.used()
     new.add_guard("stop", lambda: kept > 0)
-    with pytest.raises(SpecError, match="stop uses a result of used that was computed outside it"):
+    with pytest.raises(SpecError, match="calls used outside any action or property"):
         counts_one_more(new)
-    with pytest.raises(SpecError, match="computed outside it"):
+    with pytest.raises(SpecError, match="outside"):
         counts_one_more(new.base).add_guard("stop", lambda: kept > 0)
 
 
@@ -213,7 +217,13 @@ def test_a_body_whose_python_names_have_changed_is_not_silently_changed():
     new = Variation(pool())
     for bound in (5, 6):
         new.add_guard("stop", lambda: new.state.used() < bound)
-    with pytest.raises(SpecError, match="stop must be read again"):
+    meant = counts_one_more(pool())
+    meant.add_guard("stop", lambda: meant.state.used() < 5).add_guard("stop", lambda: meant.state.used() < 6)
+    assert digest(counts_one_more(new)) == digest(meant)
+    assert bound == 6
+    bounds = itertools.count(5)
+    new.add_guard("stop", lambda: new.state.used() < next(bounds))
+    with pytest.raises(SpecError, match=r"stop at .* must be read again"):
         counts_one_more(new)
 
 
@@ -270,6 +280,7 @@ def test_a_write_is_replaced_by_its_variable_cell_or_line():
     [
         (lambda m: m.drop_guard("start", "fits"), lambda m: m.replace_guard("start", "has_room", lambda: True), "fits"),
         (lambda m: m.replace_write("stop", "free", lambda: 2), lambda m: m.drop_write("stop", "free"), "write of free"),
+        (lambda m: m.excuse("stop"), lambda m: m.expect("stop"), "the excuse of stop"),
         (counts_one_more, counts_one_more, "the helper used"),
         (lambda m: m.remove("stop"), lambda m: m.add_guard("stop", lambda: True), "the action stop"),
         (lambda m: m.weaken("is_full", unless=lambda: True), lambda m: m.remove("is_full"), "the property is_full"),
@@ -382,3 +393,86 @@ def test_a_helper_is_found_under_another_name_and_through_an_earlier_replacement
     listing = gangproof.show(new)
     assert "require false" in str(listing["drain"])
     assert gangproof.run(new).enabled() == []
+
+
+def test_a_body_is_read_again_only_for_a_helper_that_it_can_call():
+    reads = []
+    new = Variation(pool())
+    s = new.state
+
+    @new.always
+    def is_counted():
+        reads.append("read")
+        return s.used() >= 0
+
+    new.replace_helper("can_stop", lambda: False).replace_helper("is_short", lambda: s.free < 2)
+    assert reads == ["read"]
+
+
+def test_a_replacement_may_use_a_value_of_the_helper_from_just_before():
+    new = gangproof.vary(pool)
+    before = new.state.can_stop()
+    new.replace_helper("can_stop", lambda: not before).add_guard("stop", lambda: new.state.free > 0)
+    assert "false" in str(gangproof.show(new)["stop"])
+    stale = new.state.can_stop()
+    with pytest.raises(SpecError, match="calls can_stop outside"):
+        new.add_guard("start", lambda: stale)
+
+
+def test_enabled_takes_any_value_for_a_parameter_that_an_action_has_gained():
+    new = Variation(pool())
+    s = new.state
+
+    @new.always
+    def all_can_start():
+        return all_(new.enabled("start", j) for j in Job)
+
+    gained = Variation(new)
+
+    @gained.action
+    def start(j: Job, other: Job):
+        require(other < j)
+        s.held[j] = 1
+
+    assert gangproof.run(new).value("all_can_start")
+    assert not gangproof.run(gained).value("all_can_start")
+    assert gangproof.run(gained.drop_guard("start", "other < j")).value("all_can_start")
+
+
+def test_two_threads_read_bodies_at_the_same_time():
+    barrier = threading.Barrier(2, timeout=60)
+
+    def build(bound, wait=barrier.wait):
+        m = Machine("counter")
+        count = m.scalar("count", range(4), init=0)
+
+        @m.action
+        def add():
+            wait()
+            require(count < bound)
+            wait()
+            count.next += 1
+
+        return digest(m)
+
+    with ThreadPoolExecutor(2) as threads:
+        assert list(threads.map(build, (1, 2))) == [build(1, int), build(2, int)]
+
+
+@pytest.mark.extended
+def test_variations_of_one_machine_are_built_and_checked_in_several_threads():
+    base = pool()
+
+    def answer(variation):
+        new = variation(base)
+        return digest(new), outcomes(new)
+
+    variations = [counts_one_more, adds_a_restart, pauses, fails, lambda _: pool()]
+    expected = list(map(answer, variations))
+    interval = sys.getswitchinterval()
+    sys.setswitchinterval(1e-5)
+    try:
+        with ThreadPoolExecutor(5) as threads:
+            assert list(threads.map(answer, variations * 3)) == expected * 3
+    finally:
+        sys.setswitchinterval(interval)

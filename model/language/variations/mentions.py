@@ -1,0 +1,123 @@
+"""The names that a piece of bytecode reads, and whether it calls them, iterates over them or passes them on."""
+
+from __future__ import annotations
+
+import inspect
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from types import CodeType
+from typing import Final, NamedTuple
+
+from model.language import bytecode
+from model.language.bytecode import Instruction
+
+_CALLS: Final = ("CALL", "CALL_FUNCTION_EX")
+_ITERATING: Final = ("GET_ITER", "LIST_EXTEND", "SET_UPDATE", "UNPACK_SEQUENCE", "UNPACK_EX", "CALL_FUNCTION_EX")
+_STORES: Final = ("STORE_LOCAL", "STORE_NAME")
+
+
+@dataclass(eq=False)
+class Mention:
+    """``name.attribute...``. The name is empty after another expression, and is code for a lambda or comprehension."""
+
+    name: str | CodeType
+    attributes: list[str]
+    offset: int
+    line: int
+    is_called: bool = False
+    is_iterated: bool = False
+    is_reassigned: bool = False
+    is_filled_global: bool = False
+    callee: Mention | None = None
+    """The function among whose arguments it stands."""
+
+    @property
+    def last_name(self) -> str | CodeType:
+        """The last attribute, or else the name."""
+        return self.attributes[-1] if self.attributes else self.name
+
+
+class _Span(NamedTuple):
+    """The lines and columns between which the source of an instruction stands."""
+
+    start: tuple[int, int]
+    end: tuple[int, int]
+
+    @classmethod
+    def of(cls, instruction: Instruction) -> _Span:
+        line, end_line, column, end_column = (number or 0 for number in instruction.positions)
+        return cls((line, column), (end_line, end_column))
+
+    def contains(self, other: _Span) -> bool:
+        return self.start <= other.start and other.end <= self.end
+
+
+@bytecode.per_code
+def mentions(code: CodeType) -> list[Mention]:
+    """Return what ``code`` itself reads. The body of a function that it defines does not count."""
+    instructions = bytecode.instructions(code)
+    calls = [(call.offset, _Span.of(call)) for call in instructions if call.opname in _CALLS]
+    reassigned = _reassigned(instructions)
+    filled = {_Span.of(store).start for store in instructions if store.opname == "STORE_SUBSCR"}
+    callees: dict[_Span, Mention] = {}
+    found = []
+    for mention, last in _paths(instructions):
+        span = _Span.of(instructions[last])
+        following = next(later for later in instructions[last + 1 :] if later.opname != "PUSH_NULL")
+        mention.is_iterated = following.opname in _ITERATING
+        mention.is_reassigned = mention.name in reassigned
+        mention.is_filled_global = span.start in filled and instructions[last].opname == "LOAD_GLOBAL"
+        # Of the calls around it, the innermost runs first.
+        around = next((call for offset, call in calls if offset > mention.offset and call.contains(span)), None)
+        if around is not None and (around.start == span.start or around not in callees):
+            mention.is_called = True
+            if around.start == span.start:  # otherwise the callee is an expression, as in (f if c else g)(x)
+                callees[around] = mention
+        elif around is not None:
+            mention.callee = callees[around]
+        found.append(mention)
+    return found
+
+
+def _paths(instructions: list[Instruction]) -> Iterator[tuple[Mention, int]]:
+    """Yield each mention, and the index of its last instruction."""
+    last = -1
+    for index, first in enumerate(instructions):
+        if index <= last:
+            continue
+        mention = Mention(first.argval, [], first.offset, first.positions[0] or 0)
+        if isinstance(first.argval, CodeType):
+            is_class = not first.argval.co_flags & inspect.CO_OPTIMIZED
+            if is_class or first.argval.co_name.startswith("<"):
+                mention.is_called = first.argval.co_name != "<lambda>"
+                yield mention, index
+        elif first.opname in ("LOAD_LOCAL", "LOAD_GLOBAL", "LOAD_ATTR") and not _is_captured(instructions, index):
+            if first.opname == "LOAD_ATTR":
+                mention.name = ""
+                mention.attributes.append(first.argval)
+            last = index
+            while instructions[last + 1].opname == "LOAD_ATTR":
+                last += 1
+                mention.attributes.append(instructions[last].argval)
+            yield mention, last
+
+
+def _is_captured(instructions: list[Instruction], index: int) -> bool:
+    """Return whether the instruction only hands a name to a nested function."""
+    first = instructions[index]
+    while instructions[index].opname == "LOAD_LOCAL":
+        index += 1
+    if instructions[index].opname != "BUILD_TUPLE":
+        return False
+    code = instructions[index + 1]
+    return isinstance(code.argval, CodeType) and code.positions == first.positions
+
+
+def _reassigned(instructions: list[Instruction]) -> set[str]:
+    """Return the names that are assigned twice, or inside a loop."""
+    stores = [store.argval for store in instructions if store.opname in _STORES]
+    for index, loop in enumerate(instructions):
+        if loop.opname == "FOR_ITER":
+            stores += [store.argval for store in instructions[index : loop.target] if store.opname in _STORES]
+    return {name for name, count in Counter(stores).items() if count > 1}

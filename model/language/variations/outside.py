@@ -1,0 +1,235 @@
+"""Finds where a spec calls a helper, or lists the members of an enum, outside its actions and properties.
+
+That code has run once, before any variation existed, and has left only Python values such as sizes and tables. So its
+calls are found by reading it. This reads bytecode, because a spec may have no source.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import functools
+import inspect
+from collections import ChainMap
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from types import CodeType, FunctionType, MethodType
+from typing import Final, NamedTuple
+
+from model.language.bindings import UNSET, Captured
+from model.language.environments import CACHE, is_library, wrapped_by
+from model.language.errors import Location, is_diagnostic
+from model.language.redirection import code_of
+from model.language.traps import static_attribute
+from model.language.variations.mentions import Mention, mentions
+
+_CALLING: Final = (
+    *("map", "filter", "sorted", "sort", "min", "max", "iter", "reduce"),
+    *("starmap", "accumulate", "groupby", "takewhile", "dropwhile", "filterfalse"),
+)
+"""Python's functions that call a function which they are given."""
+_NOT_LISTING: Final = (
+    *("isinstance", "issubclass", "getattr", "hasattr", "setattr", "type", "id", "repr", "str"),
+    *("cast", "partial", "dict", "SimpleNamespace"),
+)
+"""Python's functions that do not go through the members of an enum which they are given."""
+
+
+class Stretch(NamedTuple):
+    """The instructions of ``code`` that have run, and the known values of its names."""
+
+    code: CodeType
+    values: Mapping[str, object]
+    offsets: range | None = None
+    """None stands for all."""
+
+
+class Use(NamedTuple):
+    """The line that calls the helper, or lists the enum, ``target``."""
+
+    target: FunctionType | type
+    at: Location
+
+
+def stretch_of(function: FunctionType) -> Stretch:
+    """Return all of ``function``. The values of its parameters and local names are unknown."""
+    code = code_of(function)
+    cells = map(Captured, function.__closure__ or (), code.co_freevars)
+    captured = {cell.name: cell.values[0] if cell.values else UNSET for cell in cells}
+    return _inside(code, ChainMap(captured, function.__globals__))
+
+
+def _inside(code: CodeType, around: Mapping[str, object]) -> Stretch:
+    own: dict[str, object] = dict.fromkeys(code.co_varnames + code.co_cellvars, UNSET)
+    return Stretch(code, ChainMap(own, around))  # type: ignore[arg-type]
+
+
+class Finder:
+    """Follows calls in search of ``targets``. It does not enter the code whose identity is in ``skipped``."""
+
+    def __init__(self, targets: Collection[FunctionType | type], skipped: Collection[int]) -> None:
+        self._targets = {id(target): target for target in targets}
+        self._helpers = [target for target in targets if isinstance(target, FunctionType)]
+        self.has_met_a_cache = False
+        """Whether running the code again might skip a call that it made the first time."""
+        self._skipped = skipped
+        self._seen: set[object] = set()
+        self._classes: dict[int, type] = {}
+        for helper in self._helpers:
+            self._note_classes(list(helper.__globals__.values()))
+
+    def uses(self, stretch: Stretch, given: Sequence[object] = ()) -> Iterator[Use]:
+        """Yield the uses by ``stretch``. ``given`` are the functions and enums among its arguments."""
+        found = [used for used in mentions(stretch.code) if stretch.offsets is None or used.offset in stretch.offsets]
+        meanings = {mention: self._meanings(mention, stretch) for mention in found}
+        # A name whose value is unknown may stand for anything that this code has passed around.
+        loose = [*given, *(value for mention in found if _is_loose(mention, stretch) for value in meanings[mention])]
+        loose = list({_identity(value): value for value in loose}.values())
+        for mention in found:
+            if _may_be_an_alias(mention, stretch):
+                meanings[mention] = [*meanings[mention], *loose]
+        for mention in found:
+            at = Location(stretch.code.co_filename, mention.line)
+            for value in meanings[mention]:
+                uses: Iterator[Use] = iter(())
+                if isinstance(value, type) and id(value) in self._targets:
+                    uses = iter([Use(value, at)] if _is_listed(mention, stretch) else ())
+                elif _is_run(mention, value):
+                    passed = [item for other in found if other.callee is mention for item in meanings[other]]
+                    uses = self._uses_by_calling(value, loose if isinstance(value, Stretch) else passed, at)
+                yield from (use for use in uses if not is_diagnostic(at, ast.Assert))
+
+    def _uses_by_calling(self, callee: object, given: Sequence[object], at: Location) -> Iterator[Use]:
+        if isinstance(callee, property | functools.cached_property | type):
+            hooks = [static_attribute(callee, name) for name in ("__init__", "__post_init__")]
+            for function in _callables(hooks if isinstance(callee, type) else wrapped_by(callee)):
+                yield from self._uses_by_calling(function, given, at)
+            return
+        if id(callee) in self._targets:
+            yield Use(self._targets[id(callee)], at)
+            return
+        key = _identity(callee), frozenset(map(_identity, given))
+        if isinstance(callee, FunctionType):
+            given = [*given, *_callables([callee.__defaults__, callee.__kwdefaults__])]
+            self._note_classes(list(callee.__globals__.values()) if key not in self._seen else ())
+            callee = stretch_of(callee)
+        else:
+            assert isinstance(callee, Stretch)
+            yield from (Use(helper, at) for helper in self._helpers if code_of(helper) is callee.code)
+        if key not in self._seen and id(callee.code) not in self._skipped:
+            self._seen.add(key)
+            yield from self.uses(callee, given)
+
+    def _meanings(self, mention: Mention, stretch: Stretch) -> list[object]:
+        """Return the functions and classes that ``mention`` may stand for, or contain."""
+        if isinstance(mention.name, CodeType):
+            return [_inside(mention.name, stretch.values)]
+        value = _value(mention, stretch)
+        if value is not UNSET:
+            self.has_met_a_cache |= isinstance(value, CACHE) or mention.is_filled_global
+            self._note_classes([value, *value] if type(value) in (list, tuple) else [value])
+            return list(_callables(value))
+        if mention.attributes:
+            name = mention.attributes[-1]
+            methods = [vars(kind)[name] for kind in self._classes.values() if name in vars(kind)]
+            return [*_callables(methods), *(target for target in self._targets.values() if target.__name__ == name)]
+        nested = [code for code in stretch.code.co_consts if isinstance(code, CodeType)]
+        own = [_inside(code, stretch.values) for code in nested if code.co_name == mention.name]
+        return [*own] or [target for target in self._targets.values() if _is_local_name_of(mention, stretch, target)]
+
+    def _note_classes(self, values: Sequence[object]) -> None:
+        for value in values:
+            for kind in (value if isinstance(value, type) else type(value)).__mro__:
+                if not is_library(kind.__module__):
+                    self._classes[id(kind)] = kind
+
+
+def _identity(value: object) -> int:
+    return id(value.code if isinstance(value, Stretch) else value)
+
+
+def _is_local_name_of(mention: Mention, stretch: Stretch, target: FunctionType | type) -> bool:
+    return mention.name == target.__name__ and mention.name in stretch.code.co_freevars
+
+
+def _value(mention: Mention, stretch: Stretch) -> object:
+    """Return the value of ``name.attribute...``. A container stands for its methods, and a property for its result."""
+    value = stretch.values.get(mention.name, UNSET) if isinstance(mention.name, str) else UNSET
+    for name in mention.attributes:
+        is_container = type(value) in (list, tuple, dict, set)
+        if value is UNSET or is_container or isinstance(value, property | functools.cached_property):
+            break
+        if name != "__members__":
+            found = static_attribute(value, name)
+            value = UNSET if found is None or inspect.ismemberdescriptor(found) else found
+    return value
+
+
+def _callables(value: object) -> Iterator[object]:
+    """Yield the spec's own functions, properties and classes in ``value``. Bodies are left out."""
+    todo = [value]
+    seen: set[int] = set()
+    while todo:
+        item = todo.pop()
+        if id(item) in seen:
+            continue
+        seen.add(id(item))
+        if isinstance(item, FunctionType):
+            if is_library(item.__globals__.get("__name__")):
+                todo.append(getattr(item, "__wrapped__", None))
+            elif not hasattr(item, "__gangproof_declared__"):
+                yield item
+        elif isinstance(item, property | functools.cached_property):
+            yield item
+        elif isinstance(item, type):
+            if not is_library(item.__module__):
+                yield item
+        elif isinstance(item, list | tuple | set | frozenset | dict):
+            todo += item.values() if isinstance(item, dict) else item
+        else:
+            todo += wrapped_by(item) or [vars(type(item)).get("__call__")]
+
+
+def _goes_to_the_language(mention: Mention, stretch: Stretch) -> bool:
+    callee = UNSET if mention.callee is None else _value(mention.callee, stretch)
+    return isinstance(callee, FunctionType | MethodType | type) and f"{callee.__module__}.".startswith(
+        ("model.", "gangproof.")
+    )
+
+
+def _is_loose(mention: Mention, stretch: Stretch) -> bool:
+    """What the language is given, it calls only inside bodies."""
+    is_taken = mention.callee is not None and mention.callee.last_name in ("replace_helper", "add_members")
+    return not (mention.is_called or is_taken or _goes_to_the_language(mention, stretch))
+
+
+def _may_be_an_alias(mention: Mention, stretch: Stretch) -> bool:
+    """Of a loop's variable, only the last value is known."""
+    if mention.attributes or not isinstance(mention.name, str):
+        return False
+    if mention.name not in stretch.values:
+        return mention.name in stretch.code.co_varnames or mention.name[:1] in ("", ".")
+    return stretch.values[mention.name] is UNSET or (mention.is_reassigned and callable(stretch.values[mention.name]))
+
+
+def _is_run(mention: Mention, value: object) -> bool:
+    if mention.last_name in ("append", "add", "extend", "update", "items", "keys", "values") and mention.attributes:
+        return getattr(value, "__name__", None) == mention.last_name  # otherwise the method of a container
+    if mention.is_called or isinstance(value, property | functools.cached_property):
+        return True
+    return mention.callee is not None and mention.callee.last_name in _CALLING
+
+
+def _is_listed(mention: Mention, stretch: Stretch) -> bool:
+    if isinstance(_value(mention, stretch), list | tuple | dict | set):
+        return False  # a collection of enums
+    if mention.is_iterated or "__members__" in mention.attributes:
+        return True
+    if mention.callee is None or mention.is_called or mention.callee.last_name in _NOT_LISTING:
+        return False
+    callee = _value(mention.callee, stretch)
+    if callee is UNSET:
+        name = mention.callee.name
+        return isinstance(name, str) and name not in stretch.values and hasattr(builtins, name)
+    if isinstance(callee, list | set):
+        return mention.callee.last_name in ("extend", "update")
+    return _is_loose(mention, stretch) and is_library(getattr(callee, "__module__", None) or "builtins")

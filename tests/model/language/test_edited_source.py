@@ -1,0 +1,340 @@
+"""A variation gives the machine that editing the source gives, or an error. ``pytest -rP`` shows which."""
+
+import ast
+import enum
+import functools
+import inspect
+import itertools
+import sys
+import textwrap
+import types
+from importlib import import_module
+from pathlib import Path
+
+import pytest
+
+import gangproof
+from model.language import Expr, SpecError, require
+from model.language.digest import digest
+from model.language.types import BOOL, INT
+
+AGREES = "agrees"
+REFUSED = "refused"
+_numbers = itertools.count()
+
+
+@pytest.fixture
+def load(tmp_path, monkeypatch):
+    """Run a text as a module in a new file, or a text or syntax tree as if it came from ``file``."""
+
+    def run(source, file=None, **names):
+        module = types.ModuleType(f"edited_{next(_numbers)}")
+        if file is None:
+            file = tmp_path / f"{module.__name__}.py"
+            file.write_text(source)
+        monkeypatch.setitem(sys.modules, module.__name__, module)
+        vars(module).update(names)
+        exec(compile(source, str(file), "exec"), vars(module))
+        return module
+
+    return run
+
+
+def outcome(base, variations, edited):
+    """Apply ``variations`` in every order, and compare each result with the machine ``edited``."""
+    found = set()
+    for order in itertools.permutations(variations):
+        try:
+            new = gangproof.combine(base, *order)
+        except SpecError as error:
+            print(error)
+            found.add(REFUSED)
+            continue
+        new.name = edited.name
+        assert digest(new) == digest(edited), "the variation silently differs from the edit"
+        found.add(AGREES)
+    assert len(found) == 1, "the order decides whether it is refused"
+    print("outcome:", *found)
+    return found.pop()
+
+
+# ---- small specs in ordinary styles
+
+SPEC = """
+import contextlib, dataclasses, enum, functools, types
+import gangproof
+from model.language import *
+
+class Job(Sort):
+    pass
+
+class Phase(enum.Enum):
+    NEW = 0
+    DONE = 1
+    # more members
+
+    def is_final(self):
+        return self is Phase.DONE
+
+{top}
+
+def build(size=1, fancy=False):
+    m = Machine("pool")
+    m.sort(Job, 2)
+    held = m.variable("held", Job, range(9), init=0)
+    phase = m.scalar("phase", Phase, init=Phase.NEW)
+
+    def step(unused=None):
+        return 1  # step
+
+{inside}
+
+    @m.action
+    def take(j: Job):
+        require({guard})
+        held[j] += step()
+        phase.next = choose(Phase)
+
+    return m
+
+def spec():
+    return build({size})
+
+def change(base):
+    new = gangproof.vary(base)
+    s = new.state
+    {change}
+    return new
+
+def other(base):
+    return gangproof.vary(base).replace_helper("step", lambda: 2)
+"""
+LIMIT = "def limit(extra=0):\n    return 3 + extra\n"
+HOLDER = "class Box:\n    {}\n    def get(self):\n        return limit()\nbox = Box()"
+
+# A statement after the helper, a value in a guard, and what a replacement of the helper must lead to.
+HELPER_USES = {
+    "plain": ("", "limit()", AGREES),
+    "keyword": ("", "limit(extra=1)", AGREES),
+    "never called": ("", "limit() if fancy else 5", AGREES),
+    "alias": ("bound = limit", "bound()", AGREES),
+    "table": ("table = {'a': [limit]}", "table['a'][0]()", AGREES),
+    "partial": ("bound = functools.partial(limit, 1)", "bound()", AGREES),
+    "lambda": ("bound = lambda: limit()", "bound()", AGREES),
+    "default": ("def bound(f=limit):\n    return f()", "bound()", AGREES),
+    "factory": ("def make(f):\n    return lambda: f()\nbound = make(limit)", "bound()", AGREES),
+    "namespace": ("box = types.SimpleNamespace(get=limit)", "box.get()", AGREES),
+    "computed name": ("box = types.SimpleNamespace(get=limit)", "getattr(box, 'g' + 'et')()", AGREES),
+    "method": (HOLDER.format(""), "box.get()", AGREES),
+    "property": (HOLDER.format("@property"), "box.get", AGREES),
+    "class method": (HOLDER.format("@classmethod"), "Box.get()", AGREES),
+    "slot": ("@dataclasses.dataclass(slots=True)\nclass Box:\n    f: object\nbox = Box(limit)", "box.f()", AGREES),
+    "generator": ("def bounds():\n    yield limit()", "sum(bounds())", AGREES),
+    "assertion": ("assert limit() > 0", "limit()", AGREES),
+    "constant": ("bound = limit()", "bound", REFUSED),
+    "indirect": ("def twice():\n    return 2 * limit()\nbound = twice()", "bound", REFUSED),
+    "comprehension": ("bounds = [limit(i) for i in range(2)]", "bounds[1]", REFUSED),
+    "map": ("bounds = list(map(limit, range(2)))", "bounds[1]", REFUSED),
+    "key": ("bound = min(range(3), key=lambda i: abs(limit(i) - 4))", "bound", REFUSED),
+    "loop": ("bounds = []\nfor f in (limit, int):\n    bounds.append(f())", "bounds[0]", REFUSED),
+    "each of a list": ("fs = [limit]\nbound = sum(f() for f in fs)", "bound", REFUSED),
+    "passed on": ("def call(f):\n    return f()\nbound = call(limit)", "bound", REFUSED),
+    "from a table": ("table = {'a': limit}\nbound = table['a']()", "bound", REFUSED),
+    "chosen": ("bound = (limit if Job else int)()", "bound", REFUSED),
+    "made": ("def make():\n    return limit\nbound = make()()", "bound", REFUSED),
+    "condition": ("bound = 1\nif limit() > 3:\n    bound = 2", "bound", REFUSED),
+    "as a default": ("def bound(n=limit()):\n    return n", "bound()", REFUSED),
+    "class attribute": ("class Box:\n    n = limit()", "Box.n", REFUSED),
+    "constructor": ("class Box:\n    def __init__(self):\n        self.n = limit()\nbox = Box()", "box.n", REFUSED),
+    "method outside": (HOLDER.format("") + "\nbound = Box().get()", "bound", REFUSED),
+    "property outside": (HOLDER.format("@property") + "\nbound = box.get", "bound", REFUSED),
+    "cache": ("@functools.cache\ndef bound():\n    return limit()", "bound()", REFUSED),
+    "cached property": (HOLDER.format("@functools.cached_property"), "box.get", REFUSED),
+    "memo": ("memo = {}\ndef bound():\n    return memo.setdefault(0, limit())", "bound()", REFUSED),
+}
+ENUM_USES = {
+    "loop": ("", "any_(phase == p for p in Phase)", AGREES),
+    "identity": ("", "any_(phase == p for p in Phase if p is not Phase.NEW)", AGREES),
+    "method": ("", "any_(phase == p for p in Phase if not p.is_final())", AGREES),
+    "star": ("", "among(phase, *Phase)", AGREES),
+    "reversed": ("", "phase == next(reversed(Phase))", AGREES),
+    "length": ("", "held[j] < len(Phase)", AGREES),
+    "names": ("", "any_(phase == Phase[name] for name in Phase.__members__)", AGREES),
+    "instance": ("", "any_(phase == p for p in Phase if isinstance(p, Phase) and p in Phase)", AGREES),
+    "set": ("ends = {Phase.DONE}", "any_(phase == p for p in Phase if p not in ends)", AGREES),
+    "table": ("cost = {Phase.NEW: 2}", "any_((phase == p) & (held[j] < cost.get(p, 1)) for p in Phase)", AGREES),
+    "alias": ("P = Phase", "among(phase, *P)", AGREES),
+    "list outside": ("phases = list(Phase)", "among(phase, *phases)", REFUSED),
+    "filter outside": ("phases = [p for p in Phase if p.name != 'NEW']", "among(phase, *phases)", REFUSED),
+    "unpacked outside": ("_, *phases = Phase", "among(phase, *phases)", REFUSED),
+    "length outside": ("count = len(Phase)", "held[j] < count", REFUSED),
+    "passed on": ("def every(kind):\n    return [*kind]\nphases = every(Phase)", "among(phase, *phases)", REFUSED),
+}
+RAISED = 'new.replace_helper("limit", lambda extra: 4 + extra)'
+WIDENED = 'new.add_members("Phase", "LOST")'
+
+
+def small(load, place, code, guard, change, edits, size=""):
+    top, inside = (code, "") if place == "module" else ("", textwrap.indent(code, "    "))
+    text = edited = SPEC.format(top=top, inside=inside, guard=guard, change=change, size=size)
+    for old, new in {"1  # step": "2", **edits}.items():
+        assert old in edited
+        edited = edited.replace(old, new)
+    module = load(text, "<stdin>" if place == "no source" else None)
+    return outcome(module.spec, [module.change, module.other], load(edited).spec())
+
+
+@pytest.mark.parametrize("place", ["function", "module", "no source"])
+@pytest.mark.parametrize("use", HELPER_USES)
+def test_a_helper_in_a_small_spec(load, use, place):
+    code, value, expected = HELPER_USES[use]
+    if (use, place) == ("assertion", "no source"):
+        expected = REFUSED
+    assert small(load, place, LIMIT + code, f"held[j] < ({value})", RAISED, {"3 + extra": "4 + extra"}) == expected
+
+
+@pytest.mark.parametrize("place", ["function", "module"])
+@pytest.mark.parametrize("use", ENUM_USES)
+def test_an_enum_in_a_small_spec(load, use, place):
+    code, guard, expected = ENUM_USES[use]
+    assert small(load, place, code, guard, WIDENED, {"# more members": "LOST = 2"}) == expected
+
+
+@pytest.mark.parametrize(
+    ("code", "guard", "change", "edits"),
+    [
+        (LIMIT + "bound = limit() if fancy else 5", "held[j] < bound", RAISED, {"3 + extra": "4 + extra"}),
+        (LIMIT, "held[j] < limit()", 'new.replace_helper("limit", lambda extra=2: 3 + extra)', {"extra=0": "extra=2"}),
+        (
+            "def limit(*some, **named):\n    return 3",
+            "held[j] < limit(1, 2, a=1, b=2)",
+            'new.replace_helper("limit", lambda *some, **named: len(some) + len(named))',
+            {"return 3": "return 4"},
+        ),
+        (
+            "limits = []\nfor _ in range(2):\n" + textwrap.indent(LIMIT + "limits.append(limit)", "    "),
+            "held[j] < limits[0]() + limits[1]()",
+            RAISED,
+            {"3 + extra": "4 + extra"},
+        ),
+        (
+            LIMIT,
+            "held[j] < limit()",
+            'own = [4]; new.replace_helper("limit", lambda: own[0]); own[0] = 6; own = None',
+            {"3 + extra": "4"},
+        ),
+        (
+            "def bounds():\n    return 4, 5",
+            "*(held[j] != bound for bound in bounds())",
+            'new.drop_guard("take", "held[j] != 4").replace_helper("bounds", lambda: (5, 4))',
+            {"4, 5": "(5,)"},
+        ),
+        (
+            "def limit(p):\n    return 3",
+            "held[j] < limit(Phase.DONE)",
+            WIDENED + '; new.replace_helper("limit", lambda p: 4 if p is s.Phase.DONE else 5)',
+            {"return 3": "return 4", "# more members": "LOST = 2"},
+        ),
+        (
+            "def limit(p):\n    return 3",
+            "held[j] < limit(Phase.DONE)",
+            WIDENED + '; own = {s.Phase.DONE: 4}; new.replace_helper("limit", lambda p: own.get(p, 5))',
+            {"return 3": "return 4", "# more members": "LOST = 2"},
+        ),
+    ],
+    ids=["excluded", "own default", "stars", "def in a loop", "rebound", "guards move", "is", "member as a key"],
+)
+def test_other_changes_of_a_small_spec(load, code, guard, change, edits):
+    assert small(load, "function", code, guard, change, edits) == AGREES
+
+
+def test_a_helper_that_computes_an_argument_of_the_spec(load):
+    assert small(load, "module", LIMIT, "held[j] < size", RAISED, {"3 + extra": "4"}, size="limit()") == REFUSED
+
+
+def test_a_member_of_the_wider_enum_that_is_compared_by_identity(load):
+    change = WIDENED + '; done = s.Phase.DONE; new.replace_helper("limit", lambda p: 4 if p is done else 5)'
+    edits = {"return 3": "return 4", "# more members": "LOST = 2"}
+    code = "def limit(p):\n    return 3"
+    assert small(load, "function", code, "held[j] < limit(Phase.DONE)", change, edits) == REFUSED
+
+
+# ---- every helper of the five designs
+
+DESIGNS = ("yunikorn", "ray", "volcano", "kubernetes", "predicate_cache")
+
+
+def twisted(value):
+    """Return another value of the same type. A helper that returns nothing gets a guard instead."""
+    if isinstance(value, Expr):
+        return ~value if value.type == BOOL else value + 1 if value.type == INT else value
+    if isinstance(value, enum.Enum):
+        return next(member for member in type(value) if member is not value)
+    if isinstance(value, int):
+        return not value if isinstance(value, bool) else value + 1
+    if value is None:
+        require(False)
+    return value[::-1] if type(value) in (tuple, list) else value
+
+
+def with_twist(helper):
+    return lambda *arguments, **keywords: twisted(helper(*arguments, **keywords))
+
+
+def parsed(name):
+    """Return a design's module and syntax tree, and its undecorated functions, by their owners and names."""
+    module = import_module(f"specs.{name}.design")
+    tree = ast.parse(Path(module.__file__).read_text())
+    owners = [node for node in tree.body if isinstance(node, ast.ClassDef) or getattr(node, "name", "") == "design"]
+    helpers = {
+        (getattr(owner, "name", ""), node.name): node
+        for owner in (tree, *owners)
+        for node in owner.body
+        if isinstance(node, ast.FunctionDef) and not node.decorator_list and not node.name.startswith("__")
+    }
+    return module, tree, helpers
+
+
+@functools.cache
+def built(name):
+    return gangproof.machine(import_module(f"specs.{name}.design").design)
+
+
+def twisting(module, owner, node):
+    """Return the variation that twists one helper."""
+    positional = [parameter.arg for parameter in node.args.args]
+    named = [parameter.arg for parameter in node.args.kwonlyargs]
+    rest = [node.args.vararg.arg] if node.args.vararg else []
+    passed = [*positional, *(f"*{name}" for name in rest), *(f"{name}={name}" for name in named)]
+    source = f"lambda old, {', '.join(positional + rest + named)}: twisted(old({', '.join(passed)}))"
+    helper = node.name if owner in ("", "design") else getattr(getattr(module, owner), node.name)
+    return lambda base: gangproof.vary(base).replace_helper(helper, eval(source))
+
+
+def groups_of_helpers():
+    """Each helper alone, and each two neighbours in the design's function. A sample is not marked as slow."""
+    for name in DESIGNS:
+        helpers = list(parsed(name)[2])
+        local = [helper for helper in helpers if helper[0] == "design"]
+        groups = [(helper,) for helper in helpers] + list(zip(local[::2], local[1::2], strict=False))
+        for number, group in enumerate(groups):
+            mark = pytest.mark.extended if number % 8 == 0 or group[0] not in local else pytest.mark.slow
+            yield pytest.param(name, group, marks=mark, id="-".join([name, *(helper for _, helper in group)]))
+
+
+@pytest.mark.parametrize(("name", "group"), list(groups_of_helpers()))
+def test_the_helpers_of_a_design(load, name, group):
+    module, tree, helpers = parsed(name)
+    variations = [twisting(module, owner, helpers[owner, helper]) for owner, helper in group]
+    for helper in group:
+        helpers[helper].decorator_list.append(ast.Name("with_twist", ast.Load()))
+    design = load(ast.fix_missing_locations(tree), module.__file__, with_twist=with_twist).design
+    try:
+        edited = inspect.unwrap(design)()
+    except (SpecError, ValueError):
+        with pytest.raises(SpecError):
+            gangproof.combine(built(name), *variations)
+        print("outcome: both are errors")
+        return
+    # The helpers that users are meant to replace are those inside the design's function.
+    assert outcome(built(name), variations, edited) == AGREES or group[0][0] != "design"
