@@ -9,7 +9,7 @@ import inspect
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from types import FunctionType, GeneratorType, MethodType
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -75,7 +75,7 @@ class Amendments:
             defaults=defaults,
             function=copy_of(function, plain.__name__),
             own_signature=own,
-            earlier=earlier or copy_of(plain, f"{OLD}_{plain.__name__}"),
+            earlier=_as_old(earlier or plain),
             environment=Environment(function),
         )
         return Amendments({**self.helpers, plain: replacement}, self.enums)
@@ -84,6 +84,14 @@ class Amendments:
         """Return these amendments, and ``new`` in place of ``old`` and of the enums that ``old`` stands for."""
         enums = {first: new if latest is old else latest for first, latest in self.enums.items()}
         return Amendments(self.helpers, {**enums, old: new})
+
+
+def _as_old(replaced: Replacement | FunctionType) -> Replacement | FunctionType:
+    """Listings show a helper that has been replaced as ``old_fits``, and the one before that as ``old_old_fits``."""
+    if isinstance(replaced, FunctionType):
+        return copy_of(replaced, f"{OLD}_{replaced.__name__}")
+    function = copy_of(replaced.function, f"{OLD}_{replaced.function.__name__}")
+    return replace(replaced, function=function, earlier=_as_old(replaced.earlier))
 
 
 def plain_function(helper: FunctionType | MethodType) -> FunctionType:

@@ -227,16 +227,25 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
         raise SpecError(f"a write is selected by its variable's name or its text, not by {text!r}", where())
     if sum(each.variable.name == text for each in action.updates) == 1:
         return text
-    wording = wording_of_listing(machine, action)
-    lines = {i: printed_write(each, wording) for i, each in enumerate(action.updates) if not each.variable.is_generated}
-    wanted = "".join(text.split())
-    found = [i for i, line in lines.items() if wanted in ("".join(line.split()), "".join(_CELL.split(line)[0].split()))]
+    lines = _printed_writes(machine, action, is_as_released=False)
+    found = _matching(lines, text) or _matching(_printed_writes(machine, action, is_as_released=True), text)
     if len(found) != 1:
         count = len(found) or sum(each.variable.name == text for each in action.updates)
         listed = "; ".join(dict.fromkeys(lines.values()))
         raise SpecError(f"{action.name} writes {text} {count} times, expected once. It writes: {listed}", where())
     writes = list(map(_fingerprint, action.updates))
     return Place.of(text, writes[found[0]], writes)
+
+
+def _printed_writes(machine: Machine, action: Action, *, is_as_released: bool) -> dict[int, str]:
+    wording = wording_of_listing(machine, action, is_as_released=is_as_released)
+    writes = enumerate(action.updates)
+    return {number: printed_write(write, wording) for number, write in writes if not write.variable.is_generated}
+
+
+def _matching(lines: dict[int, str], text: str) -> list[int]:
+    wanted = "".join(text.split())
+    return [i for i, line in lines.items() if wanted in ("".join(line.split()), "".join(_CELL.split(line)[0].split()))]
 
 
 def _fingerprint(write: Update) -> Fingerprint:

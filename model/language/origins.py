@@ -6,6 +6,7 @@ The checks for slips use this to find expressions that are lost, and listings us
 from __future__ import annotations
 
 import contextlib
+import inspect
 import itertools
 import os
 import sys
@@ -30,7 +31,7 @@ _numbers = itertools.count()
 class Call:
     """One run of a function of the spec, started by the instruction at ``offset`` of ``caller``."""
 
-    __slots__ = ("arguments", "caller", "code", "first_use", "globals", "offset")
+    __slots__ = ("arguments", "caller", "code", "first_use", "globals", "offset", "rest")
 
     def __init__(self, frame: FrameType, caller: Call | None, offset: int) -> None:
         self.code = code = frame.f_code
@@ -41,6 +42,9 @@ class Call:
         values = frame.f_locals if self.is_helper else {}
         names = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
         self.arguments: dict[str, object] = {name: values[name] for name in names if name in values}
+        rest = values.get(code.co_varnames[len(names)]) if code.co_flags & inspect.CO_VARARGS else ()
+        self.rest: tuple[object, ...] = rest if isinstance(rest, tuple) else ()
+        """The arguments for a parameter such as ``*statuses``."""
 
     @property
     def is_helper(self) -> bool:

@@ -28,6 +28,7 @@ from model.language.amendments import amending
 from model.language.data.elements import ElementValue
 from model.language.expressions import arithmetic, boolean, compare, divide, integer, ite, lift, logic
 from model.language.partial import definedness
+from model.language.quantifiers import max_, min_
 from model.language.types import BOOL, INT, EnumType, SortType, Type, domain_type
 from model.language.variables import Scalar, VariableBase
 from model.lowering.grounding import Grounder
@@ -407,6 +408,8 @@ class _Reader:
             return self._fold(name, args[0], scope)
         if (own := self._own(written, args, scope)) is not None:
             return own
+        if name in ("min", "max") and len(args) > 1:
+            return (min_ if name == "min" else max_)(*(self.value(argument, scope) for argument in args))
         takes = ", ".join(f"{f}(... for a in SORT)" for f in _FOLDS)
         raise QueryError(
             f"{name}(...) has no meaning here; there are {takes}, implies(p, q), ite(c, x, y), len(x), "

@@ -41,7 +41,7 @@ class HelperWording(Wording):
         self._operations: set[int] = set()
         self._seen: set[int] = set()
         self._names: dict[tuple[int, int], str] = {}
-        self._parameters: dict[int, str] = {}
+        self._parameters: dict[object, str] = {}
         self._defined: Expr | None = None
         self.definitions: dict[str, str] = {}
         """The expression of each helper, by its signature."""
@@ -103,10 +103,10 @@ class HelperWording(Wording):
         return re.sub(r"(?<![\w.])\w+\b(?!=[^=])", lambda word: names.get(word[0], word[0]), text)
 
     def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
-        if id(expr) in self._parameters:
-            return self._parameters[id(expr)], ATOM
+        if name := self._parameters.get(id(expr)) or self._parameters.get(_built_as(expr)):
+            return name, ATOM
         if expr is not self._defined and (call := self._helpers.get(id(expr))) is not None:
-            given = [self._argument(each, expr, env) for each in call.arguments.values()]
+            given = [self._argument(each, expr, env) for each in call.arguments.values()] + self._rest(call)
             captured = [self.text(each, env) for each in _not_passed(call, expr)]
             return _call(self._define(call, expr), given, captured), ATOM
         if expr.stands_for is not None:
@@ -128,6 +128,9 @@ class HelperWording(Wording):
             case Op(op=op, args=(Const(raw=raw), right)) if _NEUTRAL.get(op) == raw and op != "-":
                 return self._text(right, env)
         return super()._text(expr, env)
+
+    def _rest(self, call: Call) -> list[str]:
+        return [] if self.is_as_released else list(map(_literal, call.rest))
 
     def _argument(self, value: object, result: Expr, env: Mapping[int, int]) -> str:
         """Return the text of a value that the helper which built ``result`` was given."""
@@ -151,15 +154,28 @@ class HelperWording(Wording):
                 symbolic[captured[-1]] = symbol
             self._bound = {each.uid: name for name, each in symbolic.items() if isinstance(each, Symbol)}
             self._parameters = {id(each): name for name, each in symbolic.items() if each is not result}
+            if not self.is_as_released:  # a variation copies an argument when one of its variables changes
+                built = Counter(map(_built_as, (result, *symbolic.values())))
+                for name, argument in symbolic.items():
+                    if built[_built_as(argument)] == 1:
+                        self._parameters[_built_as(argument)] = name
             self._defined = result
             body = self.text(result, {})
             self._bound, self._parameters, self._defined = outer
-            shown = [_parameter(name, each) for name, each in call.arguments.items()]
+            shown = [_parameter(name, each) for name, each in call.arguments.items()] + self._rest(call)
             name = call.code.co_name
             names = itertools.chain([name], (f"{name}_{number}" for number in itertools.count(2)))
             free = (n for n in names if self.definitions.setdefault(_call(n, shown, captured), body) == body)
             self._names[key] = next(free)
         return self._names[key]
+
+
+def _built_as(expr: Expr) -> object:
+    """Return what ``expr`` has in common only with its copies."""
+    site = expr.origin
+    if site is None or site.is_construct or isinstance(expr, Symbol | Const):
+        return id(expr)
+    return site, type(expr)
 
 
 def _call(name: str, arguments: list[str], captured: list[str]) -> str:

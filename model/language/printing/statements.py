@@ -235,9 +235,10 @@ def _write(update: Update, wording: Wording) -> str:
     return f"{cell} {'+=' if update.adds else '='} {wording.text(update.value, {})}"
 
 
-def wording_of_listing(machine: Machine, last: Action) -> HelperWording:
+def wording_of_listing(machine: Machine, last: Action, *, is_as_released: bool = False) -> HelperWording:
     """Return the wording of a listing that has come as far as ``last``. It numbers helpers in order of appearance."""
     wording = HelperWording(machine, constructs=True)
+    wording.is_as_released = is_as_released
     next(part for part in behaviour(machine, wording) if part.name == last.name)
     return wording
 

@@ -32,6 +32,8 @@ class Wording:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
+        self.is_as_released = False
+        """Print as version 0.3.0 did, because variations select guards and writes by that text."""
         self._bound: dict[int, str] = {}
         """The names of the open quantifiers' symbols, by uid. Generated quantifiers reuse a name."""
 
@@ -67,6 +69,8 @@ class Wording:
                 return self._indexed(definition.name, arguments, env), ATOM
             case After(body=body):
                 return f"after({self.text(body, env)})", ATOM
+            case Ite() if not self.is_as_released and (word := _extreme(expr)):
+                return f"{word}({', '.join(self.text(value, env) for value in _candidates(expr))})", ATOM
             case Ite(condition=c, then=t, otherwise=e):
                 return f"ite({', '.join(self.text(x, env) for x in (c, t, e))})", ATOM
             case Op(op="=>", args=args):
@@ -98,6 +102,25 @@ class Wording:
     def _domain(self, symbol: Symbol) -> str:
         domain = symbol.domain
         return f"{domain.start}..{domain.stop - 1}" if isinstance(domain, range) else domain.__name__
+
+
+def _extreme(expr: Expr) -> str | None:
+    """Return "min" or "max" if ``expr`` chooses one of the two values that it compares, as ``min_`` and ``max_`` do."""
+    match expr:
+        case Ite(condition=Op(op="<" | ">" as op, args=(left, right))) if left is expr.then and right is expr.otherwise:
+            return "min" if op == "<" else "max"
+    return None
+
+
+def _candidates(expr: Ite) -> list[Expr]:
+    """Return the values that one call of ``min_`` or ``max_`` was given."""
+    found = []
+    for part in (expr.then, expr.otherwise):
+        if isinstance(part, Ite) and part.origin is expr.origin and _extreme(part) == _extreme(expr):
+            found += _candidates(part)
+        else:
+            found.append(part)
+    return found
 
 
 __all__ = ["Wording"]

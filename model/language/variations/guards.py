@@ -107,13 +107,14 @@ def selector(machine: Machine, action: Action, text: str) -> str | Place:
         raise SpecError(f"a guard is selected by its name or its text, not by {text!r}", where())
     if _by_former_text(action, text) or len(_by_source(action, text)) == 1:
         return text
-    wording = wording_of_listing(machine, action)
     wanted = _words(text.strip().removeprefix("require "))
     candidates = _candidates(action)
-    for candidate in candidates:
-        printed = printed_guard(action, candidate.guard, wording)
-        if wanted in (_words(printed), _words(f"{candidate.guard.name}: {printed}")):
-            return Place.of(text, _fingerprint(candidate), list(map(_fingerprint, candidates)))
+    for is_as_released in (False, True):
+        wording = wording_of_listing(machine, action, is_as_released=is_as_released)
+        for candidate in candidates:
+            printed = printed_guard(action, candidate.guard, wording)
+            if wanted in (_words(printed), _words(f"{candidate.guard.name}: {printed}")):
+                return Place.of(text, _fingerprint(candidate), list(map(_fingerprint, candidates)))
     return text
 
 

@@ -26,6 +26,7 @@ class Mention:
     offset: int
     line: int
     is_called: bool = False
+    is_result_called: bool = False
     is_iterated: bool = False
     is_reassigned: bool = False
     is_filled_global: bool = False
@@ -74,6 +75,7 @@ def mentions(code: CodeType) -> list[Mention]:
             mention.is_called = True
             if around.start == span.start:  # otherwise the callee is an expression, as in (f if c else g)(x)
                 callees[around] = mention
+                mention.is_result_called = any(call != around and call.start == span.start for _, call in calls)
         elif around is not None:
             mention.callee = callees[around]
         found.append(mention)

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import functools
 import sys
 from collections import ChainMap
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from model.language.amendments import unamended
 from model.language.environments import Directory, Environment, is_library, names_in, spec_frames
-from model.language.errors import SpecError, where
+from model.language.errors import Location, SpecError, is_diagnostic, line_of, where
 from model.language.redirection import code_of
 from model.language.source import source_of
 from model.language.tracing import OPEN
@@ -38,12 +39,20 @@ def check_earlier_code(
         # What the variation has computed since its last change, as in ``before = s.limit()``, is meant to be old.
         offsets = range(last_changes.get(key, running[key])) if key in running else None
         stretches.append(Stretch(code, values, offsets))
+    build = functools.cache(lambda: _built_again(machine))  # slow, and rarely needed
     for stretch in stretches:
         finder = Finder(targets, scopes)
         for use in finder.uses(stretch):
-            if finder.has_met_a_cache or not _is_excluded(machine, use, stretch.code):
+            if finder.has_met_a_cache or not _is_excluded(use, stretch.code, build()):
                 raise _refusal(use)
     check_environments(machine, targets, environments, [(stretch.code, stretch.values) for stretch in stretches])
+
+
+def check_unused(machine: Variation, helper: FunctionType) -> None:
+    """Raise SpecError if the spec calls ``helper``, which no body calls, in a way that its code does not show."""
+    caller = _built_again(machine).callers.get(id(code_of(helper)))
+    if caller is not None and not is_diagnostic(caller, ast.Assert):
+        raise _refusal(Use(helper, caller))
 
 
 def check_stretch(machine: Variation, targets: Targets, stretch: Stretch) -> None:
@@ -95,32 +104,45 @@ def _globals(values: Mapping[str, Any]) -> Mapping[str, Any]:
     return values.maps[-1] if isinstance(values, ChainMap) else values
 
 
-def _is_excluded(machine: Variation, use: Use, scope: CodeType) -> bool:
-    """Return whether the parameters keep ``scope`` from reaching ``use``. To see that, the spec is built again."""
-    if machine.sized_by is None:
-        return False
-    entered: set[int] = set()
-    lines: set[int] = set()
+class _Build(NamedTuple):
+    """What has run outside bodies while a spec was built."""
+
+    callers: dict[int, Location]
+    """For the identity of each function's code, a line that has called it."""
+    lines: set[Location]
+
+
+def _built_again(machine: Variation) -> _Build:
+    """Watch the spec's function run again. The result is empty if that function is unknown, or cannot run twice."""
+    build = _Build({}, set())
 
     def note(frame: FrameType, *_: object) -> Any:
-        if OPEN.recording is not None:
+        if OPEN.recording is not None or is_library(frame.f_globals.get("__name__")):
             return None
-        entered.add(id(frame.f_code))
-        if frame.f_code.co_filename != use.at.file:
-            return None
-        lines.add(frame.f_lineno)
+        build.callers.setdefault(id(frame.f_code), line_of(frame.f_back or frame))
+        build.lines.add(line_of(frame))
         return note
 
-    tracer = sys.gettrace()
-    sys.settrace(note)
-    try:
-        with unamended():
-            machine.sized_by()
-    finally:
-        sys.settrace(tracer)
-    if id(scope) not in entered:
+    if machine.sized_by is not None:
+        tracer = sys.gettrace()
+        sys.settrace(note)
+        try:
+            with unamended():
+                machine.sized_by()
+        except Exception:  # noqa: BLE001 - the user's function may raise anything
+            return _Build({}, set())
+        finally:
+            sys.settrace(tracer)
+    return build
+
+
+def _is_excluded(use: Use, scope: CodeType, build: _Build) -> bool:
+    """Return whether the parameters have kept ``scope`` from reaching ``use``."""
+    if id(scope) not in build.callers:
         return False
-    return use.at.line not in lines if isinstance(use.target, type) else id(code_of(use.target)) not in entered
+    if isinstance(use.target, type):
+        return use.at not in build.lines
+    return id(code_of(use.target)) not in build.callers
 
 
 def _assignments(code: CodeType, module: Mapping[str, Any], wanted: set[str]) -> Iterator[Stretch]:

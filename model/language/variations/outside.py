@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import builtins
+import enum
 import functools
 import inspect
 from collections import ChainMap
@@ -64,7 +65,10 @@ def _inside(code: CodeType, around: Mapping[str, object]) -> Stretch:
 
 
 class Finder:
-    """Follows calls in search of ``targets``. It does not enter the code whose identity is in ``skipped``."""
+    """Follows calls in search of ``targets``.
+
+    ``skipped`` has the identities of code that is searched separately, with the values that its names had last.
+    """
 
     def __init__(self, targets: Collection[FunctionType | type], skipped: Collection[int]) -> None:
         self._targets = {id(target): target for target in targets}
@@ -82,11 +86,16 @@ class Finder:
         found = [used for used in mentions(stretch.code) if stretch.offsets is None or used.offset in stretch.offsets]
         meanings = {mention: self._meanings(mention, stretch) for mention in found}
         # A name whose value is unknown may stand for anything that this code has passed around.
-        loose = [*given, *(value for mention in found if _is_loose(mention, stretch) for value in meanings[mention])]
+        loose = [*given, *self._loose(found, stretch)]
+        for mention in found:
+            results = [item for value in meanings[mention] if mention.is_called for item in self._results(value)]
+            loose += results
+            if mention.is_result_called:
+                meanings[mention] += results
         loose = list({_identity(value): value for value in loose}.values())
         for mention in found:
             if _may_be_an_alias(mention, stretch):
-                meanings[mention] = [*meanings[mention], *loose]
+                meanings[mention] += [value for value in loose if _may_hold(mention, stretch, value, given)]
         for mention in found:
             at = Location(stretch.code.co_filename, mention.line)
             for value in meanings[mention]:
@@ -95,8 +104,19 @@ class Finder:
                     uses = iter([Use(value, at)] if _is_listed(mention, stretch) else ())
                 elif _is_run(mention, value):
                     passed = [item for other in found if other.callee is mention for item in meanings[other]]
-                    uses = self._uses_by_calling(value, loose if isinstance(value, Stretch) else passed, at)
+                    if isinstance(value, Stretch):  # a nested function also sees the names around it
+                        passed += [item for item in loose if not isinstance(item, enum.EnumType) or item in given]
+                    uses = self._uses_by_calling(value, passed, at)
                 yield from (use for use in uses if not is_diagnostic(at, ast.Assert))
+
+    def _loose(self, found: Sequence[Mention], stretch: Stretch) -> list[object]:
+        return [value for mention in found if _is_loose(mention, stretch) for value in self._meanings(mention, stretch)]
+
+    def _results(self, callee: object) -> list[object]:
+        """Return the functions that a call of ``callee`` may return."""
+        if not isinstance(callee, FunctionType) or id(code_of(callee)) in self._skipped:
+            return []
+        return self._loose(mentions(code_of(callee)), stretch_of(callee))
 
     def _uses_by_calling(self, callee: object, given: Sequence[object], at: Location) -> Iterator[Use]:
         if isinstance(callee, property | functools.cached_property | type):
@@ -107,6 +127,7 @@ class Finder:
         if id(callee) in self._targets:
             yield Use(self._targets[id(callee)], at)
             return
+        is_given_a_function = not all(isinstance(value, type) for value in given)
         key = _identity(callee), frozenset(map(_identity, given))
         if isinstance(callee, FunctionType):
             given = [*given, *_callables([callee.__defaults__, callee.__kwdefaults__])]
@@ -115,7 +136,7 @@ class Finder:
         else:
             assert isinstance(callee, Stretch)
             yield from (Use(helper, at) for helper in self._helpers if code_of(helper) is callee.code)
-        if key not in self._seen and id(callee.code) not in self._skipped:
+        if key not in self._seen and (is_given_a_function or id(callee.code) not in self._skipped):
             self._seen.add(key)
             yield from self.uses(callee, given)
 
@@ -209,6 +230,15 @@ def _may_be_an_alias(mention: Mention, stretch: Stretch) -> bool:
     if mention.name not in stretch.values:
         return mention.name in stretch.code.co_varnames or mention.name[:1] in ("", ".")
     return stretch.values[mention.name] is UNSET or (mention.is_reassigned and callable(stretch.values[mention.name]))
+
+
+def _may_hold(alias: Mention, stretch: Stretch, value: object, given: Sequence[object]) -> bool:
+    """Many names are iterated, so one stands for an enum only if it is a parameter, or has held a class."""
+    if not isinstance(value, enum.EnumType) or isinstance(_value(alias, stretch), type):
+        return True
+    code = stretch.code
+    parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount] + code.co_freevars
+    return value in given and alias.name in parameters and alias.name != ".0"  # the iterator of a comprehension
 
 
 def _is_run(mention: Mention, value: object) -> bool:

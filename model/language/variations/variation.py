@@ -318,7 +318,10 @@ class Variation(Machine):
             amendments = amendments.with_helper(other, body)
         self._begin_amending([plain, *others])
         self._check_code(body)
+        before = {*self.actions, *self._claims()}
         self._amend(amendments, [plain, *others])
+        if before == {*self.actions, *self._claims()} and not is_bundled(where()):
+            missed.check_unused(self, plain)
         self._changes.append(Change("helper", helper.__name__, at=definition(code_of(plain))))
 
     def _is_users(self) -> bool:

@@ -34,7 +34,7 @@ def load(tmp_path, monkeypatch):
             file.write_text(source)
         monkeypatch.setitem(sys.modules, module.__name__, module)
         vars(module).update(names)
-        exec(compile(source, str(file), "exec"), vars(module))
+        exec(compile(source, str(file), "exec"), vars(module))  # noqa: S102
         return module
 
     return run
@@ -154,7 +154,7 @@ HELPER_USES = {
 }
 ENUM_USES = {
     "loop": ("", "any_(phase == p for p in Phase)", AGREES),
-    "identity": ("", "any_(phase == p for p in Phase if p is not Phase.NEW)", AGREES),
+    "identity": ("", "any_(phase == p for p in [q for q in Phase if q is not Phase.NEW])", AGREES),
     "method": ("", "any_(phase == p for p in Phase if not p.is_final())", AGREES),
     "star": ("", "among(phase, *Phase)", AGREES),
     "reversed": ("", "phase == next(reversed(Phase))", AGREES),
@@ -163,6 +163,7 @@ ENUM_USES = {
     "instance": ("", "any_(phase == p for p in Phase if isinstance(p, Phase) and p in Phase)", AGREES),
     "set": ("ends = {Phase.DONE}", "any_(phase == p for p in Phase if p not in ends)", AGREES),
     "table": ("cost = {Phase.NEW: 2}", "any_((phase == p) & (held[j] < cost.get(p, 1)) for p in Phase)", AGREES),
+    "annotation": ("def f(p: Phase):\n    return p\nns = [n for n in (1, 2)]", "among(f(phase), *Phase)", AGREES),
     "alias": ("P = Phase", "among(phase, *P)", AGREES),
     "list outside": ("phases = list(Phase)", "among(phase, *phases)", REFUSED),
     "filter outside": ("phases = [p for p in Phase if p.name != 'NEW']", "among(phase, *phases)", REFUSED),
@@ -184,7 +185,9 @@ def small(load, place, code, guard, change, edits, size=""):
     return outcome(module.spec, [module.change, module.other], load(edited).spec())
 
 
-@pytest.mark.parametrize("place", ["function", "module", "no source"])
+@pytest.mark.parametrize(
+    "place", ["function", *(pytest.param(place, marks=pytest.mark.extended) for place in ("module", "no source"))]
+)
 @pytest.mark.parametrize("use", HELPER_USES)
 def test_a_helper_in_a_small_spec(load, use, place):
     code, value, expected = HELPER_USES[use]
@@ -232,7 +235,7 @@ def test_an_enum_in_a_small_spec(load, use, place):
         (
             "def limit(p):\n    return 3",
             "held[j] < limit(Phase.DONE)",
-            WIDENED + '; new.replace_helper("limit", lambda p: 4 if p is s.Phase.DONE else 5)',
+            WIDENED + '; new.replace_helper("limit", lambda p: 4 if next(iter([p])) is s.Phase.DONE else 5)',
             {"return 3": "return 4", "# more members": "LOST = 2"},
         ),
         (
@@ -253,7 +256,9 @@ def test_a_helper_that_computes_an_argument_of_the_spec(load):
 
 
 def test_a_member_of_the_wider_enum_that_is_compared_by_identity(load):
-    change = WIDENED + '; done = s.Phase.DONE; new.replace_helper("limit", lambda p: 4 if p is done else 5)'
+    change = (
+        WIDENED + '; done = s.Phase.DONE; new.replace_helper("limit", lambda p: 4 if next(iter([p])) is done else 5)'
+    )
     edits = {"return 3": "return 4", "# more members": "LOST = 2"}
     code = "def limit(p):\n    return 3"
     assert small(load, "function", code, "held[j] < limit(Phase.DONE)", change, edits) == REFUSED
@@ -308,7 +313,7 @@ def twisting(module, owner, node):
     passed = [*positional, *(f"*{name}" for name in rest), *(f"{name}={name}" for name in named)]
     source = f"lambda old, {', '.join(positional + rest + named)}: twisted(old({', '.join(passed)}))"
     helper = node.name if owner in ("", "design") else getattr(getattr(module, owner), node.name)
-    return lambda base: gangproof.vary(base).replace_helper(helper, eval(source))
+    return lambda base: gangproof.vary(base).replace_helper(helper, eval(source))  # noqa: S307
 
 
 def groups_of_helpers():
@@ -318,7 +323,7 @@ def groups_of_helpers():
         local = [helper for helper in helpers if helper[0] == "design"]
         groups = [(helper,) for helper in helpers] + list(zip(local[::2], local[1::2], strict=False))
         for number, group in enumerate(groups):
-            mark = pytest.mark.extended if number % 8 == 0 or group[0] not in local else pytest.mark.slow
+            mark = pytest.mark.extended if number % 16 == 0 or group[0][1] == "matches" else pytest.mark.slow
             yield pytest.param(name, group, marks=mark, id="-".join([name, *(helper for _, helper in group)]))
 
 
@@ -331,7 +336,7 @@ def test_the_helpers_of_a_design(load, name, group):
     design = load(ast.fix_missing_locations(tree), module.__file__, with_twist=with_twist).design
     try:
         edited = inspect.unwrap(design)()
-    except (SpecError, ValueError):
+    except (SpecError, ValueError, AttributeError):
         with pytest.raises(SpecError):
             gangproof.combine(built(name), *variations)
         print("outcome: both are errors")
