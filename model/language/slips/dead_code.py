@@ -21,6 +21,8 @@ _MISTAKES = (BaseException, Exception, AttributeError, NameError, TypeError, Val
 def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findings:
     """Yield the places in ``node`` itself, not in its children, with their problems."""
     yield from _after_way_out(node)
+    if isinstance(node, ast.FunctionDef):
+        yield from _defined_twice(node, file.source.parents[node])
     for test in _tests(node):
         if (why := _why_fixed(test, file)) is not None:
             yield test, f"{quoted(test)} is a test with a fixed result, so some code never runs: {why}"
@@ -32,6 +34,8 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
                 yield way_out, f"this ends the loop of line {node.lineno} in its first round"
         case ast.Match(subject=subject, cases=cases) if file.is_symbolic(subject):
             yield cases[0].pattern, f"match cannot see the value of {quoted(subject)}; use ite() or when()"
+        case ast.Expr(value=value) if _is_stray(value) and not isinstance(file.source.parents[node], ast.Module):
+            yield node, f"{quoted(value)} stands alone, so it has no effect; continue a line inside parentheses"
         case ast.Expr(value=value) if file.is_iterator(value):
             yield node, f"{quoted(value)} is lazy, so its code never runs"
         case ast.FunctionDef(name=name, decorator_list=[_, *_] as decorators) if not file.mentions(name):
@@ -60,6 +64,35 @@ def _after_way_out(node: ast.AST) -> Findings:
                 word = type(way_out).__name__.lower()
                 yield statement, f"this never runs, because it comes after the {word} in line {way_out.lineno}"
                 break
+
+
+def _is_stray(value: ast.expr) -> bool:
+    """Return whether a statement is arithmetic, like ``+ 1``, which Python does not take as part of the line before."""
+    if isinstance(value, ast.BinOp):
+        return _is_stray(value.left)
+    return isinstance(value, ast.UnaryOp) and isinstance(value.op, ast.UAdd | ast.USub)
+
+
+def _defined_twice(second: ast.FunctionDef, parent: ast.AST) -> Findings:
+    """Yield ``second`` if it hides an earlier ``def`` of its block before any code can have called that."""
+    block = next(block for _, block in ast.iter_fields(parent) if isinstance(block, list) and second in block)
+    before = block[: block.index(second)]
+    helpers = [found for found in before if isinstance(found, ast.FunctionDef) and not found.decorator_list]
+    for first in helpers:
+        if first.name == second.name and not second.decorator_list:
+            running = [statement for statement in before[before.index(first) :] if statement not in helpers]
+            if first.name not in _reachable_names([*running, second.args], helpers):
+                yield second, f"{first.name} is defined again, so its definition in line {first.lineno} never runs"
+
+
+def _reachable_names(nodes: list[ast.AST], helpers: list[ast.FunctionDef]) -> set[str]:
+    """Return the names that ``nodes`` mention, directly or through ``helpers``."""
+    names: set[str] = set()
+    for node in nodes:  # which grows
+        new = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - names
+        names |= new
+        nodes += [helper for helper in helpers if helper.name in new]
+    return names
 
 
 def _repeated_tests(first: ast.If) -> Findings:

@@ -80,6 +80,23 @@ def test_logic_that_rarely_says_what_was_meant(tmp_path: Path, parts: dict[str, 
     assert named_lines(spec) == lines
 
 
+@pytest.mark.parametrize(
+    "parts",
+    [
+        {"scope": "def idle(k): return held[k] == 1 #!"},
+        {"top": "def most(): return 1\ndef most(): return 2 #!", "action": "held[j] = most()"},
+        {"scope": "if strict:\n    def idle(k): return held[k] == 1"},
+        {"scope": "first = idle\ndef idle(k): return ~first(k)"},
+        {"action": "held[j] = 1\n+ 1 #!"},
+        {"action": "held[j] = 2\n- size * 1 #!"},
+        {"action": "held[j] = (1\n+ 1)"},
+    ],
+)
+def test_a_helper_that_is_defined_twice_and_a_stray_operand(tmp_path: Path, parts: dict[str, str]) -> None:
+    spec, lines = write(tmp_path, **parts)
+    assert named_lines(spec) == lines
+
+
 LOST = [
     {"claim": "ok = all_(idle(j) for j in Job) #!\nok = any_(idle(j) for j in Job)\nreturn ok"},
     {"claim": "a = all_(idle(j) for j in Job) #!\nb = any_(idle(j) for j in Job)\nreturn b"},
