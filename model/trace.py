@@ -83,6 +83,8 @@ class Quantity:
     relation: str
     bound: str
     bounds: tuple[int, ...]
+    violated_at: int = -1
+    """The state in which ``relation`` holds: the last, or -2 if a step property has read the state before its step."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 from warnings import warn
@@ -66,6 +66,12 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     if not slips or verdict.outcome is not Outcome.HOLDS:
         return verdict
     return replace(verdict, outcome=Outcome.UNKNOWN, how=f"{AS_WRITTEN} {slips[0].partition(': ')[0]}")
+
+
+def _shortest_violation(results: Iterable[PropertyVerdict]) -> PropertyVerdict | None:
+    later = ("possible", "eventually", "leads_to")
+    violated = [result for result in results if result.outcome is Outcome.VIOLATED and result.trace is not None]
+    return min(violated, key=lambda result: (result.kind in later, len(result.trace or ())), default=None)
 
 
 def property_named(spec: str, properties: Sequence[PropertyVerdict], name: str) -> PropertyVerdict:
@@ -183,6 +189,8 @@ class Verdict(Displayed):
     """The verdicts of the others, which do not count."""
     own_properties_hold: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties of a variation, if they hold and only inherited parts are vacuous."""
+    inherited_violations: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The properties of a variation whose counterexamples violate them in the unchanged spec too."""
     scopes: tuple[ScopeVerdict, ...] = field(default=(), kw_only=True, repr=False)
     """With the option ``scopes``, the verdicts of which this one is merged."""
     unchecked_scopes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
@@ -260,13 +268,17 @@ class Verdict(Displayed):
 
     @property
     def first_violation(self) -> PropertyVerdict | None:
-        """The violated property to show first: the one with the shortest trace, safety before liveness.
+        """The violated property with the shortest trace, safety before liveness.
 
         The trace of a `possible` or liveness property does not end in an evidently bad state.
         """
-        later = ("possible", "eventually", "leads_to")
-        violated = [p for p in self.properties if p.outcome is Outcome.VIOLATED and p.trace is not None]
-        return min(violated, key=lambda p: (p.kind in later, len(p.trace or ())), default=None)
+        return _shortest_violation(self.properties)
+
+    @property
+    def leading_violation(self) -> PropertyVerdict | None:
+        """The violation to show first. One that a variation has only inherited comes after its own."""
+        own = [result for result in self.properties if result.name not in self.inherited_violations]
+        return _shortest_violation(own) or self.first_violation
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]

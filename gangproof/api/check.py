@@ -16,7 +16,7 @@ from gangproof._notebook import short_repr
 from gangproof._progress import Status, shows_progress, states
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
 from gangproof.api.scopes import in_scopes
-from gangproof.api.selection import holding_own_properties, restricted
+from gangproof.api.selection import holding_own_properties, inherited_violations, restricted
 from gangproof.api.specs import Instance, Spec, check_properties, machine, source_files, takes_parameters
 from gangproof.errors import UsageError
 from gangproof.files import check_empty_directory, check_file, write_text
@@ -154,6 +154,7 @@ def check(
     written = saving.path if saving and saving.written is not None else None
     verdict = replace(verdict, strict=strict, warnings=(*verdict.warnings, *notes))
     verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
+    verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if html is not None:
         from gangproof.views.page import check_page
 

@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from model.language import Machine
-from model.language.variations.inheritance import Inheritance
+from model.language.variations.inheritance import Inheritance, unchanged
 from model.verdict import Outcome, Verdict
 
 
@@ -36,3 +36,18 @@ def holding_own_properties(machine: Machine, verdict: Verdict) -> tuple[str, ...
         return ()
     own = Inheritance(machine).own_properties
     return own if own and restricted(machine, verdict, own).outcome is Outcome.HOLDS else ()
+
+
+def inherited_violations(machine: Machine, verdict: Verdict) -> tuple[str, ...]:
+    """Of several violations, return those whose runs violate the same property without the user's changes."""
+    violated = [result for result in verdict.properties if result.outcome is Outcome.VIOLATED]
+    found = []
+    for result in violated if len(violated) > 1 else ():
+        part = verdict.scope_of(result)
+        base = unchanged(machine if part is None else part.machine)
+        if base is not None and result.trace is not None:
+            from model.explain.evidence import ends_in_violation
+
+            if ends_in_violation(base, result.trace, result.name):
+                found.append(result.name)
+    return tuple(found)

@@ -119,7 +119,7 @@ def command(
             warn=_warn,
             stop=interrupts.stop,
         )
-    if part := verdict.scope_of(verdict[shown] if shown else verdict.first_violation):
+    if part := verdict.scope_of(verdict[shown] if shown else verdict.leading_violation):
         machine = part.machine
     if only_trace:
         from gangproof.render.verdict import headline
@@ -134,7 +134,7 @@ def command(
         click.echo(verdict_text(machine, verdict, shown, verbose=verbose))
     if verdict.manifests and not as_json:
         click.echo("\n" + "\n".join(map(paragraph, str(verdict.manifests).splitlines())), err=only_trace)
-        other, first = verdict.manifests.property, verdict.first_violation
+        other, first = verdict.manifests.property, verdict.leading_violation
         if shown is None and first and other != first.name:
             hint = f"That is not the counterexample above. To print it, add --property {other}."
             click.echo(paragraph(hint), err=only_trace)
@@ -162,7 +162,7 @@ def write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str
     """Write the trace of ``shown``, or of the first violation, to ``file`` or standard output."""
     from gangproof.render.trace import trace_text
 
-    of = verdict[shown] if shown else verdict.first_violation
+    of = verdict[shown] if shown else verdict.leading_violation
     if of is None or of.trace is None:
         click.echo(f"no trace was written; {f'{of.name}: {of.how}' if of else 'nothing is violated'}", err=True)
         return

@@ -28,7 +28,7 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
     if own := verdict.own_properties_hold:
         advice = f"To check only those, add --only {','.join(own)}"
         parts.append(paragraph(f"Your own properties hold. What is vacuous is inherited. {advice}", indent="  "))
-    told = verdict[shown] if shown else verdict.first_violation
+    told = verdict[shown] if shown else verdict.leading_violation
     if part := verdict.scope_of(told):
         sizes = instance_text(f"In the scope {part.scope.name}:", part.verdict.changed_parameters)
         parts += ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
@@ -149,7 +149,7 @@ def holding_text(verdict: Verdict) -> str:
 
 def reason_of(verdict: Verdict) -> str:
     """Return a short reason for the outcome, or nothing for HOLDS."""
-    first = verdict.first_violation
+    first = verdict.leading_violation
     if verdict.outcome is Outcome.VIOLATED and first is not None and first.trace is not None:
         return f"{first.name}, {_length(first.trace)}"
     if verdict.outcome is Outcome.UNKNOWN:

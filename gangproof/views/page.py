@@ -45,7 +45,7 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
     """Return the page of a verdict."""
     violated = [each for each in verdict.properties if each.outcome is Outcome.VIOLATED]
     runs = []
-    for result in sorted(violated, key=lambda result: result is not verdict.first_violation):
+    for result in sorted(violated, key=lambda result: result is not verdict.leading_violation):
         if result.trace is not None:
             part = verdict.scope_of(result)
             title = f"A run that violates {result.name}" + (f", in the scope {part.scope.name}" if part else "")

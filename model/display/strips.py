@@ -208,7 +208,11 @@ class _Run:
         blamed -= {part for name in blamed if isinstance(name, tuple) for part in name if {part} not in mentions}
         if not blamed:  # the evidence may name a job that is drawn as several gangs
             blamed = {name for name in scene.gangs if any(each.issubset(elements(name)) for each in mentions)}
-        exceeded = {(each.values[-1], each.bounds[-1]) for each in evidence.quantities if each.relation == ">"}
+        exceeded = {
+            (each.values[each.violated_at], each.bounds[each.violated_at])
+            for each in evidence.quantities
+            if each.relation == ">"
+        }
         rows = (each for section in self._sections(scene).values() for each in section.items())
         return blamed | {name for name, row in rows if not row.unit and (row.length, row.capacity) in exceeded}
 

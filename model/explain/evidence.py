@@ -13,7 +13,7 @@ from typing import Final
 from model.explain.reasons import Comparison, Reasoner
 from model.explain.scenes import illustrated
 from model.explain.unreachable import unreachable_parts
-from model.language import Const, Expr, Machine, Property, PropertyKind, Quantified
+from model.language import After, Const, Expr, Machine, Property, PropertyKind, Quantified
 from model.language.expressions import Let
 from model.language.printing.helpers import HelperWording
 from model.language.walking import children, walk
@@ -36,6 +36,11 @@ _MAX_WORK: Final = 2_000_000
 def with_evidence(machine: Machine, verdicts: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
     """Return ``verdicts`` with pictures in each trace, and `Evidence` in that of each violation."""
     return tuple(map(_Explainer(machine).explained, verdicts))
+
+
+def ends_in_violation(machine: Machine, trace: Trace, name: str) -> bool:
+    """Return whether ``machine`` can take the steps of ``trace``, and then violates its safety property ``name``."""
+    return _Explainer(machine).ends_in_violation(trace, name)
 
 
 class _Explainer:
@@ -87,6 +92,21 @@ class _Explainer:
 
     def _states(self, trace: Trace) -> list[State] | None:
         """Return the raw states of ``trace``, or None if it is a run of another machine."""
+        states = self._replayed(trace)
+        return states if states and named_state(self._machine, states[-1]) == trace.last else None
+
+    def ends_in_violation(self, trace: Trace, name: str) -> bool:
+        safety = (PropertyKind.ALWAYS, PropertyKind.STEP)
+        claim = next((claim for claim in self._machine.properties if claim.name == name and claim.kind in safety), None)
+        if claim is None or len(trace) > _MAX_STEPS or self._work(claim, trace) > _MAX_WORK:
+            return False
+        if (states := self._replayed(trace, checks_guards=True)) is None:
+            return False
+        before = states[-2] if claim.kind is PropertyKind.STEP and trace.steps else states[-1]
+        return not self._semantics.evaluate(claim.condition, before, {}, states[-1])
+
+    def _replayed(self, trace: Trace, *, checks_guards: bool = False) -> list[State] | None:
+        """Return the states to which the steps of ``trace`` lead, or None if one cannot be taken."""
         machine, semantics = self._machine, self._semantics
         choices = [each.values for variable in machine.variables for _, each in machine.initial_choices(variable)]
         start = []
@@ -99,8 +119,10 @@ class _Explainer:
             instance = instances.get((step.action, step.arguments))
             if instance is None or isinstance(after := semantics.fire(instance, states[-1]), Fault):
                 return None
+            if checks_guards and not semantics.evaluate(instance.action.guard, states[-1], instance.environment()):
+                return None
             states.append(after)
-        return states if named_state(machine, states[-1]) == trace.last else None
+        return states
 
     def _blocked(self, state: State) -> Iterator[Reason]:
         """Yield a guard that fails for each action, those that are closest to firing first."""
@@ -185,7 +207,12 @@ class _Explainer:
                         break
 
     def _quantity(self, compared: Comparison, states: list[State], is_step: bool) -> Quantity:
-        pairs = list(zip([states[0], *states[:-1]] if is_step else states, states, strict=True))
+        """A column shows the state after its step. Only a comparison with ``after`` also needs the state before."""
+        is_left_after = _reads_after(compared.left)
+        is_right_after = _reads_after(compared.right)
+        spans_a_step = is_left_after or is_right_after
+        earlier = [states[0], *states[:-1]] if spans_a_step else states
+        pairs = list(zip(earlier, states, strict=True))
         sides = [
             (
                 self._wording.text(each, compared.env),
@@ -194,9 +221,15 @@ class _Explainer:
             for each in (compared.left, compared.right)
         ]
         relation = compared.relation
-        if len(set(sides[0][1])) == 1 < len(set(sides[1][1])):  # draw the side that changes
+        left_values, right_values = (set(values) for _, values in sides)
+        # Draw the side that belongs to the column's state, or else the one that changes.
+        if is_right_after if is_left_after != is_right_after else len(left_values) == 1 < len(right_values):
             sides, relation = sides[::-1], relation.translate(str.maketrans("<>", "><"))
-        return Quantity(*sides[0], relation, *sides[1])
+        return Quantity(*sides[0], relation, *sides[1], violated_at=-2 if is_step and not spans_a_step else -1)
+
+
+def _reads_after(expr: Expr) -> bool:
+    return any(isinstance(part, After) for part in walk(expr))
 
 
 def _indices(text: str) -> frozenset[frozenset[str]]:

@@ -112,6 +112,8 @@ class Environment:
         self.has_objects = False
         """Whether it has instances of the spec's own classes."""
         self.has_run = False
+        self.is_bundled = True
+        """Whether it has no function of a user."""
         self._functions: set[FunctionType] = set()
         self._cached: list[FunctionType] = []
         self._is_complete = True
@@ -122,7 +124,6 @@ class Environment:
         self._directories: list[Directory] = []
         self._search()
         self._bindings = self._found.copy()
-        self.is_bundled = all(code_of(found).co_filename.startswith(BUNDLED) for found in self._functions)
 
     # ---- running
 
@@ -221,12 +222,15 @@ class Environment:
             return
         self._functions.add(function)
         if is_library(function.__globals__.get("__name__")):
+            if "-packages" in code.co_filename:  # a helper may be in an installed package
+                self._is_complete = False
             return
         self.names |= names_in(code)
         self._follow(function.__globals__, function.__globals__.keys() & names_in(code))
         defaults = (*(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values())
         self._todo += [("", default) for default in defaults]
         if not code.co_filename.startswith(BUNDLED):
+            self.is_bundled = False
             self._add_namespace(vars(function), vars(function))
             if _imports(code):
                 self._is_complete = False

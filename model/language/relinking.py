@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
 from model.language import enabling
-from model.language.definitions import Definition, stage_of
+from model.language.definitions import Definition, expressions_of, stage_of
 from model.language.errors import SpecError, standing_at
 from model.language.expressions import Const, Expr, Let, Read, Symbol
 from model.language.fairness import Each, Fairness
@@ -31,8 +31,8 @@ class Relinker:
     """Rewrites the parts of ``machine``. A part that needs no change stays the same object.
 
     ``variables`` maps the identity of a replaced variable to its successor. ``known`` names the actions that the
-    machine's fairness was written for. ``settled`` collects the expressions that refer to no action, by identity. It
-    saves a later relinker with the same ``variables`` from visiting them.
+    machine's fairness was written for. ``settled`` collects the expressions and parts that refer to no action, by
+    identity. It saves a later relinker with the same ``variables`` from visiting them.
     """
 
     def __init__(
@@ -40,7 +40,7 @@ class Relinker:
         machine: Machine,
         variables: Mapping[int, VariableBase],
         known: frozenset[str],
-        settled: dict[int, Expr] | None = None,
+        settled: dict[int, object] | None = None,
     ) -> None:
         self._settled = settled
         self._actions = {each.name: each for each in machine.actions}
@@ -53,6 +53,8 @@ class Relinker:
 
     def action(self, name: str) -> Action:
         """Return the action ``name`` with current references."""
+        if self._settled is not None and id(self._actions[name]) in self._settled:
+            return self._actions[name]
         if name in self._open:
             cycle = " and ".join(self._open[self._open.index(name) :])
             raise SpecError(f"the guards of {cycle} depend on each other through enabled()", self._actions[name].at)
@@ -70,18 +72,30 @@ class Relinker:
             self._done[name] = _with(
                 self._done[name], updates=_same(updates, old.updates), blocks=_same(blocks, old.blocks)
             )
+            conditions = [guard.condition for guard in old.guards]
+            conditions += [condition for block in old.blocks for condition in block.conditions]
+            self._settle(old, self._done[name], [*conditions, *expressions_of(old.updates)])
         return self._done[name]
+
+    def _settle(self, old: object, new: object, roots: list[Expr]) -> None:
+        if self._settled is not None and new is old and all(id(root) in self._settled for root in roots):
+            self._settled[id(old)] = old
 
     def property(self, old: Property) -> Property:
         """Return the property with current references."""
+        if self._settled is not None and id(old) in self._settled:
+            return old
         fairness = tuple(each for each in map(self._fairness, old.fairness) if each is not None)
-        return _with(
+        new = _with(
             old,
             condition=self._expr(old.condition),
             trigger=None if old.trigger is None else self._expr(old.trigger),
             premises=_same(tuple(map(self._expr, old.premises)), old.premises),
             fairness=_same(fairness, old.fairness),
         )
+        if not old.kind.is_liveness:
+            self._settle(old, new, [old.condition, *old.premises])
+        return new
 
     def _update(self, old: Update) -> Update:
         if id(old) not in self._updates:
@@ -147,6 +161,8 @@ class Relinker:
         return found
 
     def _fairness(self, old: Fairness) -> Fairness | None:
+        if not old.progress and all(one.name in self._actions and self.action(one.name) is one for one in old.actions):
+            return old
         members = {each.action.name: each for each in old.members() if each.action.name in self._actions}
         if old.progress:
             names = [each for each in self._actions if each in members or each not in self._known]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any, Final
 
 from model.scene import Scene
@@ -15,7 +16,7 @@ _PLACES: Final = {
 }
 
 
-def picture(scope: Scope, s: Any, cluster: Scene) -> None:
+def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """Assumed pods and the cycle's proposals are tentative. Proposals that count on an eviction take no room yet."""
     is_simulated = any(s.candidate.values())
     tentative = {at: count + (0 if is_simulated else s.proposed[at]) for at, count in s.assumed.items()}
@@ -60,3 +61,8 @@ def picture_of_unequal_pods(scope: Scope, s: Any, cluster: Scene) -> None:
             node = next((n for n in s.Node if s.assigned[g, p, n]), None)
             state = "pending" if node is None else "running" if s.bound[g, p] else "tentative"
             cluster.pods(g, node, size=s.request[p], **{state: 1})
+
+
+def picture_of_design(sizes: dict[str, Any], s: Any, cluster: Scene) -> None:
+    """The picture of design.py alone. ``sizes`` has its parameters."""
+    picture(SimpleNamespace(**sizes, memory=0, cycle=Cycle.POD_GROUP), s, cluster)

@@ -26,3 +26,8 @@ def picture(room: int, s: Any, cluster: Scene) -> None:
     if s.task in s.Replica:
         suitable = ", ".join(n for n in s.Node if s.suits[s.task, n])
         cluster.note(f"Placing a {s.task}, which may run on {suitable or 'no node'}")
+
+
+def picture_of_design(sizes: dict[str, Any], s: Any, cluster: Scene) -> None:
+    """The picture of design.py alone. ``sizes`` has its parameters."""
+    picture(sizes["room"], s, cluster)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any, Final
 
 from model.scene import Scene
@@ -28,7 +29,7 @@ _STAGES: Final = {
 }
 
 
-def picture(scope: Scope, s: Any, cluster: Scene) -> None:
+def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """An instance has room for one job while the cloud lists it. A worker group is drawn like a gang.
 
     The picture says only what the state shows. How it came about differs between runs and between variations.
@@ -37,7 +38,7 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
     cluster.pods("jobs", pending=s.pending)
     for i in s.Instance:
         group = f" of group {s.second[i] + 1}" if scope.types > 1 else ""
-        stage, status = _STAGES[s.status[i]]
+        stage, status = _STAGES.get(s.status[i], (None, s.status[i].lower()))  # a variation may add one
         is_up = s.node[i] in ("IDLE", "BUSY")  # the record lags behind this
         if stage == "pending" and is_up:
             stage = "running"
@@ -62,3 +63,8 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
         cluster.note(f"Cloud instances not yet matched to a record: {s.extra}")
     if scope.autoscaler_crashes and not s.alive:
         cluster.note("The autoscaler is down")
+
+
+def picture_of_design(sizes: dict[str, Any], s: Any, cluster: Scene) -> None:
+    """The picture of design.py alone. ``sizes`` has its parameters."""
+    picture(SimpleNamespace(**sizes, types=1, max_nodes=0, autoscaler_crashes=0), s, cluster)

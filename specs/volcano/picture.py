@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
+from types import SimpleNamespace
 from typing import Any
 
 from model.scene import Scene
 from specs.volcano.parameters import Scope
 
 
-def picture(scope: Scope, s: Any, cluster: Scene) -> None:
+def picture(scope: Scope | SimpleNamespace, s: Any, cluster: Scene) -> None:
     """The spec pools all nodes. Some of its variables exist only with the events that need them."""
     piped, more_pods, more_needed = (getattr(s, name, Counter()) for name in ("piped", "pods", "policy"))
     memory = sum((s.bound[job] + s.tentative[job]) * s.memory[job[1]] for job in s.size)
@@ -42,3 +43,8 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
     if hasattr(s, "going"):
         cluster.gang("ended jobs")
         cluster.pods("ended jobs", "all nodes", leaving=s.going)
+
+
+def picture_of_design(sizes: dict[str, Any], s: Any, cluster: Scene) -> None:
+    """The picture of design.py alone. ``sizes`` has its parameters."""
+    picture(SimpleNamespace(**sizes, queue_weights=s.queue_weight.values()), s, cluster)

@@ -42,7 +42,8 @@ def keep_former(machine: Machine, *, state: object = None, guards: Mapping[str, 
         edited(action, functools.partial(_with_former, tables[action.name])) if action.name in tables else action
         for action in machine.actions
     ]
-    relinker = Relinker(machine, {}, frozenset(action.name for action in machine.actions))
+    settled = dict(getattr(machine, "_settled", {}))
+    relinker = Relinker(machine, {}, frozenset(action.name for action in machine.actions), settled)
     machine.actions = [relinker.action(action.name) for action in machine.actions]
     for claims in machine._claim_lists():
         claims[:] = map(relinker.property, claims)

@@ -36,6 +36,16 @@ class Inheritance:
         return at not in self._lines and not is_bundled(at)
 
 
+def unchanged(machine: Machine) -> Machine | None:
+    """Return the spec that a user has varied to get ``machine``, if there is one."""
+    if machine.bundled is not None:
+        base = machine.bundled.machine
+        return None if (base.actions, base.properties) == (machine.actions, machine.properties) else base
+    if not isinstance(machine, Variation):
+        return None
+    return unchanged(machine.base) or machine.base
+
+
 def _lines_of(action: Action) -> list[Location]:
     guards = [guard.at for guard in action.guards]
     writes = [update.at for update in action.updates]

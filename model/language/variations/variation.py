@@ -15,7 +15,7 @@ from model.language import checks, mutation, partial
 from model.language.amendments import AMENDING, Amendments, amending, plain_function
 from model.language.environments import Environment, spec_frames
 from model.language.errors import Location, SpecError, definition, user_frame, where
-from model.language.expressions import Expr, Operand
+from model.language.expressions import Operand
 from model.language.fairness import Fairness, check_fairness
 from model.language.machine import Action, Machine
 from model.language.marks import BUNDLED, is_bundled
@@ -74,7 +74,7 @@ class Variation(Machine):
         self._changes: list[Change] = list(getattr(base, "_changes", []))
         self._offsets: dict[int, int] = dict(getattr(base, "_offsets", {}))
         """For the code of each scope, by identity, the instruction at which it made its last change."""
-        self._settled: dict[int, Expr] = dict(getattr(base, "_settled", {}))
+        self._settled: dict[int, object] = dict(getattr(base, "_settled", {}))
         self._history = History.of(base)
         self._own: dict[tuple[str, str], Location] = {}
         super()._note_scope()
