@@ -7,6 +7,7 @@ import inspect
 import json
 from collections.abc import Callable
 from contextvars import ContextVar
+from importlib import import_module
 from pathlib import Path
 from typing import Any, Final, ParamSpec, cast
 
@@ -17,6 +18,7 @@ from model.language.parameters import WRAPPERS, converted_arguments
 from model.language.released.closures import held, restored
 from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
+from model.scene import Scene
 from specs._released import frozen_function, function_of_third, variation_of_third
 from specs._released.sharing import accept_live_enums
 from specs._support.parameters import shown
@@ -76,6 +78,7 @@ def _with_releases(spec: Callable[P, Machine]) -> Callable[P, Machine]:
             _IS_BUILDING.reset(token)
         if is_design:
             m._added = _added_properties(spec, m)
+            m.picture(functools.partial(_draw_design, spec, given))
         else:
             m.origin = m.origin or functools.partial(spec, *arguments, **keywords)
         m.rebuild = functools.partial(rebuild, functools.partial(build, *arguments, **keywords))
@@ -97,6 +100,12 @@ def _added_properties(design: Callable[..., Machine], machine: Machine) -> froze
     code = inspect.unwrap(_function_in(Release.THIRD, design)).__code__
     expected = frozenset(claim.name for claim in machine.properties if claim.must_apply)
     return expected.difference(code.co_varnames, code.co_cellvars)
+
+
+def _draw_design(design: Callable[..., Machine], given: dict[str, Any], s: Any, cluster: Scene) -> None:
+    """The picture beside a design.py imports that file, so the design cannot declare it."""
+    defaults = {name: parameter.default for name, parameter in inspect.signature(design).parameters.items()}
+    import_module(f"specs.{_file_of(design).parent.name}.picture").picture_of_design(defaults | given, s, cluster)
 
 
 def _file_of(spec: Callable[..., Machine]) -> Path:

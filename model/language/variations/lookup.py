@@ -57,7 +57,9 @@ class State(Namespace, Directory):
     def _find(self, name: str) -> object:
         machine: Machine = vars(self)["_machine"]
         for attached in machine._attached.values():
-            if hasattr(attached, name):
+            # A helper that is kept only for an earlier release must not hide a user's own name.
+            gives_way = getattr(type(attached), "_gives_way", False)
+            if hasattr(attached, name) and not (gives_way and name in self._names(name)):
                 return getattr(attached, name)
         names = self._names(name)
         if name not in names:

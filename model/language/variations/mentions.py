@@ -27,6 +27,7 @@ class Mention:
     line: int
     is_called: bool = False
     is_result_called: bool = False
+    is_returned: bool = False
     is_iterated: bool = False
     is_reassigned: bool = False
     is_filled_global: bool = False
@@ -59,6 +60,7 @@ def mentions(code: CodeType) -> list[Mention]:
     """Return what ``code`` itself reads. The body of a function that it defines does not count."""
     instructions = bytecode.instructions(code)
     calls = [(call.offset, _Span.of(call)) for call in instructions if call.opname in _CALLS]
+    exits = [_Span.of(way_out) for way_out in instructions if way_out.opname == "EXIT"]
     reassigned = _reassigned(instructions)
     filled = {_Span.of(store).start for store in instructions if store.opname == "STORE_SUBSCR"}
     callees: dict[_Span, Mention] = {}
@@ -71,14 +73,19 @@ def mentions(code: CodeType) -> list[Mention]:
         mention.is_filled_global = span.start in filled and instructions[last].opname == "LOAD_GLOBAL"
         # Of the calls around it, the innermost runs first.
         around = next((call for offset, call in calls if offset > mention.offset and call.contains(span)), None)
+        mention.is_returned = around is None and any(way_out.contains(span) for way_out in exits)
         if around is not None and (around.start == span.start or around not in callees):
             mention.is_called = True
             if around.start == span.start:  # otherwise the callee is an expression, as in (f if c else g)(x)
-                callees[around] = mention
-                mention.is_result_called = any(call != around and call.start == span.start for _, call in calls)
+                # That includes a call of its result, unless a later method takes that call.
+                callees |= {
+                    call: mention for offset, call in calls if offset > mention.offset and call.start == span.start
+                }
         elif around is not None:
             mention.callee = callees[around]
         found.append(mention)
+    for callee, count in Counter(callees.values()).items():
+        callee.is_result_called = count > 1
     return found
 
 

@@ -36,6 +36,8 @@ def check_earlier_code(
     running = {id(frame.f_code): frame.f_lasti for frame in spec_frames()}
     stretches = [Stretch(*caller) for caller in machine._callers]
     for key, (code, values) in scopes.items():
+        if is_library(_globals(values).get("__name__")):
+            continue
         # What the variation has computed since its last change, as in ``before = s.limit()``, is meant to be old.
         offsets = range(last_changes.get(key, running[key])) if key in running else None
         stretches.append(Stretch(code, values, offsets))
@@ -45,14 +47,21 @@ def check_earlier_code(
         for use in finder.uses(stretch):
             if finder.has_met_a_cache or not _is_excluded(use, stretch.code, build()):
                 raise _refusal(use)
+        if finder.has_met_a_computed_name:
+            _check_not_called(targets, build())
     check_environments(machine, targets, environments, [(stretch.code, stretch.values) for stretch in stretches])
 
 
 def check_unused(machine: Variation, helper: FunctionType) -> None:
     """Raise SpecError if the spec calls ``helper``, which no body calls, in a way that its code does not show."""
-    caller = _built_again(machine).callers.get(id(code_of(helper)))
-    if caller is not None and not is_diagnostic(caller, ast.Assert):
-        raise _refusal(Use(helper, caller))
+    _check_not_called([helper], _built_again(machine))
+
+
+def _check_not_called(targets: Targets, build: _Build) -> None:
+    for target in targets:
+        caller = build.callers.get(id(code_of(target))) if isinstance(target, FunctionType) else None
+        if caller is not None and not is_diagnostic(caller, ast.Assert):
+            raise _refusal(Use(target, caller))
 
 
 def check_stretch(machine: Variation, targets: Targets, stretch: Stretch) -> None:
@@ -69,7 +78,7 @@ def check_environments(
 ) -> None:
     """Raise SpecError if a cache or a global constant holds what one of ``targets`` gave."""
     for function in {found for environment in environments for found in environment.caching_functions()}:
-        for use in Finder(targets, ()).uses(stretch_of(function)) if function not in targets else ():
+        for use in Finder(targets, {}).uses(stretch_of(function)) if function not in targets else ():
             raise SpecError(
                 f"{function.__name__} keeps its result, so the change of {use.target.__name__} would miss the use at "
                 f"{use.at}; remove the cache",

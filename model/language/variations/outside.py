@@ -17,8 +17,9 @@ from types import CodeType, FunctionType, MethodType
 from typing import Final, NamedTuple
 
 from model.language.bindings import UNSET, Captured
-from model.language.environments import CACHE, is_library, wrapped_by
+from model.language.environments import CACHE, COMPUTED_NAMES, is_library, wrapped_by
 from model.language.errors import Location, is_diagnostic
+from model.language.marks import BUNDLED
 from model.language.redirection import code_of
 from model.language.traps import static_attribute
 from model.language.variations.mentions import Mention, mentions
@@ -33,6 +34,11 @@ _NOT_LISTING: Final = (
     *("cast", "partial", "dict", "SimpleNamespace"),
 )
 """Python's functions that do not go through the members of an enum which they are given."""
+_DECLARING: Final = (
+    *("replace_helper", "add_members", "add_guard", "replace_guard", "replace_write", "weaken"),
+    *("action", "always", "step", "sometimes", "excuse", "expect", "progress", "picture"),
+)
+"""Methods of a machine that take a function. Their names count even where the machine's value is unknown."""
 
 
 class Stretch(NamedTuple):
@@ -67,16 +73,20 @@ def _inside(code: CodeType, around: Mapping[str, object]) -> Stretch:
 class Finder:
     """Follows calls in search of ``targets``.
 
-    ``skipped`` has the identities of code that is searched separately, with the values that its names had last.
+    ``scopes`` are searched separately, with the values of their last run. So only an argument can add a use there.
     """
 
-    def __init__(self, targets: Collection[FunctionType | type], skipped: Collection[int]) -> None:
+    def __init__(
+        self, targets: Collection[FunctionType | type], scopes: Mapping[int, tuple[CodeType, Mapping[str, object]]]
+    ) -> None:
         self._targets = {id(target): target for target in targets}
         self._helpers = [target for target in targets if isinstance(target, FunctionType)]
         self.has_met_a_cache = False
         """Whether running the code again might skip a call that it made the first time."""
-        self._skipped = skipped
-        self._seen: set[object] = set()
+        self.has_met_a_computed_name = False
+        self._scopes = scopes
+        self._seen: dict[int, set[int]] = {}
+        """For each function that has been searched, the arguments that it was given."""
         self._classes: dict[int, type] = {}
         for helper in self._helpers:
             self._note_classes(list(helper.__globals__.values()))
@@ -114,9 +124,9 @@ class Finder:
 
     def _results(self, callee: object) -> list[object]:
         """Return the functions that a call of ``callee`` may return."""
-        if not isinstance(callee, FunctionType) or id(code_of(callee)) in self._skipped:
+        if not isinstance(callee, FunctionType):
             return []
-        return self._loose(mentions(code_of(callee)), stretch_of(callee))
+        return self._loose([found for found in mentions(code_of(callee)) if found.is_returned], stretch_of(callee))
 
     def _uses_by_calling(self, callee: object, given: Sequence[object], at: Location) -> Iterator[Use]:
         if isinstance(callee, property | functools.cached_property | type):
@@ -127,23 +137,31 @@ class Finder:
         if id(callee) in self._targets:
             yield Use(self._targets[id(callee)], at)
             return
-        is_given_a_function = not all(isinstance(value, type) for value in given)
-        key = _identity(callee), frozenset(map(_identity, given))
+        is_new = _identity(callee) not in self._seen
+        known = self._seen.setdefault(_identity(callee), set())
+        given = [value for value in given if _identity(value) not in known]
+        known.update(map(_identity, given))
+        if not is_new and not given:
+            return
         if isinstance(callee, FunctionType):
             given = [*given, *_callables([callee.__defaults__, callee.__kwdefaults__])]
-            self._note_classes(list(callee.__globals__.values()) if key not in self._seen else ())
+            self._note_classes(list(callee.__globals__.values()) if is_new else ())
             callee = stretch_of(callee)
         else:
             assert isinstance(callee, Stretch)
             yield from (Use(helper, at) for helper in self._helpers if code_of(helper) is callee.code)
-        if key not in self._seen and (is_given_a_function or id(callee.code) not in self._skipped):
-            self._seen.add(key)
+        if id(callee.code) not in self._scopes:
             yield from self.uses(callee, given)
+        elif given:
+            code, values = self._scopes[id(callee.code)]
+            yield from self.uses(Stretch(code, {**values, **dict.fromkeys(_parameters(code), UNSET)}), given)
 
     def _meanings(self, mention: Mention, stretch: Stretch) -> list[object]:
         """Return the functions and classes that ``mention`` may stand for, or contain."""
         if isinstance(mention.name, CodeType):
             return [_inside(mention.name, stretch.values)]
+        if mention.last_name in COMPUTED_NAMES and not stretch.code.co_filename.startswith(BUNDLED):
+            self.has_met_a_computed_name = True
         value = _value(mention, stretch)
         if value is not UNSET:
             self.has_met_a_cache |= isinstance(value, CACHE) or mention.is_filled_global
@@ -162,6 +180,10 @@ class Finder:
             for kind in (value if isinstance(value, type) else type(value)).__mro__:
                 if not is_library(kind.__module__):
                     self._classes[id(kind)] = kind
+
+
+def _parameters(code: CodeType) -> tuple[str, ...]:
+    return code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
 
 
 def _identity(value: object) -> int:
@@ -219,7 +241,7 @@ def _goes_to_the_language(mention: Mention, stretch: Stretch) -> bool:
 
 def _is_loose(mention: Mention, stretch: Stretch) -> bool:
     """What the language is given, it calls only inside bodies."""
-    is_taken = mention.callee is not None and mention.callee.last_name in ("replace_helper", "add_members")
+    is_taken = mention.callee is not None and mention.callee.last_name in _DECLARING
     return not (mention.is_called or is_taken or _goes_to_the_language(mention, stretch))
 
 
@@ -227,17 +249,22 @@ def _may_be_an_alias(mention: Mention, stretch: Stretch) -> bool:
     """Of a loop's variable, only the last value is known."""
     if mention.attributes or not isinstance(mention.name, str):
         return False
+    if any(isinstance(code, CodeType) and code.co_name == mention.name for code in stretch.code.co_consts):
+        return False
     if mention.name not in stretch.values:
         return mention.name in stretch.code.co_varnames or mention.name[:1] in ("", ".")
     return stretch.values[mention.name] is UNSET or (mention.is_reassigned and callable(stretch.values[mention.name]))
 
 
 def _may_hold(alias: Mention, stretch: Stretch, value: object, given: Sequence[object]) -> bool:
-    """Many names are iterated, so one stands for an enum only if it is a parameter, or has held a class."""
+    """A parameter holds only an argument. Another name holds an enum only if it has held a class: many are iterated."""
+    if alias.name in _parameters(stretch.code) and not any(
+        _identity(value) == _identity(argument) for argument in given
+    ):
+        return False
     if not isinstance(value, enum.EnumType) or isinstance(_value(alias, stretch), type):
         return True
-    code = stretch.code
-    parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount] + code.co_freevars
+    parameters = _parameters(stretch.code) + stretch.code.co_freevars
     return value in given and alias.name in parameters and alias.name != ".0"  # the iterator of a comprehension
 
 

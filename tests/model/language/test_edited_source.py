@@ -193,7 +193,10 @@ def test_a_helper_in_a_small_spec(load, use, place):
     code, value, expected = HELPER_USES[use]
     if (use, place) == ("assertion", "no source"):
         expected = REFUSED
-    assert small(load, place, LIMIT + code, f"held[j] < ({value})", RAISED, {"3 + extra": "4 + extra"}) == expected
+    guard = f"held[j] < ({value})"
+    if expected == REFUSED:
+        guard += ", held[j] != limit()"  # a missed call is harder to notice beside one that is replaced
+    assert small(load, place, LIMIT + code, guard, RAISED, {"3 + extra": "4 + extra"}) == expected
 
 
 @pytest.mark.parametrize("place", ["function", "module"])
@@ -249,6 +252,11 @@ def test_an_enum_in_a_small_spec(load, use, place):
 )
 def test_other_changes_of_a_small_spec(load, code, guard, change, edits):
     assert small(load, "function", code, guard, change, edits) == AGREES
+
+
+def test_a_call_through_a_computed_name(load):
+    code = LIMIT + "bound = locals()['limit']()"
+    assert small(load, "function", code, "held[j] < bound + limit()", RAISED, {"3 + extra": "4"}) == REFUSED
 
 
 def test_a_helper_that_computes_an_argument_of_the_spec(load):
@@ -343,3 +351,14 @@ def test_the_helpers_of_a_design(load, name, group):
         return
     # The helpers that users are meant to replace are those inside the design's function.
     assert outcome(built(name), variations, edited) == AGREES or group[0][0] != "design"
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("name", "helper"), [("yunikorn", "held"), ("ray", "is_listed"), ("volcano", "used"), ("kubernetes", "fits")]
+)
+def test_the_bundled_variations_cause_no_refusal(name, helper):
+    new = gangproof.vary(name)
+    new.sized_by = None  # so that reading the code decides alone
+    node = parsed(name)[2]["design", helper]
+    assert digest(twisting(None, "design", node)(new)) != digest(new)
