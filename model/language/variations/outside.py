@@ -25,7 +25,7 @@ from model.language.traps import static_attribute
 from model.language.variations.mentions import Mention, mentions
 
 _CALLING: Final = (
-    *("map", "filter", "sorted", "sort", "min", "max", "iter", "reduce"),
+    *("map", "filter", "reduce"),
     *("starmap", "accumulate", "groupby", "takewhile", "dropwhile", "filterfalse"),
 )
 """Python's functions that call a function which they are given."""
@@ -112,7 +112,7 @@ class Finder:
                 uses: Iterator[Use] = iter(())
                 if isinstance(value, type) and id(value) in self._targets:
                     uses = iter([Use(value, at)] if _is_listed(mention, stretch) else ())
-                elif _is_run(mention, value):
+                elif _is_run(mention, value, stretch.code):
                     passed = [item for other in found if other.callee is mention for item in meanings[other]]
                     if isinstance(value, Stretch):  # a nested function also sees the names around it
                         passed += [item for item in loose if not isinstance(item, enum.EnumType) or item in given]
@@ -268,12 +268,15 @@ def _may_hold(alias: Mention, stretch: Stretch, value: object, given: Sequence[o
     return value in given and alias.name in parameters and alias.name != ".0"  # the iterator of a comprehension
 
 
-def _is_run(mention: Mention, value: object) -> bool:
+def _is_run(mention: Mention, value: object, code: CodeType) -> bool:
     if mention.last_name in ("append", "add", "extend", "update", "items", "keys", "values") and mention.attributes:
         return getattr(value, "__name__", None) == mention.last_name  # otherwise the method of a container
     if mention.is_called or isinstance(value, property | functools.cached_property):
         return True
-    return mention.callee is not None and mention.callee.last_name in _CALLING
+    callee = None if mention.callee is None else mention.callee.last_name
+    if callee in ("min", "max", "sorted", "sort"):  # these call only their key
+        return any(isinstance(keywords, tuple) and "key" in keywords for keywords in code.co_consts)
+    return callee in _CALLING
 
 
 def _is_listed(mention: Mention, stretch: Stretch) -> bool:

@@ -320,13 +320,17 @@ class Variation(Machine):
         self._check_code(body)
         before = {*self.actions, *self._claims()}
         self._amend(amendments, [plain, *others])
-        if before == {*self.actions, *self._claims()} and not is_bundled(where()):
+        if before == {*self.actions, *self._claims()} and not is_bundled(where()) and not self._is_frozen():
             missed.check_unused(self, plain)
         self._changes.append(Change("helper", helper.__name__, at=definition(code_of(plain))))
 
     def _is_users(self) -> bool:
         """Whether a user's code has made some part. The project's tests check the bundled variations."""
         return not all(code.co_filename.startswith(BUNDLED) for code, _ in self._audit.scopes.values())
+
+    def _is_frozen(self) -> bool:
+        """On a frozen spec, a variation must give what it gave in that release, or its stored files would not open."""
+        return self.bundled is not None and self.bundled.is_frozen and not self.parameters.get("legacy")
 
     def _amended(self) -> missed.Targets:
         return [*self._amendments.helpers, *self._amendments.enums]
@@ -339,7 +343,7 @@ class Variation(Machine):
     def _begin_amending(self, targets: missed.Targets) -> None:
         offsets = self._offsets.copy()
         self._note_scope()
-        if self._is_users():
+        if self._is_users() and not self._is_frozen():
             missed.check_earlier_code(self, targets, self._environments(), offsets)
 
     def _amend(self, amendments: Amendments, helpers: Collection[FunctionType]) -> None:
