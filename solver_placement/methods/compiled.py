@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable
+import hashlib
+import inspect
+import numbers
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from pathlib import Path
+from types import CodeType
 from typing import Any, TypeVar, cast
 
 import numba
-from numba.core.caching import FunctionCache
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -18,14 +22,41 @@ def compiled(signature: str | tuple[object, ...]) -> Callable[[F], F]:
 
     def decorate(function: F) -> F:
         try:
+            # Numba watches only the function's own file, but it names the cache after the function.
+            function.__qualname__ = f"{function.__name__}_{_digest_of_sources(function)}"
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy", cache=True)(function))
         except Exception:  # noqa: BLE001 - a damaged cache can raise anything; a kernel error recurs below
             # The next process refills the cache. A read-only or full cache stays unused.
             with suppress(RuntimeError, OSError):
-                FunctionCache(function).flush()  # type: ignore[no-untyped-call]
+                numba.njit(cache=True)(function).recompile()  # without a signature, this only empties the cache
             return cast(F, numba.njit(signature, nogil=True, error_model="numpy")(function))
 
     return decorate
+
+
+def _digest_of_sources(kernel: Callable[..., Any]) -> str:
+    """Hash what is compiled into ``kernel``: the files of the functions that it calls, and its constants."""
+    files = {__file__}  # for the compiler's options
+    constants = set()
+    functions = [kernel]
+    for function in functions:  # the list grows
+        files.add(function.__code__.co_filename)
+        for name in _names_in(function.__code__):
+            value = function.__globals__.get(name)
+            callee = getattr(value, "py_func", value)
+            if inspect.isfunction(callee) and callee not in functions:
+                functions.append(callee)
+            elif isinstance(value, numbers.Number | tuple):
+                constants.add(f"{name}={value!r}")
+    texts = [Path(file).read_text(encoding="utf-8") for file in files]
+    return hashlib.sha256("\n".join(sorted([*texts, *constants])).encode()).hexdigest()[:16]
+
+
+def _names_in(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _names_in(constant)
 
 
 def compiled_for(function: F, *arguments: object) -> F:

@@ -1,6 +1,7 @@
 """Lets compiled functions pass a named tuple of arrays as one pointer.
 
 Numba passes every field of every array as an argument of its own, which makes compiling several times as slow.
+This is the only module that uses Numba's private names.
 """
 
 # Numba's extension API has no type annotations.
@@ -9,10 +10,20 @@ from __future__ import annotations
 
 from typing import Any, TypeVar
 
-from numba.core import cgutils, types
-from numba.core.imputils import impl_ret_borrowed
-from numba.core.typing.templates import AttributeTemplate
+import numba
+from numba import types
 from numba.extending import infer_getattr, lower_builtin, lower_getattr_generic, models, register_model, type_callable
+
+from gangproof.errors import UserError
+
+try:
+    from numba.core.cgutils import alloca_once_value, gep_inbounds, voidptr_t
+    from numba.core.imputils import impl_ret_borrowed
+    from numba.core.typing.templates import AttributeTemplate
+except ImportError as error:
+    raise UserError(
+        f"the solver does not work with numba {numba.__version__} ({error}); run: pip install 'numba<0.69'"
+    ) from None
 
 T = TypeVar("T")
 
@@ -40,7 +51,7 @@ def _type(context: Any) -> Any:
 
 @lower_builtin(by_reference, types.BaseNamedTuple)
 def _address(context: Any, builder: Any, signature: Any, arguments: Any) -> Any:
-    return builder.bitcast(cgutils.alloca_once_value(builder, arguments[0]), cgutils.voidptr_t)
+    return builder.bitcast(alloca_once_value(builder, arguments[0]), voidptr_t)
 
 
 @infer_getattr
@@ -55,6 +66,4 @@ class _Fields(AttributeTemplate):
 def _field(context: Any, builder: Any, reference: Reference, pointer: Any, name: str) -> Any:
     target, index = reference.target, reference.target.fields.index(name)
     whole = builder.bitcast(pointer, context.get_value_type(target).as_pointer())
-    return impl_ret_borrowed(
-        context, builder, target[index], builder.load(cgutils.gep_inbounds(builder, whole, 0, index))
-    )
+    return impl_ret_borrowed(context, builder, target[index], builder.load(gep_inbounds(builder, whole, 0, index)))

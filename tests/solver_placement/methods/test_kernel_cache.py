@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import runpy
 from pathlib import Path
 from typing import Any
 
 import numba
 import pytest
 
-from solver_placement.methods.compiled import compiled
+from solver_placement.methods.compiled import compiled, compiled_part
 
 
 def twice(x: int) -> int:
@@ -40,3 +41,18 @@ def test_a_file_that_cannot_be_read_or_written(tmp_path: Path) -> None:
     file.unlink()
     file.mkdir()
     assert kernel()(2) == 4
+
+
+@pytest.mark.extended
+def test_a_change_in_another_file_is_compiled(tmp_path: Path) -> None:
+    caller, callee = tmp_path / "caller.py", tmp_path / "callee.py"
+    caller.write_text("def total(x):\n    return part(x) + OFFSET\n")
+
+    def total(factor, offset):
+        callee.write_text(f"def part(x):\n    return {factor} * x\n")
+        names = {"__name__": __name__, "part": compiled_part(runpy.run_path(str(callee))["part"]), "OFFSET": offset}
+        exec(compile(caller.read_text(), str(caller), "exec"), names)  # noqa: S102 - the cache needs a real module name
+        return compiled("int64(int64)")(names["total"])
+
+    assert [total(2, 0)(1), total(3, 0)(1), total(3, 1)(1)] == [2, 3, 4]
+    assert total(3, 1).stats.cache_hits
