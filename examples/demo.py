@@ -27,8 +27,9 @@ class Step(NamedTuple):
 STEPS = (
     Step(
         "1. Verify invariants. YuniKorn's design is explored in every order of events, for two gangs of three pods "
-        "(size=3) in one queue. No partial gang runs, and the quota is never exceeded.",
-        "check yunikorn size=3 --only no_partial_gang_runs,quota_never_exceeded",
+        "(size=3) in one queue. The nodes have room for four pods, and the quota allows three. "
+        "No partial gang runs, and the quota is never exceeded.",
+        "check yunikorn size=3 quota=3 --only no_partial_gang_runs,quota_never_exceeded",
         words="HOLDS",
     ),
     Step(

@@ -22,8 +22,8 @@ jobs:
             3.11
       - uses: actions/setup-go@v5
         with:
-          go-version-file: examples/real-yunikorn/go.mod
-          cache-dependency-path: examples/real-yunikorn/go.sum
+          go-version-file: examples/real-kubernetes/go.mod
+          cache-dependency-path: examples/real-*/*.sum
       - run: sudo apt-get update && sudo apt-get install -y spin
       - run: .ci/run
   samples:

@@ -30,8 +30,8 @@ jobs:
           python-version: "3.11"
       - uses: actions/setup-go@v5
         with:
-          go-version-file: examples/real-yunikorn/go.mod
-          cache-dependency-path: examples/real-yunikorn/go.sum
+          go-version-file: examples/real-kubernetes/go.mod
+          cache-dependency-path: examples/real-*/*.sum
       - run: make test-upstream UPSTREAM_SCALE=10 UPSTREAM_SEED=${{ github.run_number }}
   lowest:
     runs-on: ubuntu-24.04
