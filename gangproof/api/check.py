@@ -172,7 +172,7 @@ def check(
 def _explore(built: Machine, names: Sequence[str] | None, **options: Any) -> Verdict:
     verdict = model.explore.explore(built, **options)
     if names is not None:
-        verdict = restricted(built, verdict, names)
+        verdict = restricted(built, verdict, built.with_parts(names))
     return replace(verdict, properties=_explained(built, verdict.properties))
 
 

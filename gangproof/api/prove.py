@@ -93,7 +93,7 @@ def prove(
         may_be_written(Path(certificate))
     proof = model.prove.prove(
         built,
-        properties=names,
+        properties=built.with_parts(names),
         most_k=max(most_k, max_k or 0),
         length=length,
         strengthen=strengthen,
@@ -130,7 +130,7 @@ def _any_size(
     proof = prove_any_size(
         family.build,
         family.parameters,
-        properties=properties,
+        properties=family.machine.with_parts(properties),
         samples=samples or SAMPLES_PER_SIZE,
         progress=progress,
         deadline=deadline,

@@ -77,6 +77,7 @@ class Machine(DataDeclarations, Displayed, Directory):
     _amendments: Amendments = field(default_factory=Amendments, init=False)
     _callers: list[tuple[CodeType, Mapping[str, object], range]] = field(default_factory=list, init=False)
     """The code that has computed the arguments of the spec's function in its file: names, and instructions so far."""
+    _part_of: dict[str, str] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
     _audit: Audit = field(default_factory=Audit, init=False)
@@ -501,10 +502,26 @@ class Machine(DataDeclarations, Displayed, Directory):
             del self.properties[declared:]
         return body
 
-    def step(self, body: F) -> F:
-        """Holds for every step; ``after(e)`` reads e in the state after it."""
+    @overload
+    def step(self, body: F) -> F: ...
+    @overload
+    def step(self, *, part_of: Callable[..., Any] | str) -> Callable[[F], F]: ...
+    def step(self, body: Any = None, *, part_of: Any = None) -> Any:
+        """Holds for every step; ``after(e)`` reads e in the state after it.
+
+        If it states a part of another property's promise, name that in ``part_of``. Selecting that one selects both.
+        """
+        if body is None:
+            return functools.partial(self.step, part_of=part_of)
+        wholes = [] if part_of is None else self._names_of([part_of])
         self._property(PropertyKind.STEP, body, self.properties)
+        self._part_of.update((body.__name__, whole) for whole in wholes)
         return body
+
+    def with_parts(self, names: Collection[str]) -> list[str]:
+        """Return these names of properties, and those of the step properties that are part of them."""
+        parts = [claim.name for claim in self.properties if self._part_of.get(claim.name) in names]
+        return list(dict.fromkeys([*names, *parts]))
 
     def sometimes(self, body: F) -> F:
         """Holds in some reachable state: use it to check that the spec can make progress."""

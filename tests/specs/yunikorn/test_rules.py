@@ -11,7 +11,7 @@ import pytest
 import gangproof
 import specs.yunikorn
 from model.explore import explore
-from model.language import combine, sum_
+from model.language import combine, require, sum_
 from model.language.digest import digest
 from model.verdict import Outcome
 from specs._support.trials import Fate
@@ -161,3 +161,16 @@ def test_the_bundled_spec_is_not_taken_for_a_users_variation() -> None:
     with pytest.raises(gangproof.UserError, match="not a variation of another spec"):
         gangproof.diff("yunikorn")
     assert gangproof.diff(gangproof.vary("yunikorn", size=2, nodes=1))
+
+
+def test_selecting_the_gang_invariant_covers_an_added_way_to_start():
+    new = gangproof.vary("yunikorn", apps=1)
+    s = new.state
+
+    @new.action
+    def start_early(a: s.App):
+        require(s.asks[a] == 1, s.timed_out(a) == 0)
+        s.asks[a] = 0
+        s.real_asks[a] += 1
+
+    assert gangproof.check(new, only="no_partial_gang_runs")["gangs_start_whole"].outcome is Outcome.VIOLATED
