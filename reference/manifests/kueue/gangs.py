@@ -327,8 +327,11 @@ class WorkloadReader:
             return replace(workload, is_evicted=False)
         if bound and limit and (ago := leftovers.overdue(admitted_at, limit)):
             leftovers.add(bound, f"the maximum execution time of Workload {stored.full_name} passed {ago}", job)
-        elif config and not (workload.is_ready or workload.is_evicted) and any(pod.is_waiting for pod in pods):
-            if ago := leftovers.overdue(admitted_at, config.timeout_seconds):
+        elif config and not workload.is_evicted and any(pod.is_waiting for pod in pods):
+            start, seconds = admitted_at, config.timeout_seconds
+            if workload.is_ready:
+                start, seconds = _unready_since(stored), config.recovery_timeout_seconds
+            if seconds and (ago := leftovers.overdue(start, seconds)):
                 text = f"the waitForPodsReady timeout of {stored.full_name} passed {ago}, and Kueue has not evicted it"
                 leftovers.note(f"{text}: delete its job and submit it again", stored.full_name)
         return workload
@@ -463,6 +466,12 @@ def _with_status(
         uid=each.metadata.optional("uid", Field.string, ""),
     )
     return with_readiness(workload, each)
+
+
+def _unready_since(stored: Object) -> int | None:
+    """The recoveryTimeout runs from the moment at which PodsReady becomes false."""
+    condition = None if stored.has_condition("PodsReady") else stored.condition("PodsReady")
+    return timestamp(condition.get("lastTransitionTime")) if condition else None
 
 
 def _lifetime_without_pods(workload: Object) -> Lifetime:

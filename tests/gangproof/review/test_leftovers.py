@@ -112,3 +112,14 @@ def test_no_answer_awaits_the_overdue_timeout_of_a_partly_placed_gang(system, ti
     [found] = [found for found in report.pending if found.gang.endswith("next")]
     assert bool(found.after_timeouts) is is_awaited
     assert is_awaited or found.outlook is not Outlook.WAIT
+
+
+@pytest.mark.parametrize(("unready_since", "outlook"), [(LATE, Outlook.WAIT), (START, Outlook.STUCK)])
+def test_the_recovery_timeout_runs_from_the_loss_of_a_pod(unready_since, outlook, tmp_path):
+    holders = owned_by_job("kueue", "old", ["n1", "n1", ""])
+    unready = {"type": "PodsReady", "status": "False", "reason": "WaitForRecovery", "lastTransitionTime": unready_since}
+    holders[1]["status"]["conditions"] = [*since_start("Admitted"), unready]
+    text = "apiVersion: config.kueue.x-k8s.io/v1beta2\nkind: Configuration\n"
+    text += "waitForPodsReady: {timeout: 5h, recoveryTimeout: 10m}\nintegrations: {frameworks: [batch/job, pod]}\n"
+    holders.append(obj("v1", "ConfigMap", "kueue-manager-config", data={"controller_manager_config.yaml": text}))
+    assert outlook_of_next(gangproof.explain_pending(cluster_at(LATE, "kueue", holders, tmp_path))) is outlook
