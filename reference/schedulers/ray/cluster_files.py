@@ -294,8 +294,12 @@ class _Reader:
             if (total := each.get("total")) is None:
                 wanted = "a status after the node has joined" if local else "a RayCluster or cluster YAML beside it"
                 raise each.error(wanted, "a pending node, whose resources are not shown")
-            count = types[name].max_workers + 1 if name in types else 1
-            types[name] = NodeTypeConfig(name, self._amounts(total), count, count)
+            count, amounts = 1, self._amounts(total)
+            if known := types.get(name):
+                # The local provider gives unlike machines one type, so a type has only what all its nodes have.
+                count += known.max_workers
+                amounts = {key: min(amount, amounts[key]) for key, amount in known.resources.items() if key in amounts}
+            types[name] = NodeTypeConfig(name, amounts, count, count)
         text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
         if local and len(listed) < (size := _local_size(local)):
             raise local.need("provider", "a provider").invalid(

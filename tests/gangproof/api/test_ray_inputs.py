@@ -96,3 +96,15 @@ def test_a_local_cluster_is_read_once_all_its_machines_run(folder):
     (folder / "cluster.yaml").write_text("provider: {type: local, head_ip: head, worker_ips: [unused]}\n")
     with pytest.raises(InputError, match="only 1 of these 2 machines"):
         gangproof.explain_pending(folder)
+
+
+@pytest.mark.parametrize("machines", [("8.0 CPU", "2.0 CPU"), ("2.0 CPU", "8.0 CPU"), ("8.0 CPU", "1.0 GPU")])
+@pytest.mark.parametrize(("bundles", "outlook"), [(1, "wait"), (2, "never")])
+def test_the_machines_of_a_local_cluster_may_differ(machines, bundles, outlook, folder):
+    status = STATUS.partition("Node: ")[0].replace("1 head", "2 local.cluster.node")
+    status = status.replace("2.0} * 2", f"6.0}} * {bundles}")
+    for number, total in enumerate(machines):
+        status += f"Node: n{number} (local.cluster.node)\n Usage:\n  {total.split()[0]}/{total}\n Activity:\n"
+    (folder / "status.txt").write_text(status)
+    (folder / "cluster.yaml").write_text("provider: {type: local, head_ip: head, worker_ips: [worker]}\n")
+    assert [gang.outlook.value for gang in gangproof.explain_pending(folder).pending] == [outlook]
