@@ -150,6 +150,9 @@ def _of_kueue(cluster: Cluster) -> Iterator[PlacementSetting]:
         changed = with_kueue(replace(kueue, flavors=tuple(replace(f, levels=(HOSTNAME,)) for f in kueue.flavors)))
         changed = replace(changed, topologies=(*cluster.topologies, Topology("by-host", (HOSTNAME,))))
         text = f"turn on topology-aware scheduling in each ResourceFlavor, with a Topology of {HOSTNAME}"
+        if unlabelled := [flavor.name for flavor in kueue.flavors if not flavor.node_labels]:
+            # The API server refuses a topologyName without nodeLabels.
+            text += f", and give {series(unlabelled)} nodeLabels that every node has"
         yield PlacementSetting("topology-aware", text, changed)
 
 
