@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import Cluster, Effect, GangState, GangStatus
+from reference.manifests.companions import companions
 from reference.manifests.contents import Contents
 from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS
 from reference.manifests.core.objects import CORE, Object, is_stored, texts
@@ -118,11 +119,14 @@ class FutureRequests:
         return not has_started and sum(map(is_placeholder, self._pods)) < gang.members
 
     def _creations(self, effects: Effect) -> Iterator[Request]:
-        """Yield the creation of pods, and of the objects above them."""
+        """Yield the creation of pods, and of the objects above and beside them."""
         for labels in self._pod_labels():
             yield Request("CREATE", CORE, "pods", labels, effects)
         for group, resource in self._children():
             yield Request("CREATE", group, resource, self._inherited, effects)
+        for workload in self._workloads:
+            for owner in (workload.source, *workload.embedded):
+                yield from (Request("CREATE", *companion, self._inherited, effects) for companion in companions(owner))
         for owner in (workload.source for workload in self._workloads):
             if owner.created is None:  # a manifest, or a workload that a fix submits again
                 yield Request("CREATE", *_resource_of(owner), self._labels(owner.labels().raw))
@@ -138,6 +142,7 @@ class FutureRequests:
     def _deletions(self) -> Iterator[Request]:
         # The victims can be any pods, so their labels are not known.
         yield Request("CREATE", CORE, "pods/eviction", None, Effect.PROTECTS_VICTIMS)
+        yield Request("UPDATE", CORE, "pods/status", None, Effect.PROTECTS_VICTIMS)  # the condition DisruptionTarget
         yield Request("DELETE", CORE, "pods", None, Effect.PROTECTS_VICTIMS)
         if self._needs_new_placeholders() or any(map(is_placeholder, self._pods)):
             yield Request("DELETE", CORE, "pods", self._inherited)  # a pod is bound after its placeholder has gone

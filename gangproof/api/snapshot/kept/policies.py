@@ -11,8 +11,9 @@ from gangproof.api.snapshot.kept.pods import SELECTOR
 from gangproof.api.snapshot.rules import GROUP, NAME, PRESENCE, Names, Scalar, Struct, only
 from reference.manifests.admission_policies import POLICY_GROUP, POLICY_KINDS
 from reference.manifests.collect import known_kinds
+from reference.manifests.companions import COMPANION_RESOURCES
 
-_PUBLIC_RESOURCES: Final = {"*", "bindings", *(f"{kind.lower()}s" for _, kind in known_kinds())}
+_PUBLIC_RESOURCES: Final = {"*", "bindings", *COMPANION_RESOURCES, *(f"{kind.lower()}s" for _, kind in known_kinds())}
 """These include every resource for which the reader looks."""
 
 
