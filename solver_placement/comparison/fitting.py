@@ -8,7 +8,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from reference.cluster import Cluster, Placement
+from reference.cluster import Application, Cluster, Placement
 from reference.framework.neighbourhood import company
 from solver_placement.answer import Solution
 from solver_placement.classes.problem import LARGEST_WEIGHT, ProblemTooLarge
@@ -100,9 +100,20 @@ class Fitting:
         if best.objective.weight <= kept:
             return Addition((), bound)
         added = tuple(gang for gang in amounts if gang not in best.placement.pending)
-        for gang in added if keeps_shares else ():
-            self._remember(gang, end, True)
+        if keeps_shares:
+            self._remember_added(added, best.placement)
         return Addition(added, bound, best.placement)
+
+    def _remember_added(self, added: Sequence[str], placement: Placement) -> None:
+        """A gang that fits beside a whole rigid gang also fits beside the part that it held, in the same flavors."""
+        repacking = self._repacking
+        own = repacking.placement
+        reassigned = {flavor.application for flavor in set(own.flavors).difference(placement.flavors)}
+        whole = frozenset(gang for gang in added if gang not in reassigned and _is_rigid(repacking.gangs[gang]))
+        for gang in added:
+            others = whole - {gang}
+            held = frozenset(cell for cell in own.partial if cell.application in others)
+            self._remember(gang, replace(repacking.end, held_pods=held, quota_holders=others), True)
 
     def _solve(self, cluster: Cluster, start: Placement | None, seconds: float) -> Solution | None:
         starts = [start] if start else []
@@ -132,3 +143,7 @@ class Fitting:
             return gang
         app = replace(self._repacking.gangs[gang], name="", submitted=0, created=0, weight=1, priority=0)
         return app, workload and workload.pod_sets
+
+
+def _is_rigid(gang: Application) -> bool:
+    return not gang.composites and all(group.min_member == group.max_pods for group in gang.task_groups)
