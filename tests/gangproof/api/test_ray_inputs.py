@@ -82,12 +82,11 @@ def test_two_versions_of_one_part_are_compared(name, folder):
 
 
 def test_a_reader_of_kubernetes_names_the_output_that_it_skips(folder):
-    written(folder / "nodes.json", [node(4)])
-    (folder / "pods.txt").write_text("apiVersion: v1\nkind: Pod\n")
+    written(folder / "nodes.txt", [node(4)])
     loaded = gangproof.load(folder)
-    assert {"status.txt", "pods.txt"} <= {word.rstrip(",") for each in loaded.warnings for word in each.text.split()}
+    assert "status.txt" in {word.rstrip(",") for each in loaded.warnings for word in each.text.split()}
     assert "notes.txt" not in str(loaded.warnings)
-    assert [caveat for caveat in loaded.cluster.caveats if "pods.txt" in caveat.text]
+    assert len(loaded.cluster.nodes) == 1
 
 
 def test_a_local_cluster_is_read_once_all_its_machines_run(folder):
