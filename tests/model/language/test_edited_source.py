@@ -349,8 +349,10 @@ def test_the_helpers_of_a_design(load, name, group):
             gangproof.combine(built(name), *variations)
         print("outcome: both are errors")
         return
-    # The helpers that users are meant to replace are those inside the design's function.
-    assert outcome(built(name), variations, edited) == AGREES or group[0][0] != "design"
+    # The helpers that stand before a design's variables, or outside its function, may compute its constants.
+    first_variable = built(name).variables[0].at.line
+    may_be_refused = any(owner != "design" or helpers[owner, helper].lineno < first_variable for owner, helper in group)
+    assert outcome(built(name), variations, edited) == AGREES or may_be_refused
 
 
 @pytest.mark.extended
