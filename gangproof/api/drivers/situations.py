@@ -112,9 +112,11 @@ class Situations:
         return [salt(call[0]) ^ situation for situation in self.summary(candidates).rough]
 
     def key(self, call: tuple[object, ...], candidates: Candidates) -> int:
-        """Like `keys`, but an input without a subject is combined only with the variables that have no index."""
-        columns = (self._columns_by_name[argument] for argument in call[1:] if argument in self._columns_by_name)
-        return salt(call[0]) ^ self.summary(candidates).rough[next(columns, self.scalars_column)]
+        """Like `keys`, but an input without a subject has one key in all situations."""
+        for argument in call[1:]:
+            if argument in self._columns_by_name:
+                return salt(call[0]) ^ self.summary(candidates).rough[self._columns_by_name[argument]]
+        return salt(call[0])
 
     def _summarise(self, candidates: Candidates) -> _Summary:
         row = self._tracker.rows([least_state(candidates)])

@@ -77,7 +77,7 @@ class Steering:
             if self._sent[key] >= self.round:
                 self._settled.add(key)
         if is_declined:
-            self._setbacks.miss_on_the_way(self._situations.key(call, before))
+            self._setbacks.miss_on_the_way(keys[-1])  # without a subject, a plan has the key of the scalars
             self._setbacks.add(str(call[0]))
             return
         self._resting_phases.update(self._situations.summary(run.candidates).phases)
