@@ -231,7 +231,7 @@ class Machine(DataDeclarations, Displayed, Directory):
         Parameters that are left out keep their defaults. A scope replaces an inherited one of the same name.
         """
         closed("a scope")
-        if not (isinstance(name, str) and name.isidentifier() and isinstance(doc, str) and parameters):
+        if not (str(name).isidentifier() and doc and parameters):
             example = 'm.scope("tight_quota", "The quota is the tightest limit.", quota=2)'
             raise SpecError(f"a scope has a name, a sentence and parameters, as in {example}", where())
         inherited = getattr(getattr(self, "base", None), "scopes", ())
@@ -607,7 +607,7 @@ class Machine(DataDeclarations, Displayed, Directory):
             if action.name in names:
                 object.__setattr__(action, "must_fire", must_fire)  # in place: fairness and enabled() hold the action
 
-    def enabled(self, action: Callable[..., Any], *arguments: Symbol) -> Expr:
+    def enabled(self, action: Callable[..., Any] | Action, *arguments: Symbol) -> Expr:
         """Whether ``action`` can fire: with these arguments, or with any where none are given."""
         return enabling.enabled(self._action_of(action, "enabled()"), arguments)
 

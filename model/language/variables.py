@@ -155,7 +155,7 @@ class VariableBase:
         self.sorts = sorts
         self.domain = check_value_domain(revealed_domain(domain), name)
         if isinstance(domain, Opaque):
-            self.is_open = True
+            self.is_open = True  # type: ignore[unreachable]  # by_size is typed as its value
         self.initial = _frozen(initial)
         self.at: Location = where()
 

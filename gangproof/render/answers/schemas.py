@@ -35,7 +35,8 @@ def schemas() -> Iterator[tuple[Path, str]]:
         if schema["$defs"].pop(Effect.__name__, None):  # answers leave out the effects of a caveat
             del schema["$defs"]["Caveat"]["properties"]["effects"]
         if name == "sweep":
-            del schema["$defs"]["Point"]["properties"]["changes"]
+            for stored_only in ("changes", "wording", "release"):
+                del schema["$defs"]["Point"]["properties"][stored_only]
         definitions = {key: _tidy(each) for key, each in schema["$defs"].items()}
         root = definitions.pop(schema["$ref"].rpartition("/")[2])
         head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": f"gangproof {name}"}

@@ -12,7 +12,7 @@ import itertools
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, FunctionType, MappingProxyType
-from typing import Any
+from typing import Any, cast
 
 from model.language import bytecode
 from model.language.environments import Environment, is_library
@@ -55,16 +55,16 @@ class _GrowingType(enum.EnumType):
 
     def __contains__(cls, value: object) -> bool:
         widest = _widest(cls)
-        return (widest is not None and isinstance(value, enum.Enum) and value in list(widest)) or super().__contains__(
-            value
-        )
+        if widest is not None and isinstance(value, enum.Enum) and value in list(widest):
+            return True
+        return super().__contains__(value)  # type: ignore[operator]
 
     def __instancecheck__(cls, value: object) -> bool:
         widest = _widest(cls)
         return super().__instancecheck__(value) or WIDER_ENUMS.get().get(type(value), type(value)) is widest
 
     @property
-    def __members__(cls) -> Any:  # type: ignore[override]
+    def __members__(cls) -> Any:
         widest = _widest(cls)
         if widest is None:
             return super().__members__
@@ -74,7 +74,8 @@ class _GrowingType(enum.EnumType):
 class _WiderType(_GrowingType):
     def __getattribute__(cls, name: str) -> Any:
         found = super().__getattribute__(name)
-        return _original(found) if type(found) is cls and _widest(cls) is not None else found
+        is_member = type(found) is cast(type, cls)
+        return _original(found) if is_member and _widest(cls) is not None else found
 
     def __call__(cls, *arguments: Any, **keywords: Any) -> Any:
         found = super().__call__(*arguments, **keywords)
@@ -122,9 +123,9 @@ def with_members(old: object, names: Sequence[Any]) -> type[enum.Enum]:
         if isinstance(method, FunctionType | property | classmethod | staticmethod) and name not in vars(new):
             if name not in ("__init__", "__eq__", "__hash__"):
                 setattr(new, name, method)
-    old.__class__ = _growing(type(old))
+    old.__class__ = _growing(type(old))  # type: ignore[method-assign, arg-type]
     new.__doc__ = old.__doc__
-    return new
+    return cast("type[enum.Enum]", new)
 
 
 def check_identity(environments: Sequence[Environment]) -> None:

@@ -10,7 +10,7 @@ import functools
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from model.language.amendments import AMENDING, Amendments, amending
 from model.language.components import Action
@@ -38,8 +38,9 @@ def edited(old: Part, change: Callable[[Part], Part]) -> Part:
     before = old.rerun
     if new is old or before is None:
         return new
-    rerun = Rerun(lambda: environment.run(functools.partial(change, before())), (*before.environments, environment))
-    return replace(new, rerun=rerun)
+    read_before: Callable[[], Any] = before
+    environments = (*before.environments, environment)
+    return replace(new, rerun=Rerun(lambda: environment.run(functools.partial(change, read_before())), environments))
 
 
 def environments_of(part: Action | Property, amendments: Amendments) -> list[Environment]:

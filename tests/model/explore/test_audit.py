@@ -221,9 +221,9 @@ def test_a_sweep_from_before_the_audit_is_reused_only_if_it_is_right(spec, tmp_p
     function, results = runpy.run_path(path)["spec"], tmp_path / "results.jsonl"
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(points, "_audited", lambda machine: "")
-        patch.setattr(points, "version", lambda package: "0.1.0")
+        patch.setattr(points, "present_release", lambda: "0.1.0")
         (point,) = gangproof.sweep(function, quota=[quota]).points
-    stored = json.dumps(dataclasses.asdict(dataclasses.replace(point, verdict="holds")))
+    stored = json.dumps(dataclasses.asdict(dataclasses.replace(point, verdict="holds", release="")))
     results.write_text(f'{{"gangproof": "sweep/v1"}}\n{stored}\n')
     found = gangproof.sweep(function, quota=[quota], results=results)
     assert (found.worst.verdict, found.reused) == (verdict, reused)
