@@ -52,7 +52,7 @@ def load_family(spec: str | Callable[..., Machine], assignments: Sequence[str] =
     if isinstance(spec, str) and spec in SLICED:
         slice_, full, small = load_sliced(spec, assignments)
         given = slice_.parameters(parse_assignments(parameters_of(slice_.full), assignments))
-        return SpecFamily(_builder(slice_.small), dict(slice_.scale(given)), small, slice_, full)
+        return SpecFamily(_builder(slice_.small, {}), dict(slice_.scale(given)), small, slice_, full)
     function = find_function(spec)
     try:
         given = parse_assignments(parameters_of(function), assignments)
@@ -60,13 +60,18 @@ def load_family(spec: str | Callable[..., Machine], assignments: Sequence[str] =
         raise SpecLoadError(f"{spec}: {error}") from None
     machine = build_spec(function, given)
     defaults = {n: p.default for n, p in inspect.signature(function).parameters.items()}
-    return SpecFamily(_builder(function), of_edition(function, {**defaults, **given}), machine)
+    parameters = of_edition(function, {**defaults, **given})
+    implicit = {name: value for name, value in parameters.items() if name not in given}
+    return SpecFamily(_builder(function, implicit), parameters, machine)
 
 
-def _builder(function: Callable[..., Machine]) -> Callable[..., Machine]:
+def _builder(function: Callable[..., Machine], implicit: Mapping[str, Any]) -> Callable[..., Machine]:
+    """The ``implicit`` values are not passed, because a function with ``**sizes`` may derive them from the others."""
+
     def build(**values: Any) -> Machine:
+        given = {name: value for name, value in values.items() if name not in implicit or value is not implicit[name]}
         try:
-            return build_spec(function, values)
+            return build_spec(function, given)
         except SpecLoadError as error:  # invalid sizes, or a spec error that appears only at other sizes
             raise ValueError(str(error)) from error
 

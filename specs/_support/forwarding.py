@@ -9,7 +9,7 @@ from typing import Any
 
 from model.language import Machine, SpecError
 from model.language.errors import definition
-from model.language.parameters import hints_of
+from model.language.parameters import hints_of, takes_any_keyword
 from specs._support.parameters import shown
 
 
@@ -21,28 +21,53 @@ def with_forwarded_parameters(function: Callable[..., Machine], default: Machine
     if call is None:
         advice = f"call gangproof.vary(SPEC, **{rest.name}), or decorate that spec with @checked_parameters"
         raise SpecError(f"{function.__name__}: the spec that gets **{rest.name} is not known; {advice}", at)
+    declared = inspect.signature(call.func).parameters
     # The values that the function chooses itself become the defaults.
     forwarded = {
         name: parameter.replace(kind=parameter.KEYWORD_ONLY, default=call.keywords.get(name, parameter.default))
-        for name, parameter in inspect.signature(call.func).parameters.items()
-        if all(name != declared.name for declared in own)
+        for name, parameter in declared.items()
+        if all(name != named.name for named in own)
     }
 
     @functools.wraps(function)
     def build(*arguments: Any, **keywords: Any) -> Machine:
-        # Repeating a default would collide with the keyword in design(quota=2, **sizes).
+        def missed_by(machine: Machine) -> dict[str, Any]:
+            used = {name: declared[name].default for name in forwarded} | forwarded_values(function, machine)
+            return {name: value for name, value in keywords.items() if not _is_same(used.get(name, value), value)}
+
+        call_own = functools.partial(function, *arguments)
         given = {name: value for name, value in keywords.items() if not _is_default(forwarded.get(name), value)}
-        machine = function(*arguments, **given)
-        passed = machine.sized_by.keywords if machine.sized_by else {}
-        for name, value in given.items():
-            if name in forwarded and not _is_same(passed.get(name), value):
-                advice = f"pass **{rest.name} on unchanged, or declare {name} as a parameter of its own"
-                raise SpecError(f"{function.__name__} does not pass {name} to its spec; {advice}", at)
+        machine = _without_collisions(call_own, given)
+        if missed := missed_by(machine):  # the function may derive a default from the other parameters
+            machine = _without_collisions(call_own, given | missed)
+        for name in missed_by(machine):
+            advice = f"pass **{rest.name} on unchanged, or declare {name} as a parameter of its own"
+            raise SpecError(f"{function.__name__} does not pass {name} to its spec; {advice}", at)
         return machine
 
     build.__signature__ = inspect.Signature([*own, *forwarded.values()])  # type: ignore[attr-defined]
     build.__annotations__ = hints_of(call.func) | hints_of(function)
     return build
+
+
+def forwarded_values(function: Callable[..., Machine], machine: Machine) -> dict[str, Any]:
+    """Return what ``**sizes`` stood for in the call of ``function`` that has just returned ``machine``."""
+    written = inspect.unwrap(function)
+    if machine.sized_by is None or not takes_any_keyword(written):
+        return {}
+    own = inspect.signature(written).parameters
+    return {name: value for name, value in machine.sized_by.keywords.items() if name not in own}
+
+
+def _without_collisions(function: Callable[..., Machine], given: dict[str, Any]) -> Machine:
+    """Call ``function`` without the keywords that it sets itself, as in ``design(quota=2, **sizes)``."""
+    try:
+        return function(**given)
+    except TypeError as error:
+        colliding = {name for name in given if f"multiple values for keyword argument {name!r}" in str(error)}
+        if not colliding:
+            raise
+    return _without_collisions(function, {name: value for name, value in given.items() if name not in colliding})
 
 
 def _is_default(parameter: inspect.Parameter | None, value: object) -> bool:

@@ -25,7 +25,7 @@ from model.language.marks import BUNDLED
 from model.language.parameters import converted_arguments, note_call, takes_any_keyword
 from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, of_edition
-from specs._support.forwarding import with_forwarded_parameters
+from specs._support.forwarding import forwarded_values, with_forwarded_parameters
 from specs._support.legacy import LEGACY, has_legacy, rebuild, with_frozen_variations
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
@@ -195,6 +195,7 @@ def _run(spec: str, function: Callable[..., Machine], values: Mapping[str, Any])
 
 def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
     machine = _run(spec, function, values)
+    used = {**forwarded_values(function, machine), **values}
     note_call(machine, function, values)
     written = inspect.unwrap(function)
     machine.note_spec(written)
@@ -202,7 +203,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
         machine.rebuild = functools.partial(rebuild, lambda: _call(spec, with_frozen_variations(function), values))
     if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
         machine.name = function.__name__
-    machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}
+    machine.parameters = {n: shown(v) for n, v in of_edition(function, used).items()}
     machine.defaults = _defaults(function, values)
     if has_legacy(function) and not values.get(LEGACY):
         del machine.parameters[LEGACY]  # it concerns only old files, so other answers do not show it

@@ -115,6 +115,28 @@ def test_a_value_that_the_function_chooses_is_its_default():
     assert [point.verdict for point in gangproof.sweep(fair, capacity=[2, 4]).points] == ["vacuous", "holds"]
 
 
+def test_a_default_may_depend_on_another_parameter():
+    def full(**sizes) -> Machine:
+        sizes.setdefault("quota", sizes.get("capacity", 2))
+        return without_quota(**sizes)
+
+    name = "quota_never_exceeded"
+    assert gangproof.machine(full, capacity=4).parameters["quota"] == 4
+    assert gangproof.prove(full, any_size=True, properties=[name], capacity=4).outcome is Outcome.HOLDS
+    assert gangproof.check(full, capacity=4, quota=2)[name].outcome is Outcome.VIOLATED
+
+
+def test_a_value_that_the_function_sets_can_be_repeated_but_not_changed():
+    def raised(extra: int = 0, **sizes) -> Machine:
+        return pool(quota=2 + extra, **sizes)
+
+    shown = gangproof.machine(raised, extra=1).parameters
+    assert shown["quota"] == 3
+    assert gangproof.machine(raised, **shown).parameters == shown
+    with pytest.raises(UserError, match="does not pass quota"):
+        gangproof.machine(raised, extra=1, quota=2)
+
+
 def ignores_sizes(**sizes) -> Machine:
     return pool()
 
