@@ -47,7 +47,7 @@ def check_earlier_code(
         for use in finder.uses(stretch):
             if finder.has_met_a_cache or not _is_excluded(use, stretch.code, build()):
                 raise _refusal(use)
-        if finder.has_met_a_computed_name:
+        if finder.may_have_missed_a_call:
             _check_not_called(targets, build())
     check_environments(machine, targets, environments, [(stretch.code, stretch.values) for stretch in stretches])
 
@@ -151,13 +151,14 @@ def _is_excluded(use: Use, scope: CodeType, build: _Build) -> bool:
         return False
     if isinstance(use.target, type):
         return use.at not in build.lines
+    assert isinstance(use.target, FunctionType)
     return id(code_of(use.target)) not in build.callers
 
 
 def _assignments(code: CodeType, module: Mapping[str, Any], wanted: set[str]) -> Iterator[Stretch]:
     """Yield the top-level statements of the module of ``code`` from which the names ``wanted`` have their values."""
     for file, statement in reversed(list(_statements(code, module))):
-        assigned = set(_assigned_names(statement)) & wanted
+        assigned = {*_assigned_names(statement), *_filled_by_call(statement, module)} & wanted
         # Machines are left to the search of their own scopes.
         if all(isinstance(module.get(name), Directory) for name in assigned):
             continue
@@ -178,7 +179,17 @@ def _statements(code: CodeType, module: Mapping[str, Any]) -> Iterator[tuple[str
         yield from ((source.file, statement) for statement in source.tree.body)
 
 
-def _read_names(statement: ast.stmt) -> set[str]:
+def _filled_by_call(statement: ast.stmt, module: Mapping[str, Any]) -> set[str]:
+    """Return the global containers that a statement such as ``configure()`` may fill."""
+    match statement:
+        case ast.Expr(ast.Call(ast.Name(callee))) if isinstance(function := module.get(callee), FunctionType):
+            names = names_in(code_of(function)) | _read_names(statement)
+            if function.__globals__ is module:
+                return {name for name in names if isinstance(module.get(name), list | dict | set)}
+    return set()
+
+
+def _read_names(statement: ast.AST) -> set[str]:
     return {node.id for node in ast.walk(statement) if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load)}
 
 
@@ -187,10 +198,10 @@ def _assigned_names(node: ast.AST) -> Iterator[str]:
     match node:
         case ast.FunctionDef(name=name) | ast.ClassDef(name=name) | ast.Name(id=name, ctx=ast.Store()):
             yield name
-        case ast.Subscript(ast.Name(name), ctx=ast.Store()) | ast.Attribute(ast.Name(name), ctx=ast.Store()):
-            yield name
-        case ast.Expr(ast.Call(ast.Attribute(ast.Name(name), "append" | "extend" | "add" | "update" | "setdefault"))):
-            yield name
+        case ast.Subscript(owner, ctx=ast.Store()) | ast.Attribute(owner, ctx=ast.Store()):
+            yield from _read_names(owner)
+        case ast.Expr(ast.Call(ast.Attribute(owner, "append" | "extend" | "add" | "update" | "setdefault"))):
+            yield from _read_names(owner)
         case ast.comprehension() | ast.If(test=ast.Compare(ast.Name("__name__"))):
             return
         case _:

@@ -34,6 +34,8 @@ _NOT_LISTING: Final = (
     *("cast", "partial", "dict", "SimpleNamespace"),
 )
 """Python's functions that do not go through the members of an enum which they are given."""
+_SET_OPERATIONS: Final = ("union", "symmetric_difference", "symmetric_difference_update", "issuperset")
+"""The methods of a set whose result changes if the enum that they are given grows."""
 _DECLARING: Final = (
     *("replace_helper", "add_members", "add_guard", "replace_guard", "replace_write", "weaken"),
     *("action", "always", "step", "sometimes", "excuse", "expect", "progress", "picture"),
@@ -83,7 +85,8 @@ class Finder:
         self._helpers = [target for target in targets if isinstance(target, FunctionType)]
         self.has_met_a_cache = False
         """Whether running the code again might skip a call that it made the first time."""
-        self.has_met_a_computed_name = False
+        self.may_have_missed_a_call = False
+        """Whether a user's code computes a name, hands a helper on, or has objects, whose methods need no name."""
         self._scopes = scopes
         self._seen: dict[int, set[int]] = {}
         """For each function that has been searched, the arguments that it was given."""
@@ -103,6 +106,10 @@ class Finder:
             if mention.is_result_called:
                 meanings[mention] += results
         loose = list({_identity(value): value for value in loose}.values())
+        if self._helpers and not stretch.code.co_filename.startswith(BUNDLED):
+            called = (value for mention in found if mention.is_called for value in meanings[mention])
+            self.may_have_missed_a_call |= any(isinstance(value, type) for value in called)
+            self.may_have_missed_a_call |= any(value is helper for value in loose for helper in self._helpers)
         for mention in found:
             if _may_be_an_alias(mention, stretch):
                 meanings[mention] += [value for value in loose if _may_hold(mention, stretch, value, given)]
@@ -161,11 +168,11 @@ class Finder:
         if isinstance(mention.name, CodeType):
             return [_inside(mention.name, stretch.values)]
         if mention.last_name in COMPUTED_NAMES and not stretch.code.co_filename.startswith(BUNDLED):
-            self.has_met_a_computed_name = True
+            self.may_have_missed_a_call = True
         value = _value(mention, stretch)
         if value is not UNSET:
             self.has_met_a_cache |= isinstance(value, CACHE) or mention.is_filled_global
-            self._note_classes([value, *value] if type(value) in (list, tuple) else [value])
+            self._note_classes([value, *value] if type(value) is list or type(value) is tuple else [value])
             return list(_callables(value))
         if mention.attributes:
             name = mention.attributes[-1]
@@ -286,6 +293,8 @@ def _is_listed(mention: Mention, stretch: Stretch) -> bool:
         return True
     if mention.callee is None or mention.is_called or mention.callee.last_name in _NOT_LISTING:
         return False
+    if mention.callee.last_name in _SET_OPERATIONS:
+        return True
     callee = _value(mention.callee, stretch)
     if callee is UNSET:
         name = mention.callee.name

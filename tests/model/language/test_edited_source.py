@@ -150,6 +150,8 @@ HELPER_USES = {
     "property outside": (HOLDER.format("@property") + "\nbound = box.get", "bound", REFUSED),
     "cache": ("@functools.cache\ndef bound():\n    return limit()", "bound()", REFUSED),
     "cached property": (HOLDER.format("@functools.cached_property"), "box.get", REFUSED),
+    "nested table": ("table = {0: {}}\ntable[0][0] = limit()", "table[0][0]", REFUSED),
+    "filled by a call": ("table = {}\ndef fill():\n    table[0] = limit()\nfill()", "table[0]", REFUSED),
     "memo": ("memo = {}\ndef bound():\n    return memo.setdefault(0, limit())", "bound()", REFUSED),
 }
 ENUM_USES = {
@@ -168,6 +170,7 @@ ENUM_USES = {
     "list outside": ("phases = list(Phase)", "among(phase, *phases)", REFUSED),
     "filter outside": ("phases = [p for p in Phase if p.name != 'NEW']", "among(phase, *phases)", REFUSED),
     "unpacked outside": ("_, *phases = Phase", "among(phase, *phases)", REFUSED),
+    "union outside": ("some = {Phase.NEW}\ncount = len(some.union(Phase))", "held[j] < count", REFUSED),
     "length outside": ("count = len(Phase)", "held[j] < count", REFUSED),
     "passed on": ("def every(kind):\n    return [*kind]\nphases = every(Phase)", "among(phase, *phases)", REFUSED),
 }
@@ -254,8 +257,17 @@ def test_other_changes_of_a_small_spec(load, code, guard, change, edits):
     assert small(load, "function", code, guard, change, edits) == AGREES
 
 
-def test_a_call_through_a_computed_name(load):
-    code = LIMIT + "bound = locals()['limit']()"
+@pytest.mark.parametrize(
+    "call",
+    [
+        "bound = locals()['limit']()",
+        "bound = functools.partial(limit, 1)()",
+        "class Box:\n    def __len__(self):\n        return limit()\nbound = len(Box())",
+        "bound = types.SimpleNamespace(f=limit).f()",
+    ],
+)
+def test_a_call_that_the_code_does_not_show(load, call):
+    code = LIMIT + call
     assert small(load, "function", code, "held[j] < bound + limit()", RAISED, {"3 + extra": "4"}) == REFUSED
 
 
