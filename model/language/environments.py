@@ -68,7 +68,9 @@ def _is_unrelated_package(module: str, file: str) -> bool:
     if "site-packages" not in file and "dist-packages" not in file:
         return False
     package = module.partition(".")[0]
-    members = [vars(found) for name, found in list(sys.modules.items()) if found and name.partition(".")[0] == package]
+    members = [
+        getattr(found, "__dict__", {}) for name, found in list(sys.modules.items()) if name.partition(".")[0] == package
+    ]
     imported = (value for names in members for value in list(names.values()) if type(value) in (FunctionType, type))
     return not any(str(value.__module__).startswith("model.language") for value in imported)
 
@@ -180,6 +182,12 @@ class Environment:
     def caching_functions(self) -> list[FunctionType]:
         """Return the functions that keep their results, and so do not run again."""
         return [found for found in self.functions() if hasattr(found, "__gangproof_caches__")] + self._cached
+
+    def changeable_names(self) -> list[str]:
+        """Return the containers that it reaches, and the names outside its functions that they assign."""
+        containers = [binding.name or "a default" for binding in self._found if isinstance(binding, Contents)]
+        own = [code_of(found) for found in self._functions if not is_library(found.__globals__.get("__name__"))]
+        return sorted([*containers, *(name for code in own for name in _assigned_outside(code, code.co_freevars))])
 
     # ---- the search
 
@@ -318,6 +326,18 @@ def _imports(code: CodeType) -> bool:
         or (isinstance(instruction.argval, CodeType) and _imports(instruction.argval))
         for instruction in bytecode.instructions(code)
     )
+
+
+def _assigned_outside(code: CodeType, captured: tuple[str, ...]) -> Iterator[str]:
+    for instruction in bytecode.instructions(code):
+        name = instruction.argval
+        if isinstance(name, CodeType):
+            yield from _assigned_outside(name, tuple(free for free in name.co_freevars if free in captured))
+        elif instruction.opname in ("STORE_GLOBAL", "STORE_ATTR") or (
+            instruction.opname == "STORE_LOCAL" and name in captured
+        ):
+            yield name
+    yield from {"setattr", "next", "globals", "vars", "__dict__"}.intersection(code.co_names)
 
 
 def _is_handed_out(value: object) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, TypeVar, cast
 
+from model.language.environments import Environment
 from model.language.errors import SpecError, where
 from model.language.sizes import SET_ASIDE, Opaque, Record, Use
 from model.language.tracing import OPEN
@@ -39,7 +40,16 @@ def by_size(compute: Callable[[], T]) -> T:
     if not uses:
         return value
     record, use = uses[0]
+    record.has_set_aside = True
+    # The change may happen only at a size that is never built, so the possibility ends the proof.
+    for name in _changeable_names(compute):
+        record.uses.append(Use(use.name, f"is used in a by_size that could change Python state ({name})", where()))
     return cast(T, Opaque(f"a value of by_size, which depends on {use.name},", revealed(value), record))
+
+
+def _changeable_names(compute: Callable[[], object]) -> list[str]:
+    environment = Environment(compute)
+    return [] if environment.is_bundled else environment.changeable_names()
 
 
 def revealed(value: Any) -> Any:

@@ -49,6 +49,7 @@ class Record:
     told: list[Use] = field(default_factory=list)
     bounds: int = 0
     failed: bool = False
+    has_set_aside: bool = False
 
 
 SET_ASIDE: Final[ContextVar[list[tuple[Record, Use]] | None]] = ContextVar("set_aside", default=None)

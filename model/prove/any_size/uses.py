@@ -7,7 +7,7 @@ size check makes no region, because a refused size is outside the family; each c
 that the spec is then refused. Any other use of a size is unsupported, except inside `by_size`.
 
 Reading a sort's size from the machine is also recorded. The function is assumed to be deterministic, not to inspect the
-type or identity of a size, not to probe for a size by catching errors, and to change no Python object in `by_size`.
+type or identity of a size, and not to probe for a size by catching errors.
 """
 
 from __future__ import annotations
@@ -19,6 +19,9 @@ from math import prod
 from typing import Any, Final, TypeAlias
 
 from model.language import Machine, SpecError
+from model.language.environments import is_library, names_in
+from model.language.errors import definition
+from model.language.marks import BUNDLED
 from model.language.sizes import Record, Size, Use
 from model.prove.any_size.terms import Unreadable
 
@@ -35,6 +38,7 @@ MAX_COMPARED: Final = 100
 _MAX_POINTS: Final = 100
 _MAX_ELEMENTS: Final = 10_000
 _REFUSALS: Final = (ValueError, SpecError, TypeError, AttributeError)
+_EXCUSES: Final = ("must_fire", "must_apply", "omitted_goals")
 _UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 
 
@@ -90,6 +94,14 @@ def _check_cost(regions: list[list[int]], compared: Mapping[str, Mapping[int, Us
         )
 
 
+def _check_excuses_unread(machine: Machine) -> None:
+    """An excuse may depend on a size, and would pass it on. The bundled specs read excuses only to make others."""
+    for code, values in (*machine._audit.scopes.values(), *machine._audit.functions.values()):
+        if not (code.co_filename.startswith(BUNDLED) or is_library(str(values.get("__name__")))):
+            for name in sorted(names_in(code).intersection(_EXCUSES)):
+                raise Unreadable(f"{code.co_name} reads {name}, which by_size may set: {_UNKNOWN}", definition(code))
+
+
 def _called(
     build: Build,
     parameters: Mapping[str, Any],
@@ -105,6 +117,8 @@ def _called(
         machine = build(**{**parameters, **{name: Size(name, value, record) for name, value in given.items()}})
         machine.parameters = {}  # those that were given, which the loader keeps
         made = read(machine.finish())
+        if record.has_set_aside:
+            _check_excuses_unread(machine)
     except _REFUSALS as error:
         made = str(error)
     uses = record.uses + ([] if isinstance(made, str) or refused >= 0 else record.told)

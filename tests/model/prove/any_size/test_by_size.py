@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -119,3 +120,46 @@ def test_a_size_that_the_spec_limits_to_two_may_stay_fixed() -> None:
         return m
 
     assert family_of(build, SIZES).sizes == {"jobs": ("Job",)}
+
+
+def through_a_list(jobs: int) -> int:
+    limits = [1]
+    by_size(lambda: limits.extend([2] * (jobs // 40)))
+    return limits[-1]
+
+
+def through_a_name(jobs: int) -> int:
+    limit = 1
+
+    def compute() -> None:
+        nonlocal limit
+        if jobs > 40:
+            limit = 2
+
+    by_size(compute)
+    return limit
+
+
+def through_an_attribute(jobs: int) -> Any:
+    settings = SimpleNamespace(limit=1)
+
+    def compute() -> None:
+        settings.limit = 1 + jobs // 40
+
+    by_size(compute)
+    return settings.limit
+
+
+@pytest.mark.parametrize("most", [through_a_list, through_a_name, through_an_attribute])
+def test_a_side_effect_at_large_sizes_ends_the_proof(most: Callable[[int], int]) -> None:
+    with pytest.raises(Unreadable, match="could change"):
+        family(most)
+
+
+def test_an_excuse_that_is_read_back_ends_the_proof() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        new = Variation(spec(jobs, slots)).excuse("up", unless=by_size(lambda: jobs > 40))
+        return new.drop_guard("up", "most") if new.actions[0].must_fire else new
+
+    with pytest.raises(Unreadable, match="must_fire"):
+        family_of(build, SIZES)
