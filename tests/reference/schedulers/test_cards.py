@@ -151,19 +151,26 @@ def starts(policy: str, cluster: Cluster, *jobs: tuple[int, int, int]) -> list[i
     ]
 
 
+def next_try(policy, arrival, freed):
+    """kube-scheduler tries a rejected group again after 1, 2, 4 and 8 seconds, and then every 10."""
+    tries = (arrival + delay for delay in (1, 3, 7, *range(15, 200, 10)))
+    return next(time for time in tries if time >= freed) if policy == "kubernetes" else freed
+
+
 @pytest.mark.parametrize("policy", BUNDLED)
 def test_over_time_a_share_waits_for_a_card(policy: str) -> None:
-    assert sorted(starts(policy, waiting(), *[(0, 100, 600)] * 3)) == [0, 0, 100]
+    assert sorted(starts(policy, waiting(), *[(0, 100, 600)] * 3)) == [0, 0, next_try(policy, 0, 100)]
     assert starts(policy, waiting(), *[(0, 100, 500)] * 4) == [0, 0, 0, 0]
     found = starts(policy, waiting(held=(600, 600, 600), cards=4), (0, 9, 1000), (1, 9, 1000), (2, 9, 400))
-    assert found == [0, 9, 9 if policy == "kueue" else 2]  # the second job holds Kueue's quota while it waits
+    third = 9 if policy == "kueue" else 2  # the second job holds Kueue's quota while it waits
+    assert found == [0, next_try(policy, 1, 9), third]
 
 
 @pytest.mark.parametrize("policy", BUNDLED)
 def test_over_time_a_share_does_not_change_cards(policy: str) -> None:
     """Whichever cards the first four take, the two that remain are on different ones."""
     jobs = (0, 9, 600), (1, 9, 550), (2, 48, 400), (3, 49, 400), (20, 9, 1000)
-    assert starts(policy, waiting(), *jobs)[4] == 50
+    assert starts(policy, waiting(), *jobs)[4] == next_try(policy, 20, 50)
 
 
 @pytest.mark.extended
