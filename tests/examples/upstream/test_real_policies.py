@@ -47,6 +47,9 @@ def scored_by_cpu(cluster):
 
 def agreement(system, cluster, real):
     options = {"queues": "capacity"} if system == "volcano" else {}  # as the example configures it
+    if system == "volcano":  # the example has no enqueue action, which admits every job without minResources
+        gangs = tuple(replace(gang, min_resources=Resources()) for gang in cluster.applications)
+        cluster = replace(cluster, applications=gangs)
     usual = get_policy(system).run(cluster, options).placement
     if real.admitted == usual.admitted:
         return "same gangs"
