@@ -14,6 +14,7 @@ from gangproof import Application, Cluster, Node, Queue, Resources, TaskGroup
 from gangproof.api.tie_outcomes import THOROUGH, TieSearch
 from reference.cluster import QueueTree
 from reference.framework import get_policy
+from reference.schedulers.volcano.options import Options
 from reference.strategies.contended import contended_clusters
 from reference.validate import validate
 from tests.helpers.paths import ROOT
@@ -45,11 +46,16 @@ def scored_by_cpu(cluster):
     )
 
 
+@pytest.fixture(autouse=True)
+def same_actions(monkeypatch):
+    """Give our Volcano the actions of the example. With enqueue, waiting jobs would reserve their quota."""
+    configuration = Options.configuration
+    actions = ("allocate", "backfill")
+    monkeypatch.setattr(Options, "configuration", lambda *given: replace(configuration(*given), actions=actions))
+
+
 def agreement(system, cluster, real):
     options = {"queues": "capacity"} if system == "volcano" else {}  # as the example configures it
-    if system == "volcano":  # the example has no enqueue action, which admits every job without minResources
-        gangs = tuple(replace(gang, min_resources=Resources()) for gang in cluster.applications)
-        cluster = replace(cluster, applications=gangs)
     usual = get_policy(system).run(cluster, options).placement
     if real.admitted == usual.admitted:
         return "same gangs"
