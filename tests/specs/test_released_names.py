@@ -11,12 +11,13 @@ from model.explain.listing import listing
 from model.language import Variation, count_
 from model.language.released.versions import Release
 from model.semantics import Semantics
+from specs._released import PACKAGES
 from specs._support.loading import load_spec
 from specs.registry import SHIPPED, SLICED, SOURCE_DESIGNS
 from tests.helpers.paths import ROOT
 
 DEFAULTS = [
-    *SHIPPED,
+    *(spec for spec in SHIPPED if spec in PACKAGES),  # a later spec has no frozen copy
     *(f"{spec}:slice" for spec in SLICED),
     *(f"specs/{spec}/design.py:design" for spec in SOURCE_DESIGNS),
 ]

@@ -59,7 +59,7 @@ def test_a_sample_of_states(spec: str, scope: str) -> None:
             assert found[after] <= found[state] + 1
             assert all(semantics.evaluate(p.condition, state, {}, after) for p in claims if p.kind is STEP)
             steps += 1
-    assert steps > SAMPLE // 2
+    assert steps > len(chosen) // 2
 
 
 @pytest.mark.slow

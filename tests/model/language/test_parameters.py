@@ -49,9 +49,12 @@ def test_other_values_are_rejected(given):
         gangproof.machine(mine, **given)
 
 
+def test_every_released_function_keeps_its_name():
+    assert PACKAGES.keys() <= {function.__name__ for function in FUNCTIONS}
+
+
 @pytest.mark.parametrize("function", FUNCTIONS, ids=lambda function: function.__name__)
 def test_a_bundled_function_rejects_any_other_text(function):
-    assert function.__name__ in PACKAGES
     for parameter in parameters_of(function):
         with pytest.raises(ValueError, match=f"{parameter.name} must be"):
             function(**{parameter.name: "maybe"})
