@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import enum
 import functools
+import itertools
 import sys
-from collections import ChainMap, Counter, deque
+from collections import ChainMap, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from types import (
@@ -25,7 +26,7 @@ from types import (
 from typing import Any, Final, Generic, TypeVar
 
 from model.language import bytecode
-from model.language.bindings import Attribute, Binding, Captured, Contents, Entry
+from model.language.bindings import UNSET, Attribute, Binding, Captured, Contents, Entry
 from model.language.errors import is_language
 from model.language.expressions import Expr
 from model.language.marks import BUNDLED
@@ -151,15 +152,30 @@ class Environment:
 
     def _watch(self, read: Callable[[], T]) -> T:
         """A place that the function itself changes, such as a log or a cache, is left alone from now on."""
+        places = [vars(owner) if isinstance(owner, type) else attributes for owner, attributes in self._namespaces]
+        sizes = list(map(len, places))
         result = read()
         self.has_run = True
         for binding in self.rebound():
             self._bindings = [other for other in self._bindings if other is not binding]
-            if _has_cached_a_value(binding):
-                for function in self._functions:
-                    if binding.name in (*names_in(code_of(function)), *code_of(function).co_freevars):
-                        function.__gangproof_caches__ = True  # type: ignore[attr-defined]
+            self._note_kept(binding.name, _new_values(binding))
+        for place, size in zip(places, sizes, strict=True):
+            for name in list(place)[size:] if len(place) > size else ():
+                self._note_kept(name, [place[name]])
         return result
+
+    def _note_kept(self, name: str, values: Iterable[object]) -> None:
+        """A place that a body fills and reads is a cache. A kept expression is found where it is used."""
+        if all(isinstance(value, NoPythonValue) for value in values):
+            return
+        if not name:
+            keepers = [function for function in self._functions if function.__defaults__ or function.__kwdefaults__]
+        else:
+            accesses = {function: list(_accesses(code_of(function), name)) for function in self._functions}
+            is_read = any(map(any, accesses.values()))
+            keepers = [function for function, found in accesses.items() if found and is_read]
+        for function in keepers:
+            function.__gangproof_caches__ = True  # type: ignore[attr-defined]
 
     # ---- what it can call
 
@@ -345,11 +361,19 @@ def _is_handed_out(value: object) -> bool:
     return isinstance(value, Expr) and value.origin is not None
 
 
-def _has_cached_a_value(binding: Binding) -> bool:
-    """Return whether an empty place was filled with a Python value. A kept expression is found where it is used."""
-    if isinstance(binding, Contents):
-        is_table = isinstance(binding.owner, dict) and not isinstance(binding.owner, Counter)
-        added = binding.read()[len(binding.values) + 1 :: 2] if is_table else ()
-    else:
-        added = binding.read() if binding.values[0] is None else ()
-    return any(not isinstance(value, NoPythonValue) for value in added)
+def _new_values(binding: Binding) -> list[object]:
+    """Return the values that the place has gained, without the keys of a dictionary."""
+    pairs = list(zip(binding.read(), itertools.chain(binding.values, itertools.repeat(UNSET)), strict=False))
+    is_table = isinstance(binding, Contents) and isinstance(binding.owner, dict)
+    return [new for new, old in (pairs[1::2] if is_table else pairs) if new is not old]
+
+
+def _accesses(code: CodeType, name: str) -> Iterator[bool]:
+    """For each mention of ``name``, yield whether it reads. Adding to a log or to a count is no reading."""
+    found = bytecode.instructions(code)
+    targets = {store.positions[::2] for store in found if store.opname.startswith("STORE_")}
+    for instruction, following in itertools.pairwise(found):
+        if isinstance(instruction.argval, CodeType):
+            yield from _accesses(instruction.argval, name)
+        elif instruction.argval == name:
+            yield instruction.positions[::2] not in targets and following.argval not in ("append", "add", "extend")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from types import CodeType
 from typing import Final, NamedTuple
 
@@ -15,6 +15,11 @@ from model.language.bytecode import Instruction
 _CALLS: Final = ("CALL", "CALL_FUNCTION_EX")
 _ITERATING: Final = ("GET_ITER", "LIST_EXTEND", "SET_UPDATE", "UNPACK_SEQUENCE", "UNPACK_EX", "CALL_FUNCTION_EX")
 _STORES: Final = ("STORE_LOCAL", "STORE_NAME")
+_PACKING: Final = (
+    *("BUILD_TUPLE", "BUILD_LIST", "BUILD_SET", "BUILD_MAP", "BUILD_CONST_KEY_MAP", "LIST_APPEND", "MAP_ADD"),
+    *("LOAD_CONST", "LOAD_LOCAL", "PUSH_NULL", "JUMP", "COPY", "SWAP", "MAKE_FUNCTION", "SET_FUNCTION_ATTRIBUTE"),
+)
+"""Instructions that at most move a value, or put it in a new container."""
 
 
 @dataclass(eq=False)
@@ -33,6 +38,10 @@ class Mention:
     is_filled_global: bool = False
     callee: Mention | None = None
     """The function among whose arguments it stands."""
+    receiver: Mention | None = None
+    """The function that is given its value or, if it is called, its result."""
+    route: list[Instruction] = field(default_factory=list)
+    """The calls that its value goes through, and then the instruction that takes the result."""
 
     @property
     def last_name(self) -> str | CodeType:
@@ -62,6 +71,7 @@ def mentions(code: CodeType) -> list[Mention]:
     calls = [(call.offset, _Span.of(call)) for call in instructions if call.opname in _CALLS]
     exits = [_Span.of(way_out) for way_out in instructions if way_out.opname == "EXIT"]
     reassigned = _reassigned(instructions)
+    attributes = {store.argval for store in instructions if store.opname == "STORE_ATTR"}
     filled = {_Span.of(store).start for store in instructions if store.opname == "STORE_SUBSCR"}
     callees: dict[_Span, Mention] = {}
     found = []
@@ -69,7 +79,8 @@ def mentions(code: CodeType) -> list[Mention]:
         span = _Span.of(instructions[last])
         following = next(later for later in instructions[last + 1 :] if later.opname != "PUSH_NULL")
         mention.is_iterated = following.opname in _ITERATING
-        mention.is_reassigned = mention.name in reassigned
+        mention.route = list(_route(instructions, last))
+        mention.is_reassigned = mention.last_name in (attributes if mention.attributes else reassigned)
         mention.is_filled_global = span.start in filled and instructions[last].opname == "LOAD_GLOBAL"
         # Of the calls around it, the innermost runs first.
         around = next((call for offset, call in calls if offset > mention.offset and call.contains(span)), None)
@@ -81,12 +92,24 @@ def mentions(code: CodeType) -> list[Mention]:
                 callees |= {
                     call: mention for offset, call in calls if offset > mention.offset and call.start == span.start
                 }
+                outer = (call for offset, call in calls if offset > mention.offset and call.contains(span))
+                mention.receiver = next((callees.get(call) for call in outer if call.start != span.start), None)
         elif around is not None:
-            mention.callee = callees[around]
+            mention.callee = mention.receiver = callees[around]
         found.append(mention)
     for callee, count in Counter(callees.values()).items():
         callee.is_result_called = count > 1
     return found
+
+
+def _route(instructions: list[Instruction], index: int) -> Iterator[Instruction]:
+    span = _Span.of(instructions[index])
+    for later in instructions[index + 1 :]:
+        is_store = later.opname.startswith("STORE_") and later.comprehension_end is None
+        if later.opname not in _PACKING and (is_store or later.opname == "EXIT" or _Span.of(later).contains(span)):
+            yield later
+            if later.opname not in _CALLS:
+                return
 
 
 def _paths(instructions: list[Instruction]) -> Iterator[tuple[Mention, int]]:

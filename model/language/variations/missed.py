@@ -100,7 +100,10 @@ def check_environments(
 
 def _refusal(use: Use) -> SpecError:
     name = use.target.__name__
-    if isinstance(use.target, type):
+    if use.is_escape:
+        problem = f"{use.at} may use {name} outside any action or property, where the change would miss it"
+        advice = f"move that expression into the bodies, or edit {name} in a copy of the spec"
+    elif isinstance(use.target, type):
         problem = f"{use.at} lists the members of {name} outside any action or property, so it would miss the new ones"
         advice = "list them inside the bodies, or add the members to the enum's class"
     else:

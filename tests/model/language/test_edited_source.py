@@ -61,7 +61,7 @@ def outcome(base, variations, edited):
 # ---- small specs in ordinary styles
 
 SPEC = """
-import contextlib, dataclasses, enum, functools, types
+import collections, contextlib, dataclasses, enum, functools, types
 import gangproof
 from model.language import *
 
@@ -111,6 +111,12 @@ def other(base):
 """
 LIMIT = "def limit(extra=0):\n    return 3 + extra\n"
 HOLDER = "class Box:\n    {}\n    def get(self):\n        return limit()\nbox = Box()"
+SPECIAL = "class Box:\n    def __{}__(self, *_):\n        return limit()\n"
+KEEPER = "class Box:\n    def __init__(self, f):\n        self.f = f\n    def get(self):\n        return self.f()\n"
+LAZY = (
+    "class Box:\n    {}\n    def get(self):\n        if {}:\n            self.n = limit()\n        return self.n\n"
+    "box = Box()"
+)
 
 # A statement after the helper, a value in a guard, and what a replacement of the helper must lead to.
 HELPER_USES = {
@@ -153,6 +159,22 @@ HELPER_USES = {
     "nested table": ("table = {0: {}}\ntable[0][0] = limit()", "table[0][0]", REFUSED),
     "filled by a call": ("table = {}\ndef fill():\n    table[0] = limit()\nfill()", "table[0]", REFUSED),
     "memo": ("memo = {}\ndef bound():\n    return memo.setdefault(0, limit())", "bound()", REFUSED),
+    "memo over a class attribute": (LAZY.format("n = None", "self.n is None"), "box.get()", REFUSED),
+    "memo in a new attribute": (LAZY.format("", "not hasattr(self, 'n')"), "box.get()", REFUSED),
+    "memo in a default": ("def bound(memo={}):\n    return memo.setdefault(0, limit())", "bound()", REFUSED),
+    "partial outside": ("bound = functools.partial(limit, 1)()", "bound", REFUSED),
+    "partial of an argument": ("def call(f):\n    return functools.partial(f)()\nn = call(limit)", "n", REFUSED),
+    "special method": (SPECIAL.format("getitem") + "box = Box()", "box[0]", AGREES),
+    "item outside": (SPECIAL.format("getitem") + "bound = Box()[0]", "bound", REFUSED),
+    "length outside": (SPECIAL.format("len") + "bound = len(Box())", "bound", REFUSED),
+    "operator outside": (SPECIAL.format("add") + "box = Box()\nbound = box + 1", "bound", REFUSED),
+    "defaultdict": ("table = collections.defaultdict(limit)", "table[0]", REFUSED),
+    "defaultdict outside": ("table = collections.defaultdict(limit)\nbound = table[0]", "bound", REFUSED),
+    "rebound alias": ("f = limit\nbound = f()\nf = None", "bound", REFUSED),
+    "emptied list": ("fs = [limit]\nbound = fs.pop()()", "bound", REFUSED),
+    "in an object": (KEEPER + "box = Box(limit)", "box.get()", AGREES),
+    "in an object outside": (KEEPER + "box = Box(limit)\nbound = box.get()", "bound", REFUSED),
+    "in a passing object": (KEEPER + "bound = Box(limit).get()", "bound", REFUSED),
 }
 ENUM_USES = {
     "loop": ("", "any_(phase == p for p in Phase)", AGREES),
@@ -173,6 +195,11 @@ ENUM_USES = {
     "union outside": ("some = {Phase.NEW}\ncount = len(some.union(Phase))", "held[j] < count", REFUSED),
     "length outside": ("count = len(Phase)", "held[j] < count", REFUSED),
     "passed on": ("def every(kind):\n    return [*kind]\nphases = every(Phase)", "among(phase, *phases)", REFUSED),
+    "added to a list": ("items = []\nitems += Phase", "held[j] < len(items)", REFUSED),
+    "set outside": ("rest = set(Phase) - {Phase.NEW}", "held[j] < len(rest)", REFUSED),
+    "yielded": ("def every():\n    yield from Phase\nitems = list(every())", "held[j] < len(items)", REFUSED),
+    "optional": ("def f(p: Phase | None, q: list[Phase] = ()):\n    return p", "among(f(phase), *Phase)", AGREES),
+    "lookup outside": ("ends = Phase['DONE'], Phase(0)", "among(phase, *ends)", AGREES),
 }
 RAISED = 'new.replace_helper("limit", lambda extra: 4 + extra)'
 WIDENED = 'new.add_members("Phase", "LOST")'
@@ -269,6 +296,39 @@ def test_other_changes_of_a_small_spec(load, code, guard, change, edits):
 def test_a_call_that_the_code_does_not_show(load, call):
     code = LIMIT + call
     assert small(load, "function", code, "held[j] < bound + limit()", RAISED, {"3 + extra": "4"}) == REFUSED
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        "for guard in (lambda: s.phase != Phase.DONE, lambda: limit() > 3): new.add_guard('take', guard)",
+        "guards = {'take': lambda: limit() > 3}\n    for name, guard in guards.items(): new.add_guard(name, guard)",
+        "guards = {'take': lambda: limit() > 3}; new.add_guard('take', guards['take'])",
+        "def above(n): return lambda: limit() > n\n    new.add_guard('take', above(3))",
+        "def add(name, guard): new.add_guard(str(name), guard)\n    add('take', lambda: limit() > 3)",
+    ],
+)
+def test_a_guard_on_its_way_to_the_variation_is_no_escape(load, edit):
+    def changed(helper, change):
+        module = load(SPEC.format(top=helper, inside="", guard="held[j] < limit()", change=change, size=""))
+        return digest(module.change(module.spec()))
+
+    assert changed(LIMIT, f"{edit}\n    {RAISED}") == changed(LIMIT.replace("3", "4"), edit)
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        (LAZY.format("def __init__(self): self.n = 0", "not self.n") + "\nbound = box.get", REFUSED),
+        ("memo = []\ndef bound():\n    memo.append(limit())\n    return memo[0]", REFUSED),
+        ("log = []\ndef bound():\n    log.append(1)\n    return limit()", AGREES),
+        ("calls = [0]\ndef bound():\n    calls[0] += 1\n    return limit()", AGREES),
+    ],
+    ids=["memo over zero", "memo in a list", "log", "count"],
+)
+def test_a_python_value_that_only_a_property_may_change(load, code, expected):
+    code = LIMIT + code + "\n@m.always\ndef is_low():\n    return bound() >= sum_(held[j] for j in Job)"
+    assert small(load, "function", code, "held[j] < limit()", RAISED, {"3 + extra": "4 + extra"}) == expected
 
 
 def test_a_helper_that_computes_an_argument_of_the_spec(load):
