@@ -16,7 +16,7 @@ import functools
 import gc
 import inspect
 from collections import ChainMap, deque
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from types import CodeType, FunctionType, MethodType, SimpleNamespace
 from typing import Final, NamedTuple
 
@@ -58,7 +58,7 @@ class Stretch(NamedTuple):
 class Use(NamedTuple):
     """The line that calls the helper, or lists the enum, ``target``."""
 
-    target: FunctionType | type
+    target: Callable[..., object]
     at: Location
     is_escape: bool = False
     """Whether the line only hands it to code that may do so."""

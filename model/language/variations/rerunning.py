@@ -35,12 +35,11 @@ def edited(old: Part, change: Callable[[Part], Part]) -> Part:
     """Return ``change(old)``, whose ``rerun`` repeats the change."""
     environment = Environment(change)
     new = environment.run(lambda: change(old))
-    before = old.rerun
-    if new is old or before is None:
+    if new is old or old.rerun is None:
         return new
-    read_before: Callable[[], Any] = before
+    before: Rerun[Any] = old.rerun
     environments = (*before.environments, environment)
-    return replace(new, rerun=Rerun(lambda: environment.run(functools.partial(change, read_before())), environments))
+    return replace(new, rerun=Rerun(lambda: environment.run(functools.partial(change, before())), environments))
 
 
 def environments_of(part: Action | Property, amendments: Amendments) -> list[Environment]:
