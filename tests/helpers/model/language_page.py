@@ -18,7 +18,7 @@ PAGE: Final = ROOT / "docs" / "designers" / "language.md"
 
 ENGINES: Final = frozenset(
     """attach attached cells environment_action finish initial_choices note_spec reserve show show_cell values
-    with_auxiliary    """.split()
+    with_auxiliary with_parts""".split()
 )
 """Methods of a machine that engines call, and specs do not."""
 
@@ -62,6 +62,7 @@ CHAPTERS: Final = (
         "m.",
     ),
     Chapter("Initial values", "", ("one_of",)),
+    Chapter("Scopes", "See [how to check them](verifying.md#check-several-scopes).", ("scope",), Machine, "m."),
     Chapter("Pictures", "See [the example](notebooks.md#draw-a-spec-as-a-cluster).", ("picture",), Machine, "m."),
     Chapter(
         "Actions",

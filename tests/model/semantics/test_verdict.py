@@ -95,6 +95,7 @@ def test_json() -> None:
         "actions": {"submit": 1, "allocate": 3},
         "never_fired": [],
         "never_entered": [],
+        "not_tested": [],
         "evidence": None,
         "coverage": None,
         "vacuity": None,
