@@ -12,6 +12,7 @@ from __future__ import annotations
 import functools
 import itertools
 import math
+import os
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -87,9 +88,13 @@ _MIXES: Final = st.builds(
 def _mixes(random: Random) -> Iterator[Mix]:
     while True:
         # Hypothesis refuses to run inside a test of its own, which may be drawing the spec's parameters.
-        with ThreadPoolExecutor(1) as pool:
-            batch = pool.submit(_draw_mixes, random.getrandbits(32)).result()
-        yield from batch
+        yield from _drawing_thread(os.getpid()).submit(_draw_mixes, random.getrandbits(32)).result()
+
+
+@functools.cache
+def _drawing_thread(_process: int) -> ThreadPoolExecutor:
+    """Hypothesis collects all garbage whenever it meets a new thread, so each process keeps one."""
+    return ThreadPoolExecutor(1)
 
 
 def _draw_mixes(seed: int) -> list[Mix]:
