@@ -26,6 +26,8 @@ def check(system: str, seed: int, operators: bool = False, spare: bool = False) 
 
 
 @pytest.mark.parametrize("system", SEARCHES)
+@pytest.mark.slow
+@pytest.mark.samples
 def test_a_sample(system: str) -> None:
     found = checked(system, range(25), "plain")
     assert {verdict for each in found for verdict in each.verdicts.values()} >= {Verdict.HOLDS, Verdict.VIOLATED}

@@ -403,7 +403,8 @@ def groups_of_helpers():
         local = [helper for helper in helpers if helper[0] == "design"]
         groups = [(helper,) for helper in helpers] + list(zip(local[::2], local[1::2], strict=False))
         for number, group in enumerate(groups):
-            mark = pytest.mark.extended if number % 16 == 0 or group[0][1] == "matches" else pytest.mark.slow
+            is_sampled = number % 64 == 0 or group[0][1] == "matches"
+            mark = pytest.mark.extended if is_sampled else pytest.mark.slow
             yield pytest.param(name, group, marks=mark, id="-".join([name, *(helper for _, helper in group)]))
 
 

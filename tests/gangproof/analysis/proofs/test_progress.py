@@ -27,7 +27,9 @@ def proved(system: str, seed: int) -> set[str]:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+@pytest.mark.parametrize(
+    "system", ["yunikorn", pytest.param("volcano", marks=[pytest.mark.slow, pytest.mark.samples]), "kubernetes"]
+)
 def test_no_run_violates_a_proved_verdict(system: str) -> None:
     found = [proved(system, seed) for seed in range(25)]
     assert {START, DEADLOCK} in found
