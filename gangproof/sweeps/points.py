@@ -14,6 +14,7 @@ from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
 from model.language.digest import accepted_digests
+from model.language.digest import digest as machine_digest
 from model.language.lineage import Stamp, present_release
 from model.language.released.history import earlier_versions
 from model.language.released.versions import Release
@@ -75,7 +76,11 @@ def digests_of(machine: Machine, options: Options, releases: Iterable[str] = ())
 
 
 def _digests_in(release: str, machine: Machine, options: Options) -> Iterator[str]:
-    return accepted_digests(machine, f"{release} {options.symmetry} {_audited(machine)}")
+    prefix = f"{release} {options.symmetry} {_audited(machine)}"
+    if release == _FIRST_VERSION:
+        yield from accepted_digests(machine, prefix)  # slow, and only that release hashed the docstrings
+    else:
+        yield machine_digest(machine, prefix)
 
 
 def _audited(machine: Machine) -> str:
