@@ -9,7 +9,7 @@ import sys
 from collections import ChainMap
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Any, NamedTuple
 
 from model.language.amendments import unamended
 from model.language.environments import Directory, Environment, is_library, names_in, spec_frames
@@ -67,7 +67,19 @@ def _check_not_called(targets: Targets, build: _Build) -> None:
 def check_stretch(machine: Variation, targets: Targets, stretch: Stretch) -> None:
     """Raise SpecError if ``stretch``, which has run after ``targets`` were changed, has used the old ones."""
     for use in Finder(targets, machine._audit.scopes).uses(stretch):
-        raise _refusal(use)
+        if not (use.is_escape and _is_bundled_change(machine, use.target)):
+            raise _refusal(use)
+
+
+def _is_bundled_change(machine: Variation, target: Any) -> bool:
+    """Released programs hand the state of a bundled spec around, without knowing which helpers it has replaced."""
+    if machine.bundled is None:
+        return False
+    bundled = machine.bundled.machine._amendments
+    present = machine._amendments
+    if isinstance(target, type):
+        return bundled.enums == present.enums
+    return target in bundled.helpers and bundled.helpers[target] is present.helpers.get(target)
 
 
 def check_environments(
