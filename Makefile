@@ -7,7 +7,7 @@
 #   test-extended    Run the tests marked `extended`
 #   coverage         Run the quick and the extended tests, and check their coverage
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
-#   test-samples     Run the large generated samples of verdicts and mutants; PART=3/12 selects a part
+#   test-samples     Run the large generated samples of verdicts and mutants; PART=3/24 selects a part
 #   false-answers    Compare the answers about CLUSTERS small clusters of SYSTEM with an exhaustive search
 #   test-slow        Run all slow tests, with more random examples; PART=3/8 selects a part
 #   test-part        Run the part of the slow tests that this commit selects, or PART
@@ -158,7 +158,7 @@ test-samples: $(READY)
 test-slow: $(READY) $(TLC_JAR)
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(PYTEST) -m slow --part $(or $(PART),0/1) --timeout=3600
 
-PARTS := 40
+PARTS := 80
 
 test-part: PART ?= $(shell echo $$(($$(git rev-list --count HEAD 2>/dev/null || echo 0) % $(PARTS))))/$(PARTS)
 test-part: $(READY) $(TLC_JAR)

@@ -9,7 +9,7 @@ import sys
 from collections import ChainMap
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
-from typing import TYPE_CHECKING, Any, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from model.language.amendments import unamended
 from model.language.environments import Directory, Environment, is_library, names_in, spec_frames

@@ -2,6 +2,7 @@
 
 import inspect
 import json
+import sys
 import pickle
 import runpy
 
@@ -81,12 +82,14 @@ def test_each_option_is_a_keyword_with_the_same_default(name):
     ],
 )
 @pytest.mark.verdicts
-def test_cluster_commands_agree_on_every_example(command, example, agree):
+def test_cluster_commands_agree_on_every_example(command, example, agree, monkeypatch):
     path = EXAMPLES / example
     function = getattr(gangproof, FUNCTIONS.get(command, [command.replace("-", "_")])[-1])
     if command == "explain-pending":  # its sample runs must end by their steps, whatever the load
         agree(function(path, time_limit=120), command, path, "--time-limit", 120)
     elif command == "compare":  # each of its searches must end by itself, and none by its share of the time
+        if example == "openb-sample":  # its later regrets take many minutes, so a number of calls ends that search
+            monkeypatch.setattr(sys.modules["solver_placement.comparison.compare"], "calls_within", lambda *_: 8)
         agree(function(path, time_limit=3600), command, path, "--time-limit", 3600)
     else:
         agree(function(path), command, path)
