@@ -58,7 +58,7 @@ def two_leaves(base: Machine, leaf_quota: int = 0) -> Variation:
         new.expect("reject_oversized", "oversized_gangs_are_rejected")
     if _has(new, "order_is_kept"):
         new.excuse("order_is_kept", unless=len({leaf for _, leaf in fitting}) < len(fitting))
-    excuse_unreached(new, [size for size, _ in fitting if accepts_gangs], s.capacities, s.quota)
+    excuse_unreached(new, tuple(size for size, _ in fitting if accepts_gangs), s.capacities, s.quota)
     return new
 
 
@@ -73,7 +73,7 @@ def fair_accepts_gangs(base: Machine) -> Variation:
     new.expect(*new.actions, *(claim.name for claim in (*new.properties, *new.omitted_goals)))
     new.excuse("reject_oversized", "oversized_gangs_are_rejected", unless=max(s.sizes) > s.quota)
     new.excuse("ends_are_final", unless=len(s.sizes) > 1)
-    excuse_unreached(new, [size for size in s.sizes if size <= s.quota], s.capacities, s.quota)
+    excuse_unreached(new, tuple(size for size in s.sizes if size <= s.quota), s.capacities, s.quota)
     return new
 
 

@@ -100,9 +100,15 @@ NOT_SEEN = {
     "no_normal_cycle": "no allocation without a placeholder",
     "never_completes": "no completion",
     "asks_never_released": "no confirmation of asks",
+    "same_node_skipped": "no confirmation on the same node",
+    "pending_ask_gets_no_placeholder": "no replacement for a pending ask",
+    "room_left_unused": "no allocation without a placeholder",
+    "leftovers_stay": "no clean-up",
     "late_asks_without_end": "how often a shim asks is not the core's: it takes any ask",
 }
 """Faults that only remove steps, or belong to the shim, so that replaying cannot find them."""
+ADDED_ACTIONS = {"starts_without_placeholders": "resume", "timer_starts_at_submission": "time_out_in_the_queue"}
+"""Faults that are a new action, for which the core has no event."""
 DEEP = {"no_quota_for_real_pods": 16, "starts_over": 12}
 """Faults that show after more steps than ten."""
 
@@ -122,12 +128,19 @@ def faulty(mutant: Mutant, depth: int) -> Replayed:
     [
         pytest.param(m, id=m.name, marks=[pytest.mark.slow] if m.name in DEEP else [])
         for m in of_the_seed()
-        if m.name not in NOT_SEEN
+        if m.name not in NOT_SEEN | ADDED_ACTIONS
     ],
 )
 def test_a_fault_of_the_spec_is_found(mutant: Mutant) -> None:
     with pytest.raises(Divergence):
         faulty(mutant, DEEP.get(mutant.name, 10))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("mutant", [m for m in of_the_seed() if m.name in ADDED_ACTIONS], ids=lambda m: m.name)
+def test_an_action_that_the_core_lacks_is_refused(mutant: Mutant) -> None:
+    with pytest.raises(ValueError, match=ADDED_ACTIONS[mutant.name]):
+        faulty(mutant, 10)
 
 
 @pytest.mark.extended
