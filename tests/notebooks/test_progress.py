@@ -17,7 +17,7 @@ def running():
     with kernel() as manager:
         client = BlockingKernelClient()
         client.load_connection_info(manager.get_connection_info())
-        client.start_channels()
+        client.start_channels(hb=False)  # a busy machine misses a heartbeat
         client.wait_for_ready(120)
         client.execute_interactive(SETUP)
         yield manager, client

@@ -42,6 +42,7 @@ _EDITS: Final = (
 )
 _DECLARATIONS: Final = ("variable", "scalar")  # their effect lists the members of a bundled enum, which may grow
 _EDITING: Final[ContextVar[Machine | None]] = ContextVar("the variation whose edit is being recorded", default=None)
+_NO_PART: Final = "<wording>"
 _LISTS: Final = ("variables", "tables", "actions", "properties", "auxiliaries", "terminals", "initial_constraints")
 
 
@@ -275,7 +276,10 @@ def _recording(name: str, method: Callable[..., Any]) -> Callable[..., Any]:
 
         def recorded(run: Callable[[], Any], body: object = None) -> Any:
             before = snapshot(self)
-            self._note_scope()
+            # The wording needs the caller's names. Its cell belongs to the edited part, which may be replaced later.
+            with self._audit.noting(_NO_PART):
+                self._note_scope()
+            self._audit.forget(_NO_PART)
             wording = wording_of(self, (name, arguments, keywords, body))
             token = _EDITING.set(self)
             try:

@@ -2,9 +2,9 @@
 
 import inspect
 import json
-import sys
 import pickle
 import runpy
+import sys
 
 import click
 import pytest

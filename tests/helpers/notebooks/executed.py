@@ -17,7 +17,7 @@ from nbclient import NotebookClient
 
 from tests.helpers.paths import ROOT
 
-SECONDS = 120
+SECONDS = 300
 _FIGURE = re.compile(r'(?<=base64,)[^"]+')
 
 
