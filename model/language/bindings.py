@@ -37,6 +37,8 @@ class Binding(ABC):
 class Captured(Binding):
     """A local name that a nested function uses. The owner is its cell."""
 
+    __slots__ = ()
+
     def read(self) -> Sequence[object]:
         """Return its value, if it has one."""
         try:
@@ -55,6 +57,8 @@ class Captured(Binding):
 class Entry(Binding):
     """A global name, or an attribute of an object. The owner is the dictionary that has it."""
 
+    __slots__ = ()
+
     def read(self) -> Sequence[object]:
         """Return its value, if it has one."""
         return (self.owner[self.name],) if self.name in self.owner else ()
@@ -69,6 +73,8 @@ class Entry(Binding):
 
 class Attribute(Binding):
     """An attribute of a class, or a slot of an object."""
+
+    __slots__ = ()
 
     def read(self) -> Sequence[object]:
         """Return its value, if it has one."""
@@ -88,6 +94,8 @@ class Attribute(Binding):
 
 class Contents(Binding):
     """All items of a list, deque, set or dictionary."""
+
+    __slots__ = ()
 
     def read(self) -> Sequence[object]:
         """Return the items. Those of a dictionary are its keys and values in turn."""

@@ -177,16 +177,20 @@ def check_expression(
         return
     known: dict[int, tuple[int, frozenset[int]]] = {}
     parts: list[Expr] = []
+    nothing: frozenset[int] = frozenset()
 
     def visit(part: Expr, room: int) -> tuple[int, frozenset[int]]:
         """Return the depth of ``part`` and the uids of its free symbols."""
         found = known.get(id(part))
         if found is None and room:
             parts.append(part)
-            deepest, free = 0, frozenset((part.uid,) if isinstance(part, Symbol) else ())
+            deepest = 0
+            free = frozenset((part.uid,)) if isinstance(part, Symbol) else nothing
             for child in children(part):
                 depth, below = visit(child, room - 1)
-                deepest, free = depth if depth > deepest else deepest, free | below
+                deepest = depth if depth > deepest else deepest
+                if not below <= free:
+                    free = free | below if free else below
             if isinstance(part, Quantified):
                 free -= {s.uid for s in part.symbols}
             elif isinstance(part, Let):

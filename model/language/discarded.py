@@ -13,16 +13,19 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import moved_names
 from model.language import bytecode
 from model.language.errors import Location, SpecError
-from model.language.origins import Site
+from model.language.origins import Call, Site
+
+_Statement = tuple[tuple[int, int], Location]
+"""The identity of a statement's code with the offset of its end, and its line."""
 
 
 def check_statements(sites: Sequence[Site], used: Iterable[object]) -> None:
     """Raise SpecError for the first statement without an effect. ``used`` are all expressions of the body."""
     statements: dict[tuple[int, int], tuple[Location, list[Site]]] = {}
+    around: dict[Call, list[_Statement]] = {}  # most calls have many sites
     for site in sites:
-        for code, offset in site.stack():
-            if (dropped := dropped_at(code, offset)) is not None:
-                statements.setdefault((id(code), dropped[0]), (dropped[1], []))[1].append(site)
+        for key, at in _dropping_statements(site.call, site.offset, around):
+            statements.setdefault(key, (at, []))[1].append(site)
     suspects = [(at, inside) for at, inside in statements.values() if not any(each.has_effect for each in inside)]
     kept = set(map(id, used)) if suspects else set()
     for at, inside in suspects:
@@ -33,6 +36,16 @@ def check_statements(sites: Sequence[Site], used: Iterable[object]) -> None:
                 "use = for a write, require(...) for a guard, or return in a property",
                 at,
             )
+
+
+def _dropping_statements(call: Call, offset: int, around: dict[Call, list[_Statement]]) -> list[_Statement]:
+    """Return the running statements that drop their values, innermost first. ``around`` keeps those of callers."""
+    if call not in around:
+        around[call] = [] if call.caller is None else _dropping_statements(call.caller, call.offset, around)
+    if (dropped := dropped_at(call.code, offset)) is None:
+        return around[call]
+    end, at = dropped
+    return [((id(call.code), end), at), *around[call]]
 
 
 def dropped_at(code: CodeType, offset: int) -> tuple[int, Location] | None:

@@ -19,6 +19,7 @@ from types import CodeType, FrameType, TracebackType
 from gangproof.errors import UserError
 
 LANGUAGE = str(Path(__file__).parent) + os.sep
+INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
 _LIBRARY = str(Path(enum.__file__).parent) + os.sep
 
 
@@ -113,8 +114,8 @@ def folder_of(file: str) -> str:
 
 
 def user_frame(frame: FrameType) -> FrameType:
-    """``frame``, or the nearest caller that is the user's. contextlib enters the language's own context managers."""
-    while frame.f_code.co_filename.startswith((LANGUAGE, contextlib.__file__)) and frame.f_back is not None:
+    """``frame``, or the nearest caller that is the user's."""
+    while frame.f_code.co_filename.startswith(INSIDE) and frame.f_back is not None:
         frame = frame.f_back
     return frame
 
@@ -133,22 +134,22 @@ def spec_line(frame: FrameType) -> Location:
     return line_of(found or frame)
 
 
-_STANDING: ContextVar[Location | None] = ContextVar("the line that new expressions get", default=None)
+STANDING: ContextVar[Location | None] = ContextVar("the line that new expressions get", default=None)
 
 
 @contextlib.contextmanager
 def standing_at(at: Location) -> Iterator[None]:
     """Attribute expressions built inside the block to the line ``at``."""
-    token = _STANDING.set(at)
+    token = STANDING.set(at)
     try:
         yield
     finally:
-        _STANDING.reset(token)
+        STANDING.reset(token)
 
 
 def where() -> Location:
     """The innermost line outside the language package: the user's line that is being executed."""
-    return _STANDING.get() or line_of(sys._getframe(1))
+    return STANDING.get() or line_of(sys._getframe(1))
 
 
 def definition(code: CodeType) -> Location:

@@ -15,7 +15,7 @@ import itertools
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
-from model.language.errors import Location, SpecError, precedence_hint, standing_at, where
+from model.language.errors import STANDING, Location, SpecError, precedence_hint, standing_at, where
 from model.language.origins import STAGE, Site, note_built
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
@@ -44,8 +44,10 @@ class Expr(NoPythonValue):
 
     def __init__(self, type_: Type) -> None:
         self.type = type_
-        self.at = where()
-        self.origin, self.stage, self.stands_for = note_built(self), STAGE.get(), None
+        self.origin = site = note_built(self)
+        self.at = where() if site is None else STANDING.get() or site.at  # the site has searched the stack already
+        self.stage = STAGE.get()
+        self.stands_for = None
 
     def operand(self) -> Expr:
         """The expression to use where this one is an operand (scalars note the read here)."""

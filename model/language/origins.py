@@ -16,7 +16,7 @@ from types import CodeType, FrameType
 from typing import TYPE_CHECKING
 
 from model.language import bytecode
-from model.language.errors import LANGUAGE, user_frame
+from model.language.errors import INSIDE, LANGUAGE, line_of, user_frame
 from model.language.source import remember
 
 if TYPE_CHECKING:
@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from model.language.tracing import Stage
 
 _CONSTRUCTS = tuple(LANGUAGE + name for name in (f"data{os.sep}", "indexing.py", "order.py", "ranking.py", "shares.py"))
-_INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
 _numbers = itertools.count()
 
 
@@ -69,11 +68,13 @@ class Site:
     """One use of the language, such as an operator or a ``require``, by the instruction at ``offset`` of ``call``."""
 
     __slots__ = (
-        "built", "call", "conditions", "has_effect", "is_construct", "loops", "names", "number", "offset", "receiver",
+        "at", "built", "call", "conditions", "has_effect", "is_construct", "loops", "names", "number", "offset",
+        "receiver",
     )  # fmt: skip
 
     def __init__(self, call: Call, frame: FrameType, entry: FrameType) -> None:
         self.call, self.offset = call, frame.f_lasti
+        self.at = line_of(frame)
         self.number = next(_numbers)
         """Increases in the order of execution."""
         self.built: list[object] = []
@@ -107,7 +108,7 @@ class Origins:
     """The sites of one body, which runs below the frame ``top``."""
 
     def __init__(self, top: FrameType) -> None:
-        self._top = top
+        self._top: FrameType | None = top
         self._calls: dict[FrameType, Call] = {}
         self._sites: dict[FrameType, Site] = {}
 
@@ -120,7 +121,7 @@ class Origins:
         """Return the running site, or None if the language itself declares the body."""
         entry = sys._getframe(1)
         frame = entry.f_back
-        while frame is not None and frame is not self._top and frame.f_code.co_filename.startswith(_INSIDE):
+        while frame is not None and frame is not self._top and frame.f_code.co_filename.startswith(INSIDE):
             entry, frame = frame, frame.f_back
         if frame is None or frame is self._top:
             return None
@@ -128,6 +129,12 @@ class Origins:
         if found is None:
             found = self._sites[entry] = Site(self._call(frame), frame, entry)
         return found
+
+    def release_frames(self) -> None:
+        """End the body. Its frames refer to this object, so they would otherwise wait for the garbage collector."""
+        self._top = None
+        self._calls.clear()
+        self._sites.clear()
 
     def _call(self, frame: FrameType) -> Call:
         found = self._calls.get(frame)

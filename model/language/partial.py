@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from model.language.definitions import Definition
 from model.language.errors import Location, SpecError, standing_at
-from model.language.expressions import After, Const, Expr, Ite, Let, Op, Quantified, Read, Symbol
+from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.properties import Property, PropertyKind
 from model.language.tracing import Update
 from model.language.walking import children, conjunction
@@ -115,7 +115,7 @@ class _Definedness:
         self._definitions: dict[Definition, Definition | None] = {}
 
     def of(self, expr: Expr) -> Expr | None:
-        if isinstance(expr, (Symbol, Const)):
+        if isinstance(expr, (Symbol, Const, Read, Lookup)):  # whose indices are symbols
             return None
         if id(expr) not in self._known:
             if isinstance(expr, Let):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import operator
 import random
 from collections import Counter, defaultdict, deque
@@ -98,8 +97,10 @@ def _counts_by_growing(container: object) -> bool:
 
 def _values_in(container: object) -> list[object]:
     if isinstance(container, CellType):
-        with contextlib.suppress(ValueError):  # the name has no value yet
+        try:
             return [container.cell_contents]
+        except ValueError:  # the name has no value yet
+            return []
     if isinstance(container, dict):
         return list(container.values())
     return list(container) if isinstance(container, Iterable) else []
@@ -128,7 +129,11 @@ class Snapshot:
         kind = type(value)
         if kind.__module__.startswith("model.") or isinstance(value, (type, int, str)):
             return
-        visit = id(value), id(attributes)  # another function may use other attributes of the same object
+        if isinstance(value, FunctionType) and folder_of(value.__code__.co_filename) != self._folder:
+            return
+        # Another function may use other attributes of the same object. A helper uses its own, whoever calls it.
+        is_helper = isinstance(value, FunctionType) and "self" not in _usage_of_function(value.__code__).variables
+        visit = id(value), 0 if is_helper else id(attributes)
         if visit in self._seen:
             return
         self._seen.add(visit)
@@ -148,8 +153,6 @@ class Snapshot:
 
     def _add_helper(self, helper: FunctionType, owner: Namespace) -> None:
         code = helper.__code__
-        if folder_of(code.co_filename) != self._folder:
-            return
         usage = _usage_of_function(code)
         captured = dict(zip(code.co_freevars, helper.__closure__ or (), strict=True))
         self.add_names((*usage.variables, *captured), usage.attributes, [captured, helper.__globals__])

@@ -315,6 +315,7 @@ def record(
     except Exception as error:
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:
+        origins.release_frames()
         ORIGINS.reset(tokens[0])
         ERRORS.reset(tokens[1])
         STAGE.reset(tokens[2])

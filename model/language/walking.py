@@ -9,12 +9,16 @@ from collections.abc import Iterator, Sequence
 from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.types import BOOL
 
+_LEAVES = (Symbol, Const)
+
 
 def children(expr: Expr) -> tuple[Expr, ...]:
     """The direct subexpressions of ``expr``."""
     # A hot path: isinstance is several times faster than class patterns.
     if isinstance(expr, Op):
         return expr.args
+    if isinstance(expr, _LEAVES):
+        return ()
     if isinstance(expr, (Read, Lookup)):
         return expr.indices
     if isinstance(expr, Ite):

@@ -122,10 +122,11 @@ class Audit:
         """Record that ``frame`` declares a part of the machine."""
         code, self._found = frame.f_code, None
         remember(code)
-        own = {} if frame.f_locals is frame.f_globals else dict(frame.f_locals)
+        names = frame.f_locals  # each access copies all local variables
+        own = {} if names is frame.f_globals else dict(names)
         self.scopes[id(code)] = code, ChainMap(own, frame.f_globals)
         self._add(Notes(files=frozenset([code.co_filename])))
-        if frame.f_locals is frame.f_globals:
+        if names is frame.f_globals:
             self.cells.note(frame)
 
     def note_spec(self, function: FunctionType) -> None:
