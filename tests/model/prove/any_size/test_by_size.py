@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+import gangproof
 from model.language import Expr, Machine, SpecError, Variation, all_, by_size
 from model.prove.any_size import prove_any_size
 from model.prove.any_size.family import family_of
@@ -163,3 +164,23 @@ def test_an_excuse_that_is_read_back_ends_the_proof() -> None:
 
     with pytest.raises(Unreadable, match="must_fire"):
         family_of(build, SIZES)
+
+
+def has_goal(machine: Machine) -> bool:
+    return any(claim.name == "rises" for claim in machine.properties)
+
+
+def test_a_helper_that_misses_an_excused_goal_ends_the_proof() -> None:
+    def build(jobs: int = 2, slots: int = 2) -> Machine:
+        new = Variation(spec(jobs, slots))
+
+        @new.sometimes
+        def rises() -> Expr:
+            return ~new.any_enabled()
+
+        new.excuse(rises, unless=by_size(lambda: jobs > 40))
+        return new.drop_guard("up", "most") if has_goal(new) else new
+
+    proof = gangproof.prove(build, any_size=True, properties=["low"])
+    assert proof.outcome is Outcome.UNKNOWN
+    assert "has_goal reads properties" in proof["low"].verdict.how
