@@ -34,13 +34,13 @@ STEPS = (
     ),
     Step(
         "With two queues under one quota, each gang can hold a part and wait for the other. This is the shortest run.",
-        f"check yunikorn size=3 queues=two_leaves --trace-format table --html {FOLDER}/blocked.html",
+        f"check yunikorn size=3 capacity=3 queues=two_leaves --trace-format table --html {FOLDER}/blocked.html",
         VIOLATED,
         "VIOLATED: no_starving_gangs",
     ),
     Step(
         "A repair: a gang starts only if it fits beside what the others still need.",
-        "check yunikorn size=3 queues=two_leaves gate=reserves",
+        "check yunikorn size=3 capacity=3 queues=two_leaves gate=reserves",
         words="HOLDS: every property",
     ),
     Step(

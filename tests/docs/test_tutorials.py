@@ -29,7 +29,7 @@ PROMISED = {
     "head -n 3 proof.txt": "for any number of App (apps) and Node (nodes)",
     "gangproof check yunikorn quota=3 --only": "HOLDS: no_partial_gang_runs, quota_never_exceeded",
     "gangproof check yunikorn queues=two_leaves --html": "VIOLATED: no_starving_gangs, shortest trace 6 steps",
-    "gangproof check yunikorn queues=two_leaves gate=reserves": "HOLDS: every property",
+    "gangproof check yunikorn queues=two_leaves gate=reserves capacity=3": "HOLDS: every property",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",
     "gangproof check mine.py size=2 two_queues=true": "VIOLATED: one_gang_reserves",
     "gangproof compare cluster.json --policy kubernetes --placements": "the bound is 2",
