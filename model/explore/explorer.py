@@ -30,7 +30,7 @@ from model.language import Machine, Property, PropertyKind
 from model.language.expressions import Expr
 from model.language.printing.helpers import premise_text
 from model.language.properties import DOES_NOT_APPLY
-from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
+from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind, Program, lower
 from model.trace import in_steps
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict, doubted
 
@@ -91,6 +91,7 @@ class Exploration:
       run. Raises CheckpointError if it is unusable.
     - ``spill``: a directory for states that do not fit in memory. Raises SpillError if it is unusable.
     - ``any_traces``: accept any shortest trace instead of one that changes few cells.
+    - ``lowering``: replaces `lower`, to share work between similar machines.
     """
 
     def __init__(
@@ -109,6 +110,7 @@ class Exploration:
         resume: Path | None = None,
         spill: Path | None = None,
         any_traces: bool = False,
+        lowering: Callable[[Machine], Program] = lower,
     ) -> None:
         for name, value in (("max_states", max_states), ("max_memory", max_memory), ("time_limit", time_limit)):
             if value is not None and value < 0:
@@ -116,7 +118,7 @@ class Exploration:
         together = workers(threads)
         started = time.perf_counter()
         machine, notes = (machine, ()) if resume is None else machine_to_resume(resume, machine)
-        self.program: PackedProgram = pack(machine, symmetry=symmetry)
+        self.program: PackedProgram = pack(machine, symmetry=symmetry, lowering=lowering)
         native = Native(self.program)
         compiled = time.perf_counter()
         limits = Limits(max_memory, max_states, time_limit, stop_at_first)
@@ -281,6 +283,8 @@ class Exploration:
                 return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, reason)
             trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
+        if self.search.complete and not self.program.machine._needs_a_case(p):
+            return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, DOES_NOT_APPLY)
         how = f"not reached in {self._all_states()}"
         return self._undecided(p.name, p.kind.value) or PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, fields
 
 from model.explore.layout import Layout, layout_of
@@ -19,13 +20,13 @@ class PackedProgram(Program):
     canonical: Canonical | None = None
 
 
-def pack(machine: Machine, *, symmetry: bool = False) -> PackedProgram:
+def pack(machine: Machine, *, symmetry: bool = False, lowering: Callable[[Machine], Program] = lower) -> PackedProgram:
     """Lower and pack ``machine``.
 
     Raises SpecError if it is too large, may overflow 64 bits, or breaks the symmetry that it declares.
     """
     layout = layout_of(machine.finish())
-    program = lower(machine)
+    program = lowering(machine)
     ground = {each.name: getattr(program, each.name) for each in fields(program)}
     if not symmetry:
         return PackedProgram(**ground, layout=layout)

@@ -7,6 +7,7 @@ eagerly.
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
@@ -54,6 +55,13 @@ class Graph:
         self._known: dict[tuple[str, tuple[Node, ...], int, bool], Node] = {}
         self.true: Final = self._node("const", (), 1, True, 1, 1)
         self.false: Final = self._node("const", (), 0, True, 0, 0)
+
+    def copy(self) -> Graph:
+        """Return a graph that has the same nodes, and grows separately."""
+        other = copy.copy(self)
+        other.nodes = self.nodes.copy()
+        other._known = self._known.copy()
+        return other
 
     def _node(self, op: str, args: tuple[Node, ...], value: int, boolean: bool, low: int, high: int) -> Node:
         key = (op, args, value, boolean)

@@ -35,6 +35,15 @@ class Grounder:
         self.every_clash_enables = False
         """Whether a guard after writes is true if any of them clash, as stored certificates may state it."""
 
+    def copy(self) -> Grounder:
+        """A grounder that knows the results of this one, and adds to a copy of its graph."""
+        other = copy.copy(self)
+        other.graph = self.graph.copy()
+        other._free = self._free.copy()
+        other._done = self._done.copy()
+        other._chains = self._chains.copy()
+        return other
+
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)

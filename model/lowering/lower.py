@@ -130,6 +130,16 @@ def lower_as_released(machine: Machine) -> Program:
     return lowering.program()
 
 
+def lowering_like(original: Machine) -> Callable[[Machine], Program]:
+    """Return a faster `lower` for machines that share most expressions with ``original``, such as its mutants.
+
+    They must have its sorts, constants and variables.
+    """
+    first = _Lowering(original, lambda: None)
+    first.program()
+    return lambda machine: first.continued_with(machine).program()
+
+
 class _Lowering:
     def __init__(self, machine: Machine, tick: Callable[[], None]) -> None:
         self._tick = tick
@@ -140,6 +150,19 @@ class _Lowering:
         self._depends: dict[int, int] = {}
         self._stutter: dict[int, Node] = {}
         self._rebuilt: dict[tuple[Node, ...], Node] = {}
+        self._in_step: dict[object, dict[int, Node]] = {}
+        """For a guard and its writes, what each step property has become, by the number of its node."""
+
+    def continued_with(self, machine: Machine) -> _Lowering:
+        """The tables are copied, so that no program depends on those that were lowered in between."""
+        other = _Lowering(machine, self._tick)
+        other.grounder = self.grounder.copy()
+        other.graph = other.grounder.graph
+        other._depends = self._depends.copy()
+        other._stutter = self._stutter.copy()
+        other._rebuilt = self._rebuilt.copy()
+        other._in_step = self._in_step.copy()
+        return other
 
     def program(self) -> Program:
         ground, graph = self.grounder.ground, self.graph
@@ -275,7 +298,9 @@ class _Lowering:
         touched = sum(1 << (2 * cell) for cell in before) | sum(
             1 << (2 * cell + 1) for cell in after.keys() | before.keys()
         )
-        depends, stutter, rebuilt, done = self._depends, self._stutter, self._rebuilt, dict[int, Node]()
+        depends, stutter, rebuilt = self._depends, self._stutter, self._rebuilt
+        step = (conjuncts, *after.items())
+        done = dict(self._in_step.get(step, {}))
 
         def rewrite(node: Node) -> Node:
             number = node.number
@@ -296,6 +321,7 @@ class _Lowering:
             return found
 
         rewritten = [(event, rewrite(node)) for event, node in templates]
+        self._in_step[step] = {node.number: done[node.number] for _, node in templates if node.number in done}
         return [(event, node) for event, node in rewritten if node is not self.graph.false]
 
     def _leaves(self, node: Node) -> int:

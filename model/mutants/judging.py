@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import functools
+import hashlib
 import time
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
+import numpy as np
+
 from model.difference.comparing import MAX_PAIRS, Runs
 from model.difference.inclusion import Unfinished
 from model.difference.observing import observer
 from model.explore import Exploration
+from model.explore.traces.steps import Steps
 from model.language import Machine, PropertyKind, SpecError
 from model.language.properties import NO_FAULT
+from model.lowering.lower import lowering_like
 from model.mutants.generation import Mutant, generate, generate_in_scopes
 from model.mutants.result import JudgedMutant, MutantFate, Mutation
 from model.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict
@@ -23,6 +28,8 @@ _QUICK_FACTOR: Final = 2
 _FACTOR: Final = 20
 _EXTRA_STATES: Final = 2_000_000
 """With `_FACTOR`, the budget of a mutant. Such a search takes a few seconds."""
+_STATES_PER_COMPILATION: Final = 50_000
+"""Exploring this many states costs about as much as compiling a mutant. Smaller scopes count as equally cheap."""
 _OUT_OF_TIME: Final = "the time limit ran out"
 _UNNOTICED: Final = (MutantFate.UNDECIDED, MutantFate.SURVIVES, MutantFate.UNCHANGED)
 """If the scopes give several of these fates, the first counts."""
@@ -35,6 +42,7 @@ class Judge:
         self._machine = machine
         self._deadline = deadline
         self._threads = threads
+        self._lowering = lowering_like(machine)
         self._original = self._explore(machine, None)
         self.verdict = self._original.verdict
         self.catchers = [result.name for result in self.verdict.properties if _holds(result)]
@@ -57,15 +65,40 @@ class Judge:
             return JudgedMutant(mutant.mutation, MutantFate.UNDECIDED, why=f"without a mutation, {undecided}")
         states = self.verdict.coverage.distinct_states
         try:
-            machine = mutant.applied_to(self._machine)
-            machine._added = frozenset()  # a mutant was not written for an earlier release
-            machine.properties = [claim for claim in machine.properties if claim.name in self.catchers]
+            machine = self._mutated(mutant)
             explored = self._explore(machine, _QUICK_FACTOR * states)
             if not explored.search.complete and not self._failed_properties(explored.verdict):
                 explored = self._explore(machine, _FACTOR * states + _EXTRA_STATES)
         except SpecError as error:
             return JudgedMutant(mutant.mutation, MutantFate.BUILT_IN, ("the language",), error.message)
         return self._classify(mutant.mutation, explored)
+
+    def is_unchanged(self, mutant: Mutant) -> bool:
+        """Return True only if the mutant has the spec's state graph. This spares compiling the named properties."""
+        if self._time_left() == 0 or _limit_of(self.verdict):
+            return False
+        try:
+            machine = self._mutated(mutant)
+            machine.properties = [claim for claim in machine.properties if claim.is_generated]
+            explored = self._explore(machine, _QUICK_FACTOR * self.verdict.coverage.distinct_states)
+        except SpecError:
+            return False
+        return not self._failed_checks(explored.verdict) and self._has_same_graph(explored)
+
+    def _mutated(self, mutant: Mutant) -> Machine:
+        machine = mutant.applied_to(self._machine)
+        machine._added = frozenset(self.verdict.not_tested)  # a mutant was not written for an earlier release
+        machine.properties = [claim for claim in machine.properties if claim.name in self.catchers]
+        return machine
+
+    @functools.cached_property
+    def _graph(self) -> bytes:
+        return _graph_digest(self._original)
+
+    def _has_same_graph(self, explored: Exploration) -> bool:
+        """Much cheaper than comparing runs. It may miss an equal graph whose states were found in another order."""
+        has_same_size = explored.search.complete and explored.search.fired == self._original.search.fired
+        return has_same_size and _graph_digest(explored) == self._graph
 
     def _classify(self, mutation: Mutation, explored: Exploration) -> JudgedMutant:
         verdict = explored.verdict
@@ -100,6 +133,8 @@ class Judge:
         return tuple(failed)
 
     def _compare_runs(self, mutation: Mutation, explored: Exploration) -> JudgedMutant:
+        if self._has_same_graph(explored):
+            return JudgedMutant(mutation, MutantFate.UNCHANGED)
         observed = observer(self._machine, explored.program.machine, None)
         runs = Runs({"old": self._original, "new": explored}, observed, False, self._check_limits)
         for leader, follower in (("new", "old"), ("old", "new")):
@@ -122,7 +157,12 @@ class Judge:
 
     def _explore(self, machine: Machine, max_states: int | None) -> Exploration:
         return Exploration(
-            machine, max_states=max_states, time_limit=self._time_left(), threads=self._threads, any_traces=True
+            machine,
+            max_states=max_states,
+            time_limit=self._time_left(),
+            threads=self._threads,
+            any_traces=True,
+            lowering=self._lowering,
         )
 
     def _time_left(self) -> float | None:
@@ -139,14 +179,32 @@ class Jury:
         self.mutations = [next(iter(by_scope.values())).mutation for by_scope in self._mutants]
 
     def judge(self, number: int) -> JudgedMutant:
-        """Return the fate of the mutation with this position. The first scope that notices it decides."""
-        unnoticed = []
-        for position, mutant in self._mutants[number].items():
-            judged = replace(self.judges[position].fate_of(mutant), scope=self._scopes[position])
+        """Return the fate of the mutation with this position. The cheapest scope that notices it decides."""
+        unnoticed: list[JudgedMutant] = []
+        for position in sorted(self._mutants[number], key=self._cost):
+            mutant, judge = self._mutants[number][position], self.judges[position]
+            # What has changed no run so far rarely changes one in the next scope.
+            is_idle = {judged.fate for judged in unnoticed} == {MutantFate.UNCHANGED}
+            if is_idle and judge.is_unchanged(mutant):
+                continue
+            judged = replace(judge.fate_of(mutant), scope=self._scopes[position])
             if judged.fate not in _UNNOTICED:
                 return judged
             unnoticed.append(judged)
         return min(unnoticed, key=lambda judged: (_UNNOTICED.index(judged.fate), not judged.adds_runs))
+
+    def _cost(self, position: int) -> int:
+        return self.judges[position].verdict.coverage.distinct_states // _STATES_PER_COMPILATION
+
+
+def _graph_digest(explored: Exploration) -> bytes:
+    """Hash the initial states, all states and all steps, as the search has numbered them."""
+    steps = Steps(explored.search)
+    digest = hashlib.sha256(steps.at_depth(0).tobytes())
+    for batch in steps.batches(np.arange(steps.count)):
+        for column in (steps.packed(batch.states), batch.rows, batch.targets, batch.instances):
+            digest.update(column.tobytes())
+    return digest.digest()
 
 
 def _holds(result: PropertyVerdict) -> bool:

@@ -53,6 +53,7 @@ _ADDED_PROPERTIES: Final = (
     "kuberay_installs_nothing",
     "inputs_are_current",
     "launches_are_counted",
+    "a_busy_cluster_shrinks",
 )
 _OUTSIDE: Final = {"_outside(s)": "between_loops"}
 _REST: Final = {"s.loop == Loop.REST": "between_loops"}

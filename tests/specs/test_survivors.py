@@ -1,5 +1,6 @@
 """Each generated mutant that survives in a source design has a reason in the survivors.md beside it."""
 
+import functools
 import re
 
 import pytest
@@ -25,6 +26,14 @@ def explained(page):
     return names
 
 
+@functools.lru_cache(maxsize=1)  # the parts of one page run one after another
+def jury_of(command, has_scopes):
+    spec, *assignments = command.split()
+    instance = Instance.parse(spec, assignments)
+    instances = {scope.name: scoped for scope, scoped in in_scopes(instance)} if has_scopes else {"": instance}
+    return Jury({name: scoped.machine for name, scoped in instances.items()}, deadline=None, threads=1)
+
+
 @pytest.mark.slow
 @pytest.mark.samples
 @pytest.mark.timeout(1800)
@@ -34,10 +43,7 @@ def test_the_page_explains_exactly_the_survivors(path, part, monkeypatch):
     monkeypatch.chdir(ROOT)
     page = path.read_text(encoding="utf-8")
     ((command, has_scopes),) = re.findall(r"^    gangproof mutants (.+) --generated( --scopes)?$", page, re.MULTILINE)
-    spec, *assignments = command.split()
-    instance = Instance.parse(spec, assignments)
-    instances = {scope.name: scoped for scope, scoped in in_scopes(instance)} if has_scopes else {"": instance}
-    jury = Jury({name: scoped.machine for name, scoped in instances.items()}, deadline=None, threads=1)
+    jury = jury_of(command, has_scopes)
     names = [mutation.name for mutation in jury.mutations]
     fates = {names[number]: jury.judge(number).fate for number in range(part, len(names), PARTS)}
     assert MutantFate.UNDECIDED not in fates.values()

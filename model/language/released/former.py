@@ -9,6 +9,7 @@ from typing import Any, TypeAlias
 
 from model.language.amendments import AMENDING, amending
 from model.language.machine import Action, Machine
+from model.language.properties import PropertyKind
 from model.language.relinking import Relinker
 from model.language.tracing import OPEN, Kind, record
 from model.language.variations.rerunning import edited
@@ -56,7 +57,14 @@ def excuse_added(machine: Machine, names: Collection[str]) -> None:
     verdict names those that were not tested, unless the spec has excused them itself.
     """
     expected = {claim.name for claim in machine.properties if claim.name in names and claim.must_apply}
-    machine.excuse(*(claim.name for claim in machine.properties if claim.name in names))
+    # An excused goal would not be checked at all.
+    machine.excuse(
+        *(
+            claim.name
+            for claim in machine.properties
+            if claim.name in names and claim.kind is not PropertyKind.SOMETIMES
+        )
+    )
     machine._added |= expected
 
 
