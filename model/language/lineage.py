@@ -19,6 +19,7 @@ from typing import Any
 
 from gangproof import __version__
 from model.language.components import Action
+from model.language.enabling import EnabledToward
 from model.language.expressions import Expr
 from model.language.fairness import Fairness
 from model.language.machine import Machine
@@ -164,6 +165,8 @@ class _ShapeWriter(NodeWriter):
         if (is_declared and part is not self._root) or is_class:
             return kind, {"name": fields["name"]}
         if isinstance(part, Expr) and (meaning := part.stands_for) is not None:
+            if isinstance(meaning, EnabledToward):
+                return "enabled", {"but": meaning.but, "toward": (*meaning.toward, *meaning.arguments)}
             return "enabled", {"of": meaning} if meaning.but is None else {"but": meaning.but}
         if isinstance(part, Fairness) and part.progress:
             counted = {each.name for each in part.actions}

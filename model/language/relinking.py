@@ -148,6 +148,8 @@ class Relinker:
         elif names == owner:  # the replacement of an action may refer to the guard that it replaces
             return self._rebuilt(enabling.marked(expr, None))
         actions = [self.action(each) for each in names if each in self._actions]
+        if isinstance(meaning, enabling.EnabledToward):
+            return self._enabled_toward(expr, meaning, tuple(actions))
         if [id(each.guards) for each in actions] == [id(each.guards) for each in meaning.actions]:
             return expr
         with standing_at(expr.at):
@@ -157,6 +159,17 @@ class Relinker:
                 found = (
                     enabling.enabled_again(actions[0], meaning) if actions else enabling.marked(Const(False), meaning)
                 )
+        found.origin = expr.origin
+        return found
+
+    def _enabled_toward(self, expr: Expr, old: enabling.EnabledToward, actions: tuple[Action, ...]) -> Expr:
+        """Unlike the other forms, this one depends on writes too. Without actions, it is false for any target."""
+        targets = tuple(self.action(name) for name in old.toward if name in self._actions)
+        new = _with(old, actions=_same(actions, old.actions), targets=_same(targets, old.targets))
+        if new is old or not (actions or old.actions):
+            return expr
+        with standing_at(expr.at):
+            found = enabling.enabled_toward(new)
         found.origin = expr.origin
         return found
 

@@ -12,7 +12,7 @@ from typing import Any, Final, TypeAlias
 
 from model.language.components import Action, SortDeclaration
 from model.language.definitions import Definition
-from model.language.enabling import Enabled
+from model.language.enabling import Enabled, EnabledToward
 from model.language.errors import LANGUAGE, Location, standing_at
 from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.fairness import Fairness
@@ -42,6 +42,7 @@ FIELDS: Final[dict[type, str]] = {
     "is_generated is_auxiliary is_intended must_apply",
     Fairness: "strong actions apart at progress also_apart",
     Enabled: "actions arguments but",
+    EnabledToward: "actions arguments but toward targets",
     Definition: "name parameters body is_encoding stage updates",
     Const: "value",
     Symbol: "name domain",

@@ -16,6 +16,7 @@ from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.lineage import Bundled
 from model.language.parameters import WRAPPERS, converted_arguments
 from model.language.released.closures import held, restored
+from model.language.released.former import excuse_added
 from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
 from model.scene import Scene
@@ -52,6 +53,14 @@ def with_frozen_variations(function: Callable[..., Machine]) -> Callable[..., Ma
     imported = list(getattr(function, "__globals__", {}).values())
     counterparts = {id(value): frozen for value in imported if (frozen := variation_of_third(value))}
     return cast("Callable[..., Machine]", restored(held(function), counterparts)) if counterparts else function
+
+
+def mark_as_later(machine: Machine, *names: str) -> None:
+    """Name the properties that version 0.3.0 lacked, in a spec that has no frozen copy for that version."""
+    if _RELEASE.get() is Release.THIRD:
+        machine.properties[:] = [claim for claim in machine.properties if claim.name not in names]
+    else:
+        excuse_added(machine, names)
 
 
 def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:

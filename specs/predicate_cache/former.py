@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 from model.language import Machine, Variation
 from model.language.released.former import excuse_added, keep_former
 
-_ADDED_PROPERTIES: Final = ("the_cache_answers_by_key", "errors_are_stored_by_key")
+_ADDED_PROPERTIES: Final = ("the_cache_answers_by_key", "errors_are_stored_by_key", "no_job_that_fits_is_given_up")
 _NAMES: Final = """
     pods suits has_gpu needs_gpu key session phase turn task placed checked error
     used waiting is_whole all_checked has_error

@@ -129,6 +129,14 @@ _SEEDED = (
         (drop_guard("commit", "is_whole"),),
     ),
     Mutant(
+        "discards_early",
+        "T3: a statement is discarded although a node has passed",
+        "no_job_that_fits_is_given_up",
+        predicate_cache,
+        (drop_guard("discard", "none_passed"),),
+        consequences=("every_job_is_scheduled",),
+    ),
+    Mutant(
         "never_finished",
         "running jobs never end, so the second job finds no room",
         "all_jobs_can_run",

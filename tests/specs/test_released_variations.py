@@ -6,6 +6,7 @@ import gangproof
 from model.language import PropertyKind
 from model.verdict import Outcome
 from specs._released import frozen_function
+from specs.ray.design import design as ray_design
 from tests.helpers.specs.proposals import PROPOSALS
 
 
@@ -26,3 +27,13 @@ def test_the_premise_of_an_added_property_need_not_occur(spec):
     added = [claim for claim in gangproof.machine(spec).properties if claim.name not in released]
     required = [claim.name for claim in added if claim.must_apply and claim.kind is not PropertyKind.SOMETIMES]
     assert required == [], f"add them to _ADDED_PROPERTIES in specs/{spec}/former.py"
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("spec", ["ray", ray_design], ids=["by_name", "imported"])
+def test_an_added_goal_that_a_variation_misses_is_named_and_not_vacuous(spec):
+    goal = "a_busy_cluster_shrinks"
+    new = gangproof.vary(spec, instances=2, jobs=2, kuberay=True)
+    new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
+    verdict = gangproof.check(new, only=[goal])
+    assert (verdict[goal].outcome, verdict.not_tested) == (Outcome.HOLDS, (goal,))

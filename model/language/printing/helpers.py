@@ -13,7 +13,7 @@ from types import FunctionType
 from model.language.data.base import Derived
 from model.language.data.mappings import MappingTable
 from model.language.definitions import as_written, stage_of
-from model.language.enabling import Enabled
+from model.language.enabling import Enabled, EnabledToward
 from model.language.expressions import Const, Expr, Let, Lookup, Op, Symbol
 from model.language.machine import Machine
 from model.language.origins import Call, Site
@@ -229,6 +229,10 @@ def premise_text(machine: Machine, premise: Expr) -> str:
 
 def enabled_text(wording: Wording, meaning: Enabled, env: Mapping[int, int]) -> tuple[str, int]:
     """Return the text of ``enabled`` or ``any_enabled``, and its precedence."""
+    if isinstance(meaning, EnabledToward):
+        left_out = f"but {', '.join(meaning.but)}; " if meaning.but else ""
+        goals = [*meaning.toward, *(wording.text(element, env) for element in meaning.arguments)]
+        return f"any_enabled({left_out}toward {', '.join(goals)})", ATOM
     if meaning.but is not None:
         return f"any_enabled(but {', '.join(meaning.but)})" if meaning.but else "any_enabled()", ATOM
     arguments = [meaning.actions[0].name, *(wording.text(each, env) for each in meaning.arguments)]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Machine
-from specs._support.legacy import versioned
+from specs._support.legacy import mark_as_later, versioned
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs.yunikorn.current.events import declare_events
@@ -133,4 +133,5 @@ def yunikorn_current(
     declare_admission(m, s)
     with reachable_if(m, scope.oversized):
         declare_rejection(m, s)
+    mark_as_later(m, "gangs_start_whole")
     return m

@@ -239,6 +239,39 @@ def declare_gangs(m: Machine, s: State) -> None:
             for a in App
         )
 
+    @m.step(part_of=real_pods_wait_for_the_gang)
+    def gangs_start_whole() -> Expr:
+        """An application starts to run, or gets a real pod, only with every placeholder on a node, unless it has timed
+        out or a placeholder has gone. Before the timeout, the core drops no ask of a pod that still waits.
+
+        Design rules: Y1, Y14.
+        """
+
+        def real_pods(a: App) -> Expr:
+            return sum_(s.reals[a, n] + count_(s.linked[a, p, n] for p in Member) for n in Node)
+
+        def starts(a: App) -> Expr:
+            begins_to_run = (s.core[a] == Core.ACCEPTED) & (after(s.core[a]) == Core.RUNNING)
+            return begins_to_run | (after(real_pods(a)) > real_pods(a))
+
+        def is_whole(a: App) -> Expr:
+            return all_(any_(s.placed[a, p, n] for n in Node) for p in Member)
+
+        def has_ended(a: App, p: Member) -> Expr:
+            return among(s.task[a, p], Task.COMPLETED, Task.FAILED)
+
+        def may_start(a: App) -> Expr:
+            has_lost_one = any_(has_ended(a, p) | (s.placeholder[a, p] == Placeholder.GONE) for p in Member)
+            return is_whole(a) | after(is_whole(a)) | has_lost_one | s.late[a]
+
+        def drops_ask(a: App, p: Member) -> Expr:
+            """The shim would take that for a lost placeholder, and stop waiting."""
+            is_dropped = (s.placeholder[a, p] == Placeholder.PENDING) & (after(s.placeholder[a, p]) == Placeholder.GONE)
+            has_given_up = s.late[a] | s.removed[a] | among(s.core[a], Core.FAILING, Core.RESUMING, *OVER)
+            return is_dropped & ~after(has_ended(a, p) | has_given_up)
+
+        return all_(implies(starts(a), may_start(a)) & ~any_(drops_ask(a, p) for p in Member) for a in App)
+
     @m.always
     def running_application_has_its_gang() -> Expr:
         """An application with an allocated real pod is Running, unless it is Failing or was removed (YUNIKORN-582,

@@ -145,6 +145,24 @@ def count_down_to_the_timeout(new, s):
     new.add_guard("placeholder_timeout", lambda a: expired[a])
 
 
+def replace_with_another_action(new, s):
+    new.add_guard("replace", lambda a: s.state[a] != s.AppState.RUNNING)
+
+    @new.action
+    def replace_later(a: s.App, n: s.Node):
+        require(s.state[a] == s.AppState.RUNNING, s.placeholders[a, n] > 0)
+        s.placeholders[a, n] -= 1
+        s.replacing[a, n] += 1
+
+
+def drain_the_placeholders_of_a_node(new, s):
+    @new.action
+    def drain(a: s.App, n: s.Node):
+        require(s.state[a] == s.AppState.RUNNING, s.placeholders[a, n] > 0)
+        s.releasing[a, n] += s.placeholders[a, n]
+        s.placeholders[a, n] = 0
+
+
 def without_unschedulable_pods(new, s):
     new.remove("confirm_unschedulable", "replace_pending")
 
@@ -172,6 +190,14 @@ def plugin_error(new, s):
         happen()
         s.queue[g] = s.Queue.BACKOFF
         s.end_cycle(g)
+
+
+def report_an_internal_error(new, s):
+    plugin_error(new, s)
+
+    @new.extend("fail")
+    def report(g):
+        s.tell(g, s.Condition.SCHEDULER_ERROR)
 
 
 def suspend_group(new, s):
@@ -324,6 +350,14 @@ def cancel_waiting_job(new, s):
     new.remove("every_job_is_scheduled")
 
 
+def give_up_in_a_full_cluster(new, s):
+    @new.action
+    def give_up(j: s.Job):
+        require(s.turn == j, s.task.is_none(), ~s.is_whole(j), all_(s.used(n) > 0 for n in s.Node))
+        s.phase[j] = s.Phase.TRIED
+        s.turn.next = None
+
+
 def taint_blocks_master(new, s):
     happen = _once(new)
 
@@ -390,9 +424,12 @@ PROPOSALS = [
     ("yunikorn", {}, spread_placeholders),
     ("yunikorn", {}, ask_one_at_a_time),
     ("yunikorn", {}, count_down_to_the_timeout),
+    ("yunikorn", {}, replace_with_another_action),
+    ("yunikorn", {}, drain_the_placeholders_of_a_node),
     ("yunikorn", {}, without_unschedulable_pods),
     ("kubernetes", _SMALL, restart_scheduler),
     ("kubernetes", _SMALL, plugin_error),
+    ("kubernetes", _SMALL, report_an_internal_error),
     ("kubernetes", _SMALL, suspend_group),
     ("kubernetes", _SMALL, protect_victims),
     ("kubernetes", _SMALL, without_preemption),
@@ -408,6 +445,7 @@ PROPOSALS = [
     ("volcano", {"preempt": True, "queues": 1, "jobs": 2, "minimum": 1, "size": 2, "capacity": 3}, protect_pods),
     ("predicate_cache", {}, forget_errors_of_a_turn),
     ("predicate_cache", {}, cancel_waiting_job),
+    ("predicate_cache", {}, give_up_in_a_full_cluster),
     ("predicate_cache", {}, taint_blocks_master),
     ("ray", _CALM, drain_request_fails),
     ("ray", _CALM, move_job),

@@ -77,6 +77,14 @@ TABLES = (
     ),
     report(
         "",
+        "core_runs_at_once",
+        "an application runs with its first placeholder, so that the timeout no longer fails it",
+        "gangs_start_whole",
+        with_update("allocate_placeholder", "core", _instead(Core.ACCEPTED, Core.RUNNING)),
+        consequences=("running_applications_are_counted",),
+    ),
+    report(
+        "",
         "bound_at_once",
         "an allocated placeholder counts as bound",
         "task_follows_its_table",

@@ -10,6 +10,9 @@ from specs.composite import composite
 from specs.kubernetes.design import design as kubernetes
 from specs.predicate_cache.design import design as predicate_cache
 from specs.volcano.design import design as volcano
+from specs.yunikorn.current.machine import yunikorn_current
+from specs.yunikorn.design import design as yunikorn
+from tests.helpers.specs import proposals
 
 pytestmark = pytest.mark.no_cover
 
@@ -21,6 +24,88 @@ def slip(spec, scope, violated, marks=pytest.mark.slow):
         SLIPS.append(pytest.param(spec, scope, violated, change, id=change.__name__, marks=marks))
 
     return register
+
+
+# ---- yunikorn
+
+
+@slip(yunikorn, "default", "timers_release_all_placeholders", pytest.mark.extended)
+def a_running_application_is_cleaned_up(new, s):
+    @new.action
+    def trim(a: s.App):
+        require(s.state[a] == s.AppState.RUNNING, s.unreleased(a) > 0, s.no_message_in_flight())
+        s.mark_for_release(a)
+
+
+@slip(yunikorn, "default", "timers_release_all_placeholders")
+def its_placeholders_go_without_a_confirmation(new, s):
+    @new.action
+    def trim(a: s.App):
+        require(s.state[a] == s.AppState.RUNNING, s.unreleased(a) > 0)
+        s.released[a] += s.unreleased(a)
+        for n in s.Node:
+            s.placeholders[a, n] = 0
+
+
+def add_heartbeat(new):
+    is_odd = new.scalar("is_odd", bool, init=False)
+
+    @new.action
+    def beat():
+        is_odd.next = ~is_odd
+
+
+@slip(yunikorn, "default", "placeholders_can_be_replaced", pytest.mark.extended)
+def preemption_is_no_replacement(new, s):
+    proposals.preempt_placeholder(new, s)
+    new.add_guard("replace", lambda a: s.state[a] != s.AppState.RUNNING)
+
+
+@slip(yunikorn, "default", "same_node_is_tried")
+def a_lost_placeholder_is_no_confirmation(new, s):
+    proposals.lose_parked_placeholder(new, s)
+    new.add_guard("confirm_on_same_node", lambda a: s.state[a] != s.AppState.RUNNING)
+
+
+@slip(yunikorn, "passing", "asks_that_fit_are_scheduled")
+def a_withdrawal_is_no_allocation(new, s):
+    proposals.withdraw_ask(new, s)
+    new.add_guard("replace_pending", lambda a: s.running(a) == 0)
+
+
+@slip(yunikorn, "default", "timers_can_expire")
+def a_heartbeat_is_no_timer(new, s):
+    add_heartbeat(new)
+    new.remove("clean_up")
+
+
+@slip(yunikorn, "default", "other_nodes_are_tried")
+def a_heartbeat_loses_no_node(new, s):
+    add_heartbeat(new)
+    new.drop_write("confirm_on_other_node", "reals")
+
+    @new.extend("confirm_on_other_node")
+    def stay_pending(a):
+        s.real_asks[a] += 1
+
+
+@slip(yunikorn_current, "default", "gangs_start_whole", pytest.mark.extended)
+def the_core_drops_a_pending_ask(new, s):
+    @new.action
+    def drop_ask(a: s.App, p: s.Member):
+        require(s.placeholder[a, p] == s.Placeholder.PENDING, s.allocated(a) > 0)
+        s.placeholder[a, p] = s.Placeholder.GONE
+        s.release[a, p] = s.Reason.TIMEOUT
+        s.timed_out.add(a, p, 1)
+
+
+@slip(yunikorn_current, "default", "gangs_start_whole")
+def the_shim_hears_of_a_placeholder_without_a_node(new, s):
+    new.replace_guard(
+        "hear_allocation",
+        "s.told[a, p]",
+        lambda old, a, p: old | ((s.task[a, p] == s.Task.SCHEDULING) & (s.allocated(a) > 0)),
+    )
 
 
 # ---- kubernetes
@@ -107,6 +192,11 @@ def a_weight_never_falls(new, s):
     new.replace_helper("highest_quota", lambda n, old: max_(old(n), s.weight[n]))
 
 
+@slip(volcano, "two_quotas", "the_highest_quota_counts", pytest.mark.extended)
+def two_weights_are_summed(new, s):
+    new.replace_helper("highest_quota", lambda n: max_(1, min_(2, sum_(s.quota[n, k] for k in s.Quota))))
+
+
 @slip(volcano, "tight_memory", "turns_follow_namespace_shares")
 def shares_count_tasks(new, s):
     new.replace_helper("namespace_share", lambda q, n: s.in_namespace[q, n])
@@ -164,6 +254,23 @@ def a_lack_of_room_is_forgotten(new, s):
             for node in s.Node:
                 with when(s.suits[r, node] == 1):
                     s.error[j, g, node] = False
+
+
+@slip(predicate_cache, "mixed_node", "node_capacity", pytest.mark.extended)
+def room_is_counted_per_template(new, s):
+    new.replace_helper(
+        "passes_predicate", lambda r, n: (s.suits[r, n] == 1) & (sum_(s.placed[j, r, n] for j in s.Job) < s.room)
+    )
+
+
+@slip(predicate_cache, "shared_nodes", "no_job_that_fits_is_given_up", pytest.mark.extended)
+def a_second_job_is_abandoned(new, s):
+    @new.action
+    def give_up(j: s.Job):
+        require(s.turn == j, s.task.is_none(), ~s.is_whole(j), any_(s.phase[k] == s.Phase.BOUND for k in s.Job))
+        s.phase[j] = s.Phase.TRIED
+        s.turn.next = None
+        s.release(j)
 
 
 # ---- composite
