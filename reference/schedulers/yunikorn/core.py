@@ -291,6 +291,7 @@ class Core(PartitionState):
         asks = (*app.placeholder_asks, *app.real_asks)
         releases = _mark_all(app)
         self._count_reserved(app, owed, started=True)
+        self.epoch += 1  # the quota that was promised to it may open the gate of another leaf
         event = Event(EventName.PLACEHOLDER_TIMEOUT, name)
         return Record(event, before=app.state, after=app.state, releases=releases, ask_releases=asks)
 
