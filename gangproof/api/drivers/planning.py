@@ -98,6 +98,8 @@ class Planner:
 
     def plan(self, query: Query) -> list[Step]:
         """Return a path whose last step is a goal, or an empty one if none was found."""
+        if not query.wanted.any():  # a driver with only events has no input to steer to
+            return []
         limit = self.work + _SEARCH_WORK
         states = self._tracker.rows(sorted(query.sources)[: self._most_states])
         visited = set(self._hashes(states).tolist())
@@ -147,6 +149,8 @@ class Planner:
         keys: Hashes = self._salts[instances] ^ rough[sources, self._subjects[instances]]
         is_general = self._is_input[instances] & (self._subjects[instances] == self._situations.scalars_column)
         general = np.flatnonzero(is_general)
+        if not len(general):
+            return keys
         # The instances of one action have the same keys in one state.
         pairs = self._salts[instances[general]] + sources[general].astype(np.uint64)
         _, firsts, groups = np.unique(pairs, return_index=True, return_inverse=True)

@@ -27,12 +27,15 @@ _Element: TypeAlias = tuple[object, int]
 _SCALARS: Final[_Element] = (None, 0)
 _MULTIPLIER: Final = np.uint64(0x9E3779B97F4A7C15)
 """2**64 divided by the golden ratio, as in Fibonacci hashing."""
+_HALF_WORD: Final = np.uint64(32)
 
 
 def mixed(numbers: Hashes) -> Hashes:
     """Scramble each number, so that sums of different numbers differ."""
     product = numbers * _MULTIPLIER
-    return (product ^ (product >> np.uint64(32))) * _MULTIPLIER
+    product ^= product >> _HALF_WORD
+    product *= _MULTIPLIER
+    return product
 
 
 @functools.lru_cache(10_000)
@@ -72,14 +75,15 @@ class Situations:
         numbers = [number for group in groups for number, _ in group]
         fields = [tracker.layout.fields[number] for number in numbers]
         self.width: Final = len(numbers)
-        self._ends: Final = np.cumsum([len(group) for group in groups])
+        lengths = [len(group) for group in groups if group]
+        self._starts: Final = np.cumsum([0, *lengths])[:-1]
         self._salts: Final = np.array([bits for group in groups for _, bits in group], np.uint64)
         self._words: Final = np.array([field.word for field in fields], np.int64)
         self._shifts: Final = np.array([field.shift for field in fields], np.uint64)
         self._masks: Final = np.array([field.mask >> field.shift for field in fields], np.uint64)
         self._largest: Final = np.array([field.size - 1 for field in fields], np.uint64)
         self._is_status: Final = np.array([_is_status(cells[number]) for number in numbers], bool)
-        self._phases: Final = self._is_status & (np.arange(self.width) >= self.width - len(scalars))
+        self._phases: Final = np.flatnonzero(self._is_status & (np.arange(self.width) >= self.width - len(scalars)))
 
     def exact(self, states: Packed) -> Hashes:
         """Return a column for each element."""
@@ -93,7 +97,7 @@ class Situations:
 
     def phases(self, states: Packed) -> Hashes:
         """Return a column for each enum and Boolean that has no index, such as the phase of a scheduler's loop."""
-        return self._values(states)[:, self._phases] + self._salts[self._phases]
+        return self._values(states, self._phases) + self._salts[self._phases]
 
     def subject(self, instance: Instance) -> int:
         """Return the column of the first element among the arguments, or else `scalars_column`."""
@@ -122,12 +126,13 @@ class Situations:
         row = self._tracker.rows([least_state(candidates)])
         return _Summary(self.rough(row)[0].tolist(), self.phases(row)[0].tolist())
 
-    def _values(self, states: Packed) -> Hashes:
-        return (states[:, self._words] >> self._shifts) & self._masks
+    def _values(self, states: Packed, cells: NDArray[np.intp] | slice = slice(None)) -> Hashes:
+        return (states.take(self._words[cells], axis=1) >> self._shifts[cells]) & self._masks[cells]
 
     def _summed(self, values: Hashes) -> Hashes:
-        totals = np.cumsum(mixed(values + self._salts), axis=1)[:, self._ends - 1]
-        return np.diff(totals, axis=1, prepend=np.uint64(0))
+        sums = np.zeros((len(values), len(self._columns)), np.uint64)  # the last stays 0 in a spec without scalars
+        sums[:, : len(self._starts)] = np.add.reduceat(mixed(values + self._salts), self._starts, axis=1)
+        return sums
 
 
 def _owners(cell: Cell) -> list[_Element]:
