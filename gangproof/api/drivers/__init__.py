@@ -8,4 +8,5 @@ Some inputs are not random. `steering` looks for `situations` that are untested,
 the spec. `untaken` says why an action was left out all the same.
 
 A test without a failure is no pass if `progress` finds that the scheduler stopped short of one of the spec's `goals`.
+`endings` tells the end of a workload from a step that the scheduler owes.
 """

@@ -7,10 +7,13 @@ the spec has a way to the goal that begins with a step of its own, and that must
 - The runs were at a dead end, where no input changed anything.
 - Or the way needs or enables one of the driver's inputs, which never became possible.
 - Or the scheduler never took any step.
+
+A driver need not end its workloads, so a way does not count if the first step that it lacks is such an end.
 """
 
 from __future__ import annotations
 
+import functools
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator
@@ -19,6 +22,7 @@ from random import Random
 from typing import Final, NamedTuple
 
 from gangproof.api.drivers.counts import Counts
+from gangproof.api.drivers.endings import may_end_workload
 from gangproof.api.drivers.goals import Goals, Watch
 from gangproof.api.drivers.runs import Rest, Run
 from gangproof.api.drivers.vocabulary import Vocabulary
@@ -33,8 +37,6 @@ _WALKS: Final = 200
 """Each walk has its own order of actions. About one in five suits a goal that a timeout can spoil."""
 _STEPS: Final = 10_000
 """For all walks of one search, which then takes about a second."""
-_WORKLOAD_END: Final = "finish"
-"""The bundled specs begin the name of a workload's end with this. It is not up to a scheduler, even if no input."""
 
 
 class Shortfall(NamedTuple):
@@ -47,6 +49,8 @@ class Shortfall(NamedTuple):
 class _Way(NamedTuple):
     goal: str
     actions: list[str]
+    states: list[int]
+    """Before each action, and after the last."""
     enabled: set[str]
     """The actions that may follow."""
 
@@ -71,7 +75,7 @@ class Progress:
         self._counts = counts
         self._goals = Goals(words.tracker)
         self._actions = [instance.action.name for instance in words.tracker.semantics.instances]
-        self._own = {action for action in self._actions if not action.startswith(_WORKLOAD_END)} - set(words.inputs)
+        self._own = set(self._actions) - set(words.inputs)
         """What may be steps of the scheduler. An untaken one may also be an event that the driver does not play."""
         self._had_choice = False
         self._unreached = set(self._goals.names)
@@ -116,12 +120,43 @@ class Progress:
         essential = promised if has_achieved else promised | examples
         taken = {*self._counts.covered, *self._words.unobserved}
         stuck = (way for way in self._exits(promised | examples, taken) if way.goal in essential or not way.enabled)
-        ways = list(self._blocked_ways(essential, taken)) or list(stuck)
-        # A walk may take detours, so blame the way with the fewest actions that no run took.
-        for way in sorted(ways, key=lambda way: len(set(way.actions) - taken)):
-            if own := [action for action in way.actions if action in self._own]:
-                return Shortfall(way.goal, next((action for action in own if action not in taken), own[0]))
+        for ways in (self._blocked_ways(essential, taken), stuck):
+            # A walk may take detours, so blame the way with the fewest actions that no run took.
+            for way in sorted(ways, key=lambda way: len(set(way.actions) - taken)):
+                if action := self._omitted(way, taken):
+                    return Shortfall(way.goal, action)
         return None
+
+    def _omitted(self, way: _Way, taken: set[str]) -> str | None:
+        """Return the scheduler's action that the way lacks, or None if it waits for the environment."""
+        untaken = [action for action in dict.fromkeys(way.actions) if action not in taken]
+        # The test needs an action that alone would keep a promise, unless that spans the whole life of a workload.
+        is_promised = len(untaken) == 1 and way.goal in self._goals.promised
+        ends = set()
+        if not is_promised or way.goal in self._promised_on_arrival:
+            for action in self._own.intersection(untaken):
+                position = way.actions.index(action)
+                source, target = way.states[position : position + 2]
+                if may_end_workload(self._words, source, target, taken, is_promised=is_promised):
+                    ends.add(action)
+        if untaken and untaken[0] in ends:
+            return None
+        return next((action for action in (*untaken, *way.actions) if action in self._own - ends), None)
+
+    @functools.cached_property
+    def _promised_on_arrival(self) -> set[str]:
+        """The promises that the arrival of workloads triggers."""
+        start = least_state(self._words.tracker.initial)
+        # A driver may send an arrival as an event of its own, so take whatever the spec can begin with.
+        arrivals = tuple(sorted({self._actions[instance] for instance in self._words.tracker.targets(start)}))
+        random = Random(0)
+        triggered: set[str] = set()
+        for _ in range(_STARTS):
+            ranks = {action: random.random() for action in arrivals}
+            steps = itertools.islice(self._walk(start, self._words.instances(arrivals), ranks), _STEPS // _STARTS)
+            for state in (start, *(target for _, target in steps)):
+                triggered.update(goal for goal in self._goals.promised if self._goals.cases(goal, state).triggered)
+        return triggered
 
     def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
@@ -163,12 +198,15 @@ class Progress:
             watch = Watch(self._goals, goals)
             watch.visit([state])
             actions = []
+            states = [state]
             for action, target in itertools.islice(self._walk(state, first, ranks), _STEPS - steps):
                 actions.append(action)
+                states.append(target)
                 watch.visit([target])
                 if watch.reached:
                     enabled = {self._actions[instance] for instance in self._words.tracker.targets(target)}
-                    yield _Way(min(watch.reached), actions, enabled)
+                    goal = min(watch.reached & self._goals.promised or watch.reached)
+                    yield _Way(goal, actions, states, enabled)
                     break
             steps += len(actions)
 

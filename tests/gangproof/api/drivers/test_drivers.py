@@ -296,7 +296,7 @@ class Driver:
     def perform(self, action, app): STATE[f"state[{app}]"] = "PENDING"
     def observed(self): return STATE
 """)
-    assert fuzz("mine.py", 30)
+    assert fuzz("mine.py", 30, ignore="every_app_finishes")  # it allocates nothing
 
 
 @pytest.mark.extended

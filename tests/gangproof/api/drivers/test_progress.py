@@ -135,6 +135,63 @@ def test_a_promised_step_is_required_and_an_optional_one_is_not(steps, missed):
     assert (result.outcome, result.missed_action) == ("vacuous" if missed else "passed", missed)
 
 
+def slots(names: str, trigger: Stage | None) -> Machine:
+    """``names`` are those of the step that gives a job a slot, and of the step that frees it."""
+    m = Machine("slots")
+    m.sort(Job, 2)
+    stage = m.variable("stage", Job, Stage, init=Stage.NEW)
+    free = m.scalar("free", range(3), init=2)
+
+    def declare(name, old, new, freed):
+        def move(j: Job):
+            require(stage[j] == old)
+            stage[j] = new
+            free.next += freed
+
+        move.__name__ = name
+        m.action(move)
+
+    start, end = names.split()
+    declare("submit", Stage.NEW, Stage.QUEUED, 0)
+    declare(start, Stage.QUEUED, Stage.RUNNING, -1)
+    declare(end, Stage.RUNNING, Stage.DONE, 1)
+
+    @m.sometimes
+    def a_job_is_done():
+        return any_(stage[j] == Stage.DONE for j in Job)
+
+    if trigger:
+
+        @m.leads_to(fairness=[m.progress()])
+        def jobs_end(j: Job):
+            return stage[j] == trigger, stage[j] == Stage.DONE
+
+    return m
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("start", "end"), [("bind", "finish"), ("finish_binding", "leave")])
+def test_the_end_of_a_workload_is_known_by_its_effect(start, end):
+    class Submitting:
+        inputs = ("submit",)
+
+        def __init__(self, starts):
+            self.starts = starts
+
+        def perform(self, _, job):
+            return [(start, job)] if self.starts else [{"free": 2}]
+
+    def missed(*, starts, trigger=None):
+        spec = slots(f"{start} {end}", trigger)
+        return gangproof.fuzz_driver(spec, Submitting, options={"starts": starts}, inputs=40).missed_action
+
+    assert missed(starts=True) == ""
+    assert missed(starts=False) == start
+    assert missed(starts=True, trigger=Stage.QUEUED) == ""
+    assert missed(starts=False, trigger=Stage.QUEUED) == start
+    assert missed(starts=True, trigger=Stage.RUNNING) == end
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("base", [Driver, LostWakeUp])
 def test_a_step_can_be_required_for_one_argument(base):
