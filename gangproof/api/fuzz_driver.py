@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import math
 import pkgutil
 import sys
 import time
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
@@ -17,14 +19,15 @@ from gangproof._progress import counting, shows_progress
 from gangproof._streams import redirected
 from gangproof.api.arguments import StrPath, names_of, value_text
 from gangproof.api.drivers.failures import Failure, Saved, explained
-from gangproof.api.drivers.reference import REFERENCE, reference_driver, with_spare_records
+from gangproof.api.drivers.reference import REFERENCE, reference_driver
+from gangproof.api.drivers.reference.scopes import scopes_of
 from gangproof.api.drivers.replaying import Replays, replayed
 from gangproof.api.drivers.runs import Kind, Run
 from gangproof.api.drivers.search import Search
 from gangproof.api.drivers.shrinking import Shrinker
 from gangproof.api.drivers.untaken import Untaken, reasons
 from gangproof.api.drivers.vocabulary import Vocabulary
-from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
+from gangproof.api.specs import Instance, Spec, check_properties, machine, source_files, takes_parameters
 from gangproof.errors import FileError, UsageError
 from gangproof.files import check_file, write_text
 from model.conform.candidates import BudgetSpent
@@ -36,6 +39,8 @@ from reference.external.errors import PolicyError
 DEFAULT_INPUTS: Final = 30_000
 _SHORT_RUN: Final = 10
 """Fewer inputs in a run hardly get a job started and finished."""
+_LEAST_IN_SCOPE: Final = 300
+"""Fewer inputs take less time than building a further scope does."""
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -77,6 +82,9 @@ class FuzzedDriver(Viewed):
     """A step of the scheduler on the way to that goal."""
     is_obsolete: bool = False
     """Whether an input of the replayed run is no longer possible."""
+    scopes: tuple[str, ...] = ()
+    """The further parameters with which a reference scheduler was tested. The counts include them. If the test did not
+    pass, it ended in the last one, which ``parameters`` then has."""
 
     def __bool__(self) -> bool:
         """True only for a pass."""
@@ -126,57 +134,123 @@ def fuzz_driver(
     """Send generated inputs to a scheduler, and check that a spec allows each step that it takes.
 
     ``driver`` is a class, ``FILE.py:NAME``, ``exec:COMMAND``, or ``reference`` for the reference scheduler of a
-    bundled spec. The default is 30,000 ``inputs``. ``ignore`` names properties that the spec itself violates.
+    bundled spec, which is tested in several scopes unless you give a parameter.
+    The default is 30,000 ``inputs``. ``ignore`` names properties that the spec itself violates.
     ``output`` receives the shortest failing run, and ``replay`` repeats one at least 30 times.
     """
     if replay is not None and inputs is not None:
         raise UsageError("`inputs` cannot be combined with `replay`")
     saved = None if replay is None else Saved.read(Path(replay))
+    scopes: list[Instance] = []
     if driver == REFERENCE:
-        spec = with_spare_records(spec, saved.parameters if saved else {})
+        spec, scopes = scopes_of(spec, saved.parameters if saved else {})
     built = machine(spec, **parameters)
     started = time.monotonic()
     check_properties(built, names_of(ignore))
-    if saved:
-        _check_parameters(saved, str(replay), built)
+    if saved and (other := _other_parameters(saved, built)):
+        scope = next((scope for scope in scopes if not _other_parameters(saved, scope.machine)), None)
+        if scope is None:
+            raise FileError(f"{replay} is a run of {saved.spec} with {' '.join(other)}; give the same parameters")
+        built = scope.machine
+        ignore = _property_names(built)
     if output is not None:
         own = [Path(driver.rpartition(":")[0] or driver)] if isinstance(driver, str) else []
         check_file(Path(output), [*own, *source_files(built)])
 
-    def is_late() -> bool:
-        return time_limit is not None and time.monotonic() - started >= time_limit
-
-    def check_time() -> None:
-        if is_late():
-            raise BudgetSpent("the time limit was reached")
-
-    result = FuzzedDriver(built.name, dict(built.parameters), name_of(driver), seed, built, is_replay=bool(saved))
-    progress = progress and _with_present_stderr(progress)
-    made = reference_driver(built) if driver == REFERENCE else driver
-    with (
-        quietly(sys.stderr if saved else None),
-        closing(connect(made, built.parameters, options or {})) as connection,
-    ):
-        try:
-            first = connection.start(0)
-        except PolicyError as error:
-            result = replace(result, failure=Failure(Kind.of(error), str(error)))
-        else:
-            search = Search(Vocabulary(built, result.driver, first, names_of(ignore)), connection, check_time)
-            try:
-                if saved:
-                    result = _replay(result, search, saved)
-                else:
-                    result = _explore(result, search, inputs or DEFAULT_INPUTS, progress)
-            except BudgetSpent as spent:
-                result = replace(result, reason=str(spent))
-            result = _with_counts(result, search)
-            if not result.failure and not saved:
-                never = [name for name, count in result.covered.items() if not count]
-                untaken = reasons(built, never, search.counts.declined, result.inputs, is_late)
-                result = replace(result, untaken=untaken)
+    deadline = math.inf if time_limit is None else started + time_limit
+    test = _Test(driver, options or {}, seed, deadline, progress and _with_present_stderr(progress))
+    if saved:
+        result = test.run(built, names_of(ignore), saved)
+    else:
+        result = test.explore(built, names_of(ignore), scopes, inputs or DEFAULT_INPUTS)
     result = replace(result, seconds=time.monotonic() - started)
     return with_saved_failure(result, Path(output)) if result.failure and output is not None else result
+
+
+@dataclass
+class _Test:
+    """What the scopes of one test share."""
+
+    driver: str | Callable[..., object]
+    options: Mapping[str, object]
+    seed: int
+    deadline: float
+    progress: Callable[[int], None] | None
+    sent: int = 0
+    """The inputs in the scopes that have ended."""
+    declined: set[object] = field(default_factory=set)
+
+    def explore(self, built: Machine, ignored: Sequence[str], scopes: list[Instance], inputs: int) -> FuzzedDriver:
+        """The further ``scopes`` share half of the inputs."""
+        share = inputs // (2 * len(scopes)) if scopes else 0
+        if share < _LEAST_IN_SCOPE:
+            scopes = []
+        result = self.run(built, ignored, inputs - share * len(scopes))
+        for scope in scopes:
+            if result:
+                result = _with_scope(result, scope, self.run(scope.machine, _property_names(scope.machine), share))
+        if result.failure:
+            return result
+        never = [name for name, count in result.covered.items() if not count]
+        return replace(result, untaken=reasons(result.machine, never, self.declined, result.inputs, self._is_late))
+
+    def run(self, built: Machine, ignored: Sequence[str], inputs: int | Saved) -> FuzzedDriver:
+        """Test one machine with this many inputs, or with those of a saved run."""
+        is_replay = isinstance(inputs, Saved)
+        name = name_of(self.driver)
+        result = FuzzedDriver(built.name, dict(built.parameters), name, self.seed, built, is_replay=is_replay)
+        made = reference_driver(built) if self.driver == REFERENCE else self.driver
+        with (
+            quietly(sys.stderr if is_replay else None),
+            closing(connect(made, built.parameters, self.options)) as connection,
+        ):
+            try:
+                first = connection.start(0)
+            except PolicyError as error:
+                return replace(result, failure=Failure(Kind.of(error), str(error)))
+            search = Search(Vocabulary(built, name, first, ignored), connection, self._check_time)
+            try:
+                if isinstance(inputs, Saved):
+                    result = _replay(result, search, inputs)
+                else:
+                    result = _explore(result, search, inputs, self._show_progress)
+            except BudgetSpent as spent:
+                result = replace(result, reason=str(spent))
+        self.sent += search.counts.inputs
+        self.declined |= search.counts.declined
+        return _with_counts(result, search)
+
+    def _show_progress(self, inputs: int) -> None:
+        if self.progress:
+            self.progress(self.sent + inputs)
+
+    def _is_late(self) -> bool:
+        return time.monotonic() >= self.deadline
+
+    def _check_time(self) -> None:
+        if self._is_late():
+            raise BudgetSpent("the time limit was reached")
+
+
+def _property_names(built: Machine) -> list[str]:
+    """A further scope compares only steps and states, because the spec itself may violate a property there."""
+    return [claim.name for claim in built.properties]
+
+
+def _with_scope(earlier: FuzzedDriver, scope: Instance, latest: FuzzedDriver) -> FuzzedDriver:
+    """Add the counts of a further scope to a pass. Any other outcome of that scope replaces the pass."""
+    shown = earlier if latest else latest
+    return replace(
+        shown,
+        scopes=(*earlier.scopes, " ".join(scope.assignments)),
+        runs=earlier.runs + latest.runs,
+        inputs=earlier.inputs + latest.inputs,
+        steps=earlier.steps + latest.steps,
+        observations=earlier.observations + latest.observations,
+        covered={**shown.covered, **(Counter(earlier.covered) + Counter(latest.covered))},
+        outgrown=earlier.outgrown + latest.outgrown,
+        lacking=earlier.lacking or latest.lacking,
+    )
 
 
 def with_saved_failure(result: FuzzedDriver, file: Path) -> FuzzedDriver:
@@ -196,12 +270,9 @@ def _with_present_stderr(progress: Callable[[int], None]) -> Callable[[int], Non
     return report
 
 
-def _check_parameters(saved: Saved, file: str, built: Machine) -> None:
+def _other_parameters(saved: Saved, built: Machine) -> list[str]:
     ours = json.loads(json.dumps(dict(built.parameters), default=str))
-    if other := [
-        f"{key}={value_text(value)}" for key, value in saved.parameters.items() if ours.get(key, value) != value
-    ]:
-        raise FileError(f"{file} is a run of {saved.spec} with {' '.join(other)}; give the same parameters")
+    return [f"{key}={value_text(value)}" for key, value in saved.parameters.items() if ours.get(key, value) != value]
 
 
 def _explore(result: FuzzedDriver, search: Search, inputs: int, progress: Callable[[int], None] | None) -> FuzzedDriver:

@@ -81,6 +81,10 @@ def cause(failure: Failure) -> str:
 
 def notes(result: FuzzedDriver) -> Iterator[str]:
     """Yield the limits of the answer."""
+    if result.scopes and result:
+        yield f"Half of the inputs tested {len(result.scopes)} further sets of parameters, which --json lists."
+    elif result.scopes:
+        yield f"The test ended with the parameters {result.scopes[-1]}."
     if failure := result.failure:
         if not result.runs:
             yield "The driver failed before its first reply. Check that it and its scheduler are installed."

@@ -5,8 +5,15 @@ from dataclasses import replace
 import pytest
 
 import gangproof
-from gangproof.api.drivers.runs import Kind
+from gangproof.api.drivers.reference import reference_driver
+from gangproof.api.drivers.reference.scopes import SCOPES, scopes_of
+from gangproof.api.drivers.runs import Kind, Run
+from gangproof.api.drivers.vocabulary import Vocabulary
+from gangproof.api.specs import Instance
+from reference.external.drivers import connect
 from reference.schedulers.ray import Autoscaler
+from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper
+from reference.schedulers.volcano import Scheduler
 from reference.schedulers.yunikorn import Core, EventName
 from specs.ray.conformance.binding import NEVER_S
 
@@ -61,6 +68,105 @@ def test_volcano(monkeypatch):
 def test_kubernetes(monkeypatch):
     monkeypatch.setattr("reference.schedulers.kubernetes.queue.SchedulingQueue.flush", lambda _: [])
     assert_misses("kubernetes", "backoff_expires")
+
+
+@pytest.mark.parametrize("spec", SCOPES)
+def test_the_scopes_vary_every_parameter_of_the_driver(spec):
+    first, further = scopes_of(Instance.parse(spec, []), {})
+    varied = {assignment.partition("=")[0] for scope in further for assignment in scope.assignments}
+    assert varied == set(reference_driver(first.machine).func.parameters)
+
+
+def test_given_parameters_are_the_only_scope():
+    assert scopes_of(Instance.parse("volcano", ["jobs=2"]), {})[1] == []
+
+
+def test_a_failure_in_a_further_scope_is_replayed_by_the_same_command(monkeypatch, tmp_path):
+    """With the default sizes, a job fails at its first task, so there is nothing to discard."""
+    saved = tmp_path / "run.json"
+    monkeypatch.setitem(SCOPES, "predicate_cache", SCOPES["predicate_cache"][:1])
+    with monkeypatch.context() as slip:
+        slip.setattr("reference.schedulers.volcano.statement.Statement.discard", lambda _: None)
+        result = gangproof.fuzz_driver("predicate_cache", "reference", inputs=600, output=saved)
+        assert (result.outcome, result.parameters["spare_nodes"]) == ("violated", 1)
+        assert "spare_nodes=1" in repr(result)
+        assert gangproof.fuzz_driver("predicate_cache", "reference", replay=saved).failure
+    result = gangproof.fuzz_driver("predicate_cache", "reference", inputs=600)
+    assert (result.outcome, result.inputs, result.parameters["spare_nodes"]) == ("passed", 600, 0)
+    assert result.scopes == SCOPES["predicate_cache"]
+
+
+def test_a_predicate_is_observed_on_the_nodes_that_are_not_chosen(monkeypatch):
+    monkeypatch.setattr("reference.schedulers.volcano.plugins.predicates.Predicates.predicate", lambda *_: None)
+    assert "checked[" in gangproof.fuzz_driver("predicate_cache", "reference", inputs=10).failure.message
+
+
+@pytest.mark.parametrize("ignored", [None, 1])
+def test_volcano_must_apply_the_deletion_and_the_change_of_a_quota(monkeypatch, ignored):
+    set_quota = Scheduler.set_quota
+
+    def slip(self, namespace, name, weight):
+        return set_quota(self, namespace, name, self.quotas.get((namespace, name)) if weight == ignored else weight)
+
+    monkeypatch.setattr(Scheduler, "set_quota", slip)
+    result = gangproof.fuzz_driver("volcano", "reference", queues=1, namespace_weight=2, quota_changes=1, inputs=2000)
+    assert "weight[" in result.failure.message
+
+
+def play(spec, inputs, **parameters):
+    """Send these inputs to the reference scheduler, and return the kind of failure, if any."""
+    machine = gangproof.machine(spec, **parameters)
+    driver = connect(reference_driver(machine), {}, {})
+    run = Run(Vocabulary(machine, "reference", driver.start(0), ()), driver, 0)
+    for call in inputs:
+        assert call in run.offers
+        run.send(call)
+    return run.kind
+
+
+LOOP = ("loop", True)
+INSTALLING = [LOOP, ("submit_job",), LOOP, ("launch_instance", "instance1"), LOOP]
+DRAINING = [*INSTALLING, *((action, "instance1") for action in ("start_ray", "place_job", "finish_job")), LOOP]
+
+
+@pytest.mark.parametrize(
+    ("subscriber", "inputs"),
+    [
+        (RayInstaller, [*INSTALLING, ("fail_install", "instance1"), LOOP]),
+        (RayStopper, [*DRAINING, ("submit_job",), ("place_job", "instance1"), ("refuse_drain", "instance1"), LOOP]),
+    ],
+)
+def test_a_subscriber_of_ray_must_report_its_own_errors(monkeypatch, subscriber, inputs):
+    assert play("ray", inputs) is None
+    notify = subscriber.notify
+
+    def forget_errors(self, *arguments):
+        notify(self, *arguments)
+        self.errors.clear()
+
+    monkeypatch.setattr(subscriber, "notify", forget_errors)
+    assert play("ray", inputs) is Kind.STATE
+
+
+def test_a_timeout_in_yunikorn_wakes_a_leaf_that_waits_for_promised_quota():
+    inputs = [
+        ("SUBMIT", "app1", "", "", 0),
+        ("ASK_PLACEHOLDERS", "app1", "members", "", 0),
+        ("SUBMIT", "app2", "", "", 0),
+        ("ASK_PLACEHOLDERS", "app2", "members", "", 0),
+        ("ALLOCATE_PLACEHOLDER", "app1", "members", "node1", 0),
+        ("PLACEHOLDER_TIMEOUT", "app1", "", "", 0),
+        ("ALLOCATE_PLACEHOLDER", "app2", "members", "node2", 0),
+    ]
+    assert play("yunikorn", inputs, size=(2, 3), queues="two_leaves", gate="reserves") is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", SCOPES)
+def test_every_scope_passes(spec):
+    result = gangproof.fuzz_driver(spec, "reference", inputs=4000)
+    assert result, result
+    assert len(result.scopes) == len(SCOPES[spec])
 
 
 @pytest.mark.slow

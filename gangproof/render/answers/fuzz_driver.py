@@ -29,8 +29,9 @@ FUZZ_DRIVER = View(
     """A driver against a spec. outcome is passed, violated, vacuous, or unknown with a reason. steps counts those of
     the scheduler, and covered those of each action. outgrown counts the runs that needed more elements than the spec
     has, and replays how often a saved run was sent. untaken has the reason for each action that was never taken.
-    If the scheduler kept stopping short of a goal, missed_goal is its property and missed_action a step toward it.""",
+    If the scheduler kept stopping short of a goal, missed_goal is its property and missed_action a step toward it.
+    scopes has the further parameters with which a reference scheduler was tested, and the counts include them.""",
     "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds"
-    " outgrown replays untaken missed_goal missed_action",
+    " outgrown replays untaken missed_goal missed_action scopes",
     failure=At("failure", _FAILURE),
 )

@@ -133,9 +133,19 @@ class Reporter:
             (task,) = [step.task] if step.kind is StepKind.ALLOCATE else self._scheduler.jobs[step.job].fit_errors
             steps.append(("pop_task", step.job, _template(task)))
             steps += [("check_node", step.job, _template(task), node.name) for node in self._subject.nodes]
+        if step.kind is StepKind.ALLOCATE:
+            steps.append(self._fitting_nodes(self._scheduler.tasks[step.task]))
         if (call := _call(step)) and not (self.is_idle and step.kind in (StepKind.OPEN, StepKind.CLOSE)):
             steps.append((call[0], *call[1]))
         return [*steps, observed(self._subject, self._scheduler, self.is_idle)]
+
+    def _fitting_nodes(self, task: Task) -> dict[str, Value]:
+        """The scheduler reports only the node that it chose, so ask its predicates about the others."""
+        session = self._scheduler.session
+        assert session is not None
+        if any(other.role == task.role and other.shape != task.shape for other in task.job.tasks.values()):
+            return {}  # the cache may refuse a node that fits
+        return {f"checked[{name}]": "FITS" for name, node in session.nodes.items() if not session.why_not(task, node)}
 
 
 class Follower(SessionFollower[Subject, Scheduler]):

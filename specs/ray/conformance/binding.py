@@ -24,14 +24,14 @@ from reference.schedulers.ray.instance_manager.instance import InstanceUpdateEve
 from reference.schedulers.ray.instance_manager.life_cycle import OVER
 from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, ClusterState, RayNode, RayNodeStatus
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, LaunchNodeError, TerminateNodeError
+from reference.schedulers.ray.instance_manager.subscribers import INSTALL_ATTEMPTS
 from reference.schedulers.ray.request import InstanceStatus as Ray
 from reference.schedulers.ray.request import NodeKind
 from specs._support.walking import Call, Divergence
 from specs.ray.design import Instance, Node, Order
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, Status
 from specs.ray.machine import Phases
-from specs.ray.parameters import Scope, Timers
-from specs.ray.state import State
+from specs.ray.parameters import Edition, Scope, Timers
 
 WORKER: Final = "worker"
 SECOND: Final = "second"
@@ -42,12 +42,14 @@ NEVER_S: Final = 10.0**9
 PAUSE_MS: Final = 1
 """The time between consecutive loops. Ten thousand loops, more than any test runs, reach no timeout."""
 _NODES: Final = {RayNodeStatus.DRAINING: Node.DRAINING, RayNodeStatus.DEAD: Node.DEAD}
+_CALLS_RAY: Final = (Ray.RAY_STOP_REQUESTED, Ray.RAY_INSTALLING)
 _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)
 
 
 def scope_of(machine: Machine) -> Scope:
     """Return a machine's scope. Raise ValueError for parameters that are not bound."""
-    scope = machine.attached(State).scope
+    given = machine.parameters
+    scope = Scope(**{**given, "edition": Edition(given["edition"]), "timers": Timers(given["timers"])})
     if scope.split or scope.late_launches:
         raise ValueError("the binding requires split=false and late_launches=0")
     return scope
@@ -135,6 +137,8 @@ class World:
         self.row: dict[str, str] = {}
         self.orders: dict[str, tuple[Order, str]] = {}
         self.unheard: set[str] = set()
+        self._calls: dict[str, InstanceUpdateEvent] = {}
+        """The update behind each drain or installation. The spec decides later that one fails, so it is sent again."""
         self.now_ms, self._nodes = 0, 0
         self.pending = self.constraint = 0
         self.cloud.instances["head"] = CloudInstance("head", "head", NodeKind.HEAD)
@@ -167,6 +171,7 @@ class World:
         done = self.autoscaler.loop(replace(self.config, reconcile=reconcile), self.now_ms)
         self.row = {i: row for i, row in self.row.items() if before[i].status not in OVER}
         self._note_orders(before)
+        self._calls |= {event.instance: event for event in done.events if event.status in _CALLS_RAY}
         return Ran(tuple(self._changes(done.events, before)), done.error)
 
     def cut_short(self, updates: int | None) -> None:
@@ -355,7 +360,8 @@ class World:
     def _fail_install(self, instance: str) -> None:
         self._take(instance, "an installation")
         self.orders[instance] = Order.FAILED, ""
-        self.autoscaler.installer.errors.append(instance)
+        self.installs.fails[self.managed(instance).cloud_instance] = INSTALL_ATTEMPTS
+        self.autoscaler.installer.notify([self._calls.pop(instance)], self.now_ms)
 
     def _accept_drain(self, instance: str) -> None:
         node = self._node_of(instance)
@@ -366,7 +372,9 @@ class World:
     def _refuse_drain(self, instance: str) -> None:
         self._take(instance, "a drain that may be refused")
         self.orders[instance] = Order.FAILED, ""
-        self.autoscaler.stopper.errors.append(instance)
+        self.gcs.refuses.add(self.managed(instance).node_id)
+        self.autoscaler.stopper.notify([self._calls.pop(instance)], self.now_ms)
+        self.gcs.refuses.clear()
 
     def _drain_unasked(self, instance: str) -> None:
         self._change(instance, status=RayNodeStatus.DRAINING)

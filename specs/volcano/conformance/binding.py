@@ -1,10 +1,11 @@
 """Binds the volcano spec to the reference scheduler with gang, drf, proportion and allocate.
 
-Every task takes one unit of ``vcore``. ``Follower`` checks that each event and session step is an enabled action and
-that the states agree. ``SpecReplayer`` checks the converse. `specs.volcano.reclaim.binding` binds preempt and reclaim.
+Every task takes one unit of ``vcore``, and its namespace's memory. ``Follower`` checks that each event and session step
+is an enabled action and that the states agree. ``SpecReplayer`` checks the converse.
+`specs.volcano.reclaim.binding` binds preempt and reclaim.
 
 The reference revisits a ready job while it has untried tasks, even if none fits. The spec visits it once and ignores
-the rest. It also ignores a session without pending tasks. ``memory``, ``slow_ends`` and ``repaired`` are not bound.
+the rest. It also ignores a session without pending tasks. ``preempt``, ``slow_ends`` and ``repaired`` are not bound.
 """
 
 from __future__ import annotations
@@ -85,9 +86,11 @@ def job_name(place: Place) -> str:
 def subject_for(machine: Machine) -> Subject:
     """Build the subject for a machine. Raise ValueError for parameters that are not bound."""
     p: Mapping[str, Any] = machine.parameters
-    for name, unbound in (("memory_capacity", 0), ("slow_ends", 0), ("repaired", False), ("preempt", False)):
+    for name, unbound in (("slow_ends", 0), ("repaired", False), ("preempt", False)):
         if p[name] != unbound:
             raise ValueError(f"the binding requires {name}={unbound}, not {p[name]}")
+    if p["memory_capacity"] and p["drains"]:
+        raise ValueError("the binding requires drains=0 with memory, which the spec does not divide among nodes")
     checked = _scope(p)
     names = {sort: machine.sorts[sort].names for sort in (spec.Queue, spec.Namespace, spec.Job)}
     jobs: dict[Place, JobSpec] = {}
@@ -97,7 +100,8 @@ def subject_for(machine: Machine) -> Subject:
             for j, job in enumerate(names[spec.Job]):
                 size, place = checked.sizes[q][n][j], (queue, namespace, job)
                 if size:
-                    tasks = tuple(TaskSpec(f"{job_name(place)}/{i}", Resources(vcore=UNIT)) for i in range(size))
+                    request = Resources(vcore=UNIT, memory=checked.memory[n])
+                    tasks = tuple(TaskSpec(f"{job_name(place)}/{i}", request) for i in range(size))
                     jobs[place] = JobSpec(
                         job_name(place), queue, minima[q][n][j], tasks, namespace, phase=PodGroupPhase.INQUEUE
                     )
@@ -106,7 +110,7 @@ def subject_for(machine: Machine) -> Subject:
     edition = Edition(SpecEdition(p["edition"]).value)
     return Subject(
         Configuration(("allocate",), tiers(("gang", "drf", "predicates", "proportion")), edition),
-        tuple(Node(f"node{i}", Resources(vcore=units * UNIT)) for i in range(count)),
+        tuple(Node(f"node{i}", Resources(vcore=units * UNIT, memory=checked.memory_capacity)) for i in range(count)),
         tuple(Queue(name, w) for name, w in zip(names[spec.Queue], checked.queue_weights, strict=True)),
         jobs,
         dict(zip(names[spec.Namespace], checked.namespace_weights, strict=True)),
@@ -118,7 +122,7 @@ def _scope(p: Mapping[str, Any]) -> Scope:
     def each(value: Any) -> Any:
         return tuple(value) if isinstance(value, list) else value
 
-    named = ("queues", "namespaces", "jobs", "size", "minimum", "capacity")
+    named = ("queues", "namespaces", "jobs", "size", "minimum", "capacity", "memory", "memory_capacity")
     numbers: dict[str, Any] = {name: each(p[name]) for name in named}
     sizes = Sizes(**numbers, queue_weight=each(p["queue_weight"]), namespace_weight=each(p["namespace_weight"]))
     return scope(Layout(p["layout"]), SpecEdition(p["edition"]), sizes)
@@ -333,7 +337,8 @@ class SpecReplayer:
         """Apply the event for an action between sessions."""
         if action == "change_quota":
             namespace, quota, weight = arguments
-            return scheduler.set_quota(namespace, quota, int(weight))
+            exists = (namespace, quota) in scheduler.quotas  # the spec's 0 is a deleted quota, or an invalid weight
+            return scheduler.set_quota(namespace, quota, int(weight) or (None if exists else 0))
         if action == "return_node":
             return scheduler.uncordon_node(next(n for n, i in scheduler.nodes.items() if not i.node.schedulable))
         queue, namespace, number = arguments
@@ -347,7 +352,7 @@ class SpecReplayer:
             case "policy_arrives":
                 return scheduler.update_job(name, scheduler.jobs[name].min_available + 1)
             case "pod_arrives":
-                return scheduler.add_task(name, TaskSpec(f"{name}/extra", Resources(vcore=UNIT)))
+                return scheduler.add_task(name, TaskSpec(f"{name}/extra", self.subject.jobs[place].tasks[0].resreq))
             case "drain_node":
                 task = next(scheduler.jobs[name].in_status(TaskStatus.RUNNING))
                 return scheduler.drain_node(task.node)

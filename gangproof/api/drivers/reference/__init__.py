@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import pkgutil
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 
 from gangproof.api.arguments import value_text
-from gangproof.api.specs import Instance, Spec
 from gangproof.errors import UsageError
 from model.language import Machine
 from model.language.variations.variation import UNNAMED
@@ -24,18 +23,6 @@ _DRIVERS: Final = {
     "kubernetes": "kubernetes:KubernetesDriver",
     "kueue": "kueue:KueueDriver",
 }
-_RAY_RECORDS: Final = 6
-"""Ray replaces a worker while its record is still being terminated. With two workers, few runs need more records."""
-
-
-def with_spare_records(spec: Spec, saved: Mapping[str, object]) -> Spec:
-    """Give `ray` enough records for whole runs, unless the user or the ``saved`` parameters set their number."""
-    if not isinstance(spec, Instance) or spec.spec != "ray":
-        return spec
-    if any(assignment.startswith("instances=") for assignment in spec.assignments):
-        return spec
-    instances = saved.get("instances", _RAY_RECORDS)
-    return Instance.parse("ray", [*spec.assignments, f"instances={instances}"])
 
 
 def reference_driver(machine: Machine) -> Callable[[], object]:

@@ -15,7 +15,10 @@ from specs.kubernetes.conformance.binding import INTERNAL, Subject
 class KubernetesDriver:
     """The names of the subject's own events begin with ``own_``."""
 
-    parameters = ("edition", "groups", "pods", "min_count", "nodes", "capacity", "failures", "misfits", "ranked")
+    parameters = (
+        "edition", "groups", "pods", "min_count", "nodes", "capacity", "failures", "misfits", "ranked", "memory",
+        "needs",
+    )  # fmt: skip
 
     def __init__(self, machine: Machine) -> None:
         self.subject = Subject(machine)

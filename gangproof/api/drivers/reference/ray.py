@@ -20,7 +20,8 @@ class RayDriver:
 
     parameters = (
         "edition", "instances", "min_workers", "max_workers", "jobs", "upscaling_speed", "kuberay", "errors", "crash",
-        "vanish", "autoscaler_crashes",
+        "vanish", "autoscaler_crashes", "request_resources", "retries", "max_concurrent_launches", "timers", "forget",
+        "reconfigure", "drains", "types", "max_nodes",
     )  # fmt: skip
     unobserved = ("next_phase",)
 
@@ -115,10 +116,10 @@ class RayDriver:
             yield disabled(["install"])
 
     def _has_spare_node(self) -> bool:
-        """A pending job keeps an idle node, even if the spec could give it one that is still starting."""
+        """A pending job or a request keeps an idle node, even if the spec could give it one that is still starting."""
         world = self.world
         running = [instance for instance in world.instances.values() if instance.status.value == "RAY_RUNNING"]
-        return sum(world.shown_node(instance) is Node.IDLE for instance in running) > world.pending
+        return sum(world.shown_node(instance) is Node.IDLE for instance in running) > world.pending + world.constraint
 
     def _step(self, change: Change, tries: dict[str, Value], launched: list[str]) -> tuple[str, str]:
         """Give the changed instance its row of the spec, and return the step. It takes its row out of ``launched``."""

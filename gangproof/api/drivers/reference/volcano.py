@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from gangproof.api.drivers.reference.calls import Report, disabled
 from gangproof.api.drivers.reference.volcano_events import Environment
 from model.language import Machine
-from reference.schedulers.volcano import Record, Scheduler, TaskStatus
+from reference.schedulers.volcano import Scheduler, TaskStatus
 from specs.predicate_cache.conformance import binding as cache
 from specs.volcano.conformance import binding as shares
 
@@ -42,12 +43,12 @@ class _SessionDriver:
             self.scheduler.run_session()
             if ("open_session",) not in self._reports:  # the reporter leaves out a session without pending tasks
                 self._reports.append(disabled(["open_session"]))
-        elif record := self._apply(name, *arguments):
-            self._reports += self._reporter.of_record(record)
+        else:
+            self._reports += self._apply(name, *arguments)
         assert self.scheduler.check_invariants() == []
         return self._reports
 
-    def _apply(self, name: str, *arguments: Any) -> Record | None:
+    def _apply(self, name: str, *arguments: Any) -> Sequence[Report]:
         raise NotImplementedError
 
 
@@ -56,7 +57,7 @@ class VolcanoDriver(_SessionDriver):
 
     parameters = (
         "edition", "queues", "jobs", "size", "minimum", "capacity", "queue_weight", "namespace_weight", "drains",
-        "bind_failures", "scale_ups", "quota_changes",
+        "bind_failures", "scale_ups", "quota_changes", "namespaces", "memory", "memory_capacity",
     )  # fmt: skip
 
     def __init__(self, machine: Machine) -> None:
@@ -79,18 +80,24 @@ class VolcanoDriver(_SessionDriver):
         ready = (job for job in self.scheduler.jobs.values() if job.counts[TaskStatus.RUNNING] >= job.min_available)
         return {f"phase[{job.name.replace('/', ', ')}]": job.phase.name for job in ready}
 
-    def _apply(self, name: str, *arguments: Any) -> Record | None:
-        if name != "fail_bind":
-            return self._environment.apply(self._environment.moves()[arguments[-1]])
-        self._failures_left -= 1
-        self.scheduler.failing_binds.add(*arguments)
-        return None
+    def _apply(self, name: str, *arguments: Any) -> Sequence[Report]:
+        if name == "fail_bind":
+            self._failures_left -= 1
+            self.scheduler.failing_binds.add(*arguments)
+            return []
+        *own, position = arguments
+        record = self._environment.apply(self._environment.moves()[position])
+        # The step is what was sent. Read back from the scheduler, an ignored input would look like another input.
+        *_, state = self._reporter.of_record(record)
+        return [(name, *own), state]
 
 
 class PredicateCacheDriver(_SessionDriver):
     """All jobs exist from the start, and a running one may finish."""
 
-    parameters = ("edition", "annotation", "cache", "constraint", "first", "jobs", "workers", "room", "workload")
+    parameters = (
+        "edition", "annotation", "cache", "constraint", "first", "jobs", "workers", "room", "workload", "spare_nodes",
+    )  # fmt: skip
 
     def __init__(self, machine: Machine) -> None:
         subject = cache.subject_for(machine)
@@ -102,5 +109,5 @@ class PredicateCacheDriver(_SessionDriver):
         running = (job for job in self.scheduler.jobs.values() if job.counts[TaskStatus.RUNNING] == len(job.tasks))
         return [("session",), *(("finish", job.name) for job in running)]
 
-    def _apply(self, name: str, *arguments: Any) -> Record:
-        return self.scheduler.delete_job(*arguments)
+    def _apply(self, name: str, *arguments: Any) -> Sequence[Report]:
+        return self._reporter.of_record(self.scheduler.delete_job(*arguments))

@@ -6,12 +6,11 @@ import functools
 from collections.abc import Callable
 
 from model.language import Machine
-from reference.cluster import Resources
 from reference.schedulers.volcano import Edition as ReferenceEdition
 from reference.schedulers.volcano import Record, Scheduler, TaskSpec, TaskStatus
 from specs._support.walking import Call
 from specs.volcano import design as spec
-from specs.volcano.conformance.binding import UNIT, Place, Subject, job_name, subject_for
+from specs.volcano.conformance.binding import Place, Subject, job_name, subject_for
 
 Move = tuple[Call, Callable[[], Record]]
 """The action of the spec that an event is, and the event."""
@@ -57,8 +56,8 @@ class Environment:
         if p["quota_changes"] > self.used.get("change_quota", 0):
             for n in self.machine.sorts[spec.Namespace].names:
                 for k in self.machine.sorts[spec.Quota].names:
-                    for weight in (0, 1, 2):
-                        call = ("change_quota", (n, k, str(weight)))
+                    for weight in (*range(spec.HEAVIEST + 1), None):  # None deletes the quota
+                        call = ("change_quota", (n, k, str(weight or 0)))
                         found.append((call, functools.partial(s.set_quota, n, k, weight)))
         if p["drains"] > self.used.get("drain_node", 0):
             for node in s.nodes.values():
@@ -84,7 +83,7 @@ class Environment:
         may_be_early = is_new and early < scale_ups - self.used.get("policy_arrives", 0)
         is_today = self.subject.configuration.edition is ReferenceEdition.CURRENT
         if not has_pod and ((is_new or not is_today) if has_policy else (is_today and may_be_early)):
-            extra = TaskSpec(f"{name}/extra", Resources(vcore=UNIT))
+            extra = TaskSpec(f"{name}/extra", self.subject.jobs[place].tasks[0].resreq)
             found.append((("pod_arrives", place), functools.partial(s.add_task, name, extra)))
         return found
 
