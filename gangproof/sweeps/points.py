@@ -13,7 +13,7 @@ from gangproof.sweeps.source import Source
 from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
-from model.language.digest import accepted_digests
+from model.language.digest import accepted_digests, accepted_texts, digest_of_text
 from model.language.digest import digest as machine_digest
 from model.language.lineage import Stamp, present_release
 from model.language.released.history import earlier_versions
@@ -71,16 +71,16 @@ class Point:
 
 def digests_of(machine: Machine, options: Options, releases: Iterable[str] = ()) -> Iterator[str]:
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
+    texts = accepted_texts(machine)
+    text = next(texts)
     for release in dict.fromkeys((present_release(), *releases, *_UNSTAMPED_VERSIONS)):
-        yield from _digests_in(release, machine, options)
+        yield digest_of_text(_prefix(release, machine, options) + text)
+    for with_docstrings in texts:
+        yield digest_of_text(_prefix(_FIRST_VERSION, machine, options) + with_docstrings)
 
 
-def _digests_in(release: str, machine: Machine, options: Options) -> Iterator[str]:
-    prefix = f"{release} {options.symmetry} {_audited(machine)}"
-    if release == _FIRST_VERSION:
-        yield from accepted_digests(machine, prefix)  # slow, and only that release hashed the docstrings
-    else:
-        yield machine_digest(machine, prefix)
+def _prefix(release: str, machine: Machine, options: Options) -> str:
+    return f"{release} {options.symmetry} {_audited(machine)}"
 
 
 def _audited(machine: Machine) -> str:
@@ -97,8 +97,9 @@ def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Poi
         return None
     # Releases before 0.3.0 called a property vacuous if it follows from the ranges of its variables.
     is_vacuous = any(is_audited(each) and point.properties.get(each.name) == "vacuous" for each in machine.properties)
-    is_judged_alike = point.release or point.digest == next(_digests_in(Release.THIRD.value, machine, options))
-    return None if is_vacuous and not is_judged_alike else point
+    if point.release or not is_vacuous:
+        return point
+    return point if point.digest == machine_digest(machine, _prefix(Release.THIRD.value, machine, options)) else None
 
 
 def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:

@@ -55,14 +55,17 @@ class _Writer:
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
         self.machine, self.docs = machine, docs
         self.words = (*_WORDS, "in_order") if any(each.is_staged for each in machine.actions) else _WORDS
+        expressions = list(self._expressions())
+        parts = list(walk(*expressions)) if expressions else []
+        self.enums = self._enums(parts)
         taken = {*self.words, "Enum", "Machine", "m", *keyword.kwlist}
         taken |= {a.name for a in machine.actions} | {p.name for p in self._properties()}
-        taken |= {s.name for e in self._expressions() for s in _symbols(e)}
+        taken |= {s.name for s in _symbols(parts)}
         taken |= {s.name for a in machine.actions for s in a.symbols}
         taken |= {s.name for p in machine.properties for s in p.parameters}
         taken |= {s.name for a in machine.actions for u in a.updates for s in u.binders}
         self.classes: dict[type, str] = {}
-        for cls in (*machine.sorts, *self._enums()):
+        for cls in (*machine.sorts, *self.enums):
             self.classes[cls] = _fresh(cls.__name__, taken)
         arrays: list[VariableBase | Table[Any]] = [*machine.variables, *machine.tables]
         self.definitions: dict[Definition, str] = {}
@@ -81,9 +84,9 @@ class _Writer:
         for p in self._properties():
             yield from (p.condition, *(() if p.trigger is None else (p.trigger,)))
 
-    def _enums(self) -> list[type[enum.Enum]]:
+    def _enums(self, parts: Iterable[Expr]) -> list[type[enum.Enum]]:
         types = [domain_type(v.domain) for v in self.machine.variables]
-        types += [part.type for e in self._expressions() for part in walk(e)]
+        types += [part.type for part in parts]
         types += [symbol.type for a in self.machine.actions for symbol in a.symbols]
         return list(dict.fromkeys(t.cls for t in types if isinstance(t, EnumType)))
 
@@ -93,15 +96,16 @@ class _Writer:
         machine = self.machine
         behaviour = [*self.steps(), *self.claims()]
         body = [*self.declarations(), *self.functions, *behaviour]
-        used = [n for n in self.words if any(f"{n}(" in line for line in body)]
+        text = "\n".join(body)
+        used = [word for word in self.words if f"{word}(" in text]
         used += ["Expr"] if self._properties() else []
         used += [n for n in ("Machine", "Sort") if n not in used]
-        if self._enums():
+        if self.enums:
             yield from ("from enum import Enum", "")
         yield f"from model.language import {', '.join(sorted(used))}"
         for sort in machine.sorts:
             yield from ("", "", f"class {self.classes[sort]}(Sort):", f"{_INDENT}pass")
-        for cls in self._enums():
+        for cls in self.enums:
             yield from ("", "", f"class {self.classes[cls]}(Enum):")
             yield from (f"{_INDENT}{member.name} = {i}" for i, member in enumerate(cls))
         name = machine.name if machine.name.isidentifier() and not keyword.iskeyword(machine.name) else "spec"
@@ -360,8 +364,8 @@ def _reading(expr: Expr, written: set[int]) -> Iterator[Expr]:
             yield from _reading(child, written)
 
 
-def _symbols(expr: Expr) -> Iterator[Symbol]:
-    for part in walk(expr):
+def _symbols(parts: Iterable[Expr]) -> Iterator[Symbol]:
+    for part in parts:
         if isinstance(part, Symbol):
             yield part
         elif isinstance(part, Quantified):

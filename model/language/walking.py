@@ -51,10 +51,10 @@ def with_children(expr: Expr, below: Sequence[Expr], *, is_plain: bool = False) 
     return other
 
 
-def walk(expr: Expr) -> Iterator[Expr]:
-    """Yield each distinct subexpression of ``expr``, parents first."""
+def walk(expr: Expr, *others: Expr) -> Iterator[Expr]:
+    """Yield each distinct subexpression of ``expr`` and then of the ``others``, parents first."""
     seen: set[int] = set()
-    todo = [expr]
+    todo = [*reversed(others), expr]
     while todo:
         each = todo.pop()
         if id(each) not in seen:
