@@ -39,6 +39,22 @@ jobs:
         with:
           python-version: "3.11"
       - run: make test-samples PART=${{ matrix.part }}/3
+  turns: # the job `check` runs only some of these tests
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      PYTEST_ADDOPTS: -m turns
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: examples/real-kubernetes/go.mod
+          cache-dependency-path: examples/real-*/*.sum
+      - run: sudo apt-get update && sudo apt-get install -y spin
+      - run: make test-extended test-peers test-upstream
   macos:
     runs-on: macos-15 # Arm
     timeout-minutes: 45

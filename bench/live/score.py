@@ -194,6 +194,11 @@ def grades(
         )
         real += " after a timeout" * (gang in recording["after_timeout"])
         yield "outlook", grade_outlook(recording, gang, diagnosis), f"{gang} {real}, predicted {said}"
+    yield from verdict_grades(recording, time_limit)
+
+
+def verdict_grades(recording: Json, time_limit: float | None = None) -> Iterator[tuple[str, str, str]]:
+    """Yield the part of `grades` that is about the questions, in the order of `evidence`."""
     checks = {check["question"]: check for check in ask("review", recording["snapshot"], time_limit)["checks"]}
     for question, seen in evidence(recording).items():
         check = checks.get(question, {"question": question, "verdict": "not checked"})

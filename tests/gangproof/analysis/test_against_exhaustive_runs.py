@@ -82,8 +82,15 @@ def test_a_deadlock_that_only_a_timeout_ends_violates_the_start(seed: int) -> No
         pytest.param("kubernetes", 14850, id="a gang gets the room of a preempted service"),
     ],
 )
-def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
-    assert check(system, seed)[list(Question).index(Question.NEVER_STARTS)] is not Verdict.UNKNOWN
+@pytest.mark.parametrize(
+    "questions",
+    [pytest.param([Question.NEVER_STARTS], id="start"), pytest.param(Question, id="all", marks=pytest.mark.turns(8))],
+)
+def test_a_rare_situation_is_decided_correctly(system: str, seed: int, questions) -> None:
+    """These situations concern the outlooks and the start. For the other questions they are only a sample."""
+    found = compare(SEARCHES[system](snapshot(system, Random(seed).choice, operators=False)), questions=questions)
+    assert (found.false, found.unchecked) == ([], [])
+    assert found.verdicts[Question.NEVER_STARTS] is not Verdict.UNKNOWN
 
 
 @pytest.mark.parametrize(

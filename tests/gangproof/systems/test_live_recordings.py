@@ -26,13 +26,34 @@ CASES = [
     for each in RECORDINGS
     if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED, TOO_MANY_ORDERS, TIED_PODS)
 ]
+BRIEF_SECONDS = 2
+"""Nearly all longer searches are for a question that the recorded run does not violate, and so cannot refute."""
+
+
+def has_verdicts(recording):
+    return recording.keys().isdisjoint({"fix", "what_if"})
+
+
+def could_become_a_false_holds(recording, grades):
+    verdicts = [grade for kind, grade, _ in grades if kind == "verdict"]
+    violations = score.evidence(recording).values()
+    return any(seen and grade == "undecided" for seen, grade in zip(violations, verdicts, strict=True))
 
 
 @pytest.mark.parametrize("recording", CASES)
 def test_answers_agree_with_what_happened(recording):
-    grades = list(score.grades(recording, outlook_limit=300))  # a complete search must not depend on the load
+    time_limit = BRIEF_SECONDS if has_verdicts(recording) else None
+    grades = list(score.grades(recording, time_limit, outlook_limit=300))  # outlooks must not depend on the load
+    if has_verdicts(recording) and could_become_a_false_holds(recording, grades):
+        grades += score.verdict_grades(recording)
     assert [text for _, grade, text in grades if grade in ("wrong", "contradicted")] == []
     assert [text for kind, grade, text in grades if (kind, grade) == ("outlook", "undecided")] == []
+
+
+@pytest.mark.turns(8)
+@pytest.mark.parametrize("recording", [case for case in CASES if has_verdicts(*case.values)])
+def test_the_verdicts_of_long_searches_agree_too(recording):
+    assert [text for _, grade, text in score.verdict_grades(recording) if grade == "contradicted"] == []
 
 
 @pytest.mark.slow

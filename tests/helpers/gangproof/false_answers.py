@@ -121,13 +121,13 @@ class Comparison:
     """The answers for which the search was too large."""
 
 
-def compare(search: Search, time_limit: float = TIME_LIMIT) -> Comparison:
+def compare(search: Search, time_limit: float = TIME_LIMIT, questions: Iterable[Question] = Question) -> Comparison:
     try:
         oracle = Oracle(search)
     except TooLargeError:
         return Comparison(unchecked=["all answers"])
     with step_clock():
-        verified = verify(search.cluster, time_limit=time_limit)
+        verified = verify(search.cluster, questions=questions, time_limit=time_limit)
         expected = prospects(search.cluster, verified.policy, time_limit=time_limit)
     outlooks = ["depends on order" if each.depends_on_order else each.outlook.value for each in expected.pending]
     answers: list[tuple[str, Callable[[], str]]] = [

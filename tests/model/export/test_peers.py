@@ -82,7 +82,9 @@ def some(names: Iterable[str]) -> list[Any]:
 
 
 @pytest.mark.parametrize("peer", PEERS)
-@pytest.mark.parametrize("call", SIZES)
+@pytest.mark.parametrize(  # the export of composite has 4 MB, and takes a minute to compile
+    "call", [pytest.param(call, marks=pytest.mark.turns(4)) if call == "composite" else call for call in SIZES]
+)
 def test_a_shipped_spec(call: str, peer: str, tmp_path: Path) -> None:
     needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
     name, *given_ = call.split()

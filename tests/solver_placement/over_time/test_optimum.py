@@ -191,6 +191,7 @@ def slow(*values):
 
 @pytest.mark.extended
 @pytest.mark.parametrize(("jobs", "examples"), [(50, 3), (150, 2), slow(120, 20), slow(500, 8)])
+@pytest.mark.turns(4)
 def test_large_traces_with_several_limits_get_a_valid_schedule_above_the_bound(jobs, examples):
     from solver_placement.over_time.prices import price_bound
     from solver_placement.over_time.search import search
