@@ -37,7 +37,7 @@ T = TypeVar("T")
 
 CACHE: Final[type] = type(functools.cache(len))
 _ATOMS: Final = frozenset((int, bool, float, str, bytes, range, type(None)))
-COMPUTED_NAMES: Final = (
+_COMPUTED_NAMES: Final = (
     *("getattr", "attrgetter", "methodcaller", "globals", "locals", "vars", "__dict__"),
     *("eval", "exec", "modules", "import_module"),
 )
@@ -193,7 +193,7 @@ class Environment:
 
     def may_call(self, helper: FunctionType) -> bool:
         """Return False only if running the function cannot call ``helper``."""
-        return helper in self.functions() or not self._is_complete or not self.names.isdisjoint(COMPUTED_NAMES)
+        return helper in self.functions() or not self._is_complete or not self.names.isdisjoint(_COMPUTED_NAMES)
 
     def caching_functions(self) -> list[FunctionType]:
         """Return the functions that keep their results, and so do not run again."""

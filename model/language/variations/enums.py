@@ -53,6 +53,12 @@ class _GrowingType(enum.EnumType):
         widest = _widest(cls)
         return super().__getitem__(name) if widest is None else _original(widest[name])
 
+    def __getattr__(cls, name: str) -> Any:
+        members = vars(_widest(cls) or cls).get("_member_map_", {})
+        if name not in members:
+            raise AttributeError(name, name=name, obj=cls)
+        return members[name] if _widest(cls) is None else _original(members[name])
+
     def __contains__(cls, value: object) -> bool:
         widest = _widest(cls)
         if widest is not None and isinstance(value, enum.Enum) and value in list(widest):
@@ -138,6 +144,13 @@ def check_identity(environments: Sequence[Environment]) -> None:
                 f"compare with ==, or write {copies[0]} inside the function",
                 where(),
             )
+
+
+def check_internals(part: str, environments: Sequence[Environment]) -> None:
+    """Raise SpecError if a body reads the tables in which Python keeps an enum's members, because those do not grow."""
+    for name in ("_member_names_", "_member_map_", "_value2member_map_"):
+        if any(name in environment.names for environment in environments):
+            raise SpecError(f"{part} reads {name}, which would miss the new members; use __members__", where())
 
 
 def _uses_is(code: CodeType) -> bool:

@@ -30,10 +30,11 @@ from model.language.types import check_value_domain, describe_domain, domain_typ
 from model.language.variables import Initial, VariableBase, _frozen
 from model.language.variations import missed
 from model.language.variations.changes import Change
-from model.language.variations.enums import check_identity, widen, with_members
+from model.language.variations.enums import check_identity, check_internals, widen, with_members
 from model.language.variations.guards import selector
 from model.language.variations.lookup import State, helper_named, same_definition
-from model.language.variations.outside import Stretch
+from model.language.variations.outside.reader import Targets
+from model.language.variations.outside.runs import Stretch
 from model.language.variations.removing import data_names, remove_data
 from model.language.variations.rerunning import check_is_current, edited, environments_of, in_place_of, run_again
 from model.language.variations.weakening import weakened, with_fairness
@@ -318,10 +319,7 @@ class Variation(Machine):
             amendments = amendments.with_helper(other, body)
         self._begin_amending([plain, *others])
         self._check_code(body)
-        before = {*self.actions, *self._claims()}
         self._amend(amendments, [plain, *others])
-        if before == {*self.actions, *self._claims()} and not is_bundled(where()) and not self._is_frozen():
-            missed.check_unused(self, plain)
         self._changes.append(Change("helper", helper.__name__, at=definition(code_of(plain))))
 
     def _is_users(self) -> bool:
@@ -332,7 +330,7 @@ class Variation(Machine):
         """On a frozen spec, a variation must give what it gave in that release, or its stored files would not open."""
         return self.bundled is not None and self.bundled.is_frozen and not self.parameters.get("legacy")
 
-    def _amended(self) -> missed.Targets:
+    def _amended(self) -> Targets:
         return [*self._amendments.helpers, *self._amendments.enums]
 
     def _environments(self) -> list[Environment]:
@@ -340,7 +338,7 @@ class Variation(Machine):
         found = [environment for part in parts if part.rerun for environment in part.rerun.environments]
         return found + [env for replacement in self._amendments.helpers.values() for env in replacement.environments()]
 
-    def _begin_amending(self, targets: missed.Targets) -> None:
+    def _begin_amending(self, targets: Targets) -> None:
         offsets = self._offsets.copy()
         self._note_scope()
         if self._is_users() and not self._is_frozen():
@@ -375,7 +373,9 @@ class Variation(Machine):
             if isinstance(part, Action) or not part.is_generated:
                 check_is_current(part, self._amendments)
             if self._amendments.enums:
-                check_identity(environments_of(part, self._amendments))
+                environments = environments_of(part, self._amendments)
+                check_identity(environments)
+                check_internals(part.name, environments)
             if are_new and part.rerun is not None and not part.rerun.environments[-1].is_bundled:
                 missed.check_environments(self, self._amended(), part.rerun.environments[-1:])
 

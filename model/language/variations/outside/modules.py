@@ -1,0 +1,141 @@
+"""Selects the top-level statements of a module or notebook on which the values of some global names depend."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import copy
+import functools
+import linecache
+import sys
+import warnings
+from collections.abc import Iterator, Mapping, Sequence
+from types import CodeType, ModuleType
+from typing import Any, NamedTuple, cast
+
+from model.language.environments import Directory, is_library, names_in
+from model.language.source import remember, source_of
+from model.language.variations.outside.operations import operations
+from model.language.variations.outside.runs import Run, Stretch
+
+
+class Statement(NamedTuple):
+    """A top-level statement, compiled on its own."""
+
+    node: ast.stmt
+    code: CodeType
+    undecorated: CodeType
+
+    def code_in(self, module: Mapping[str, Any]) -> CodeType:
+        """Leave out decorators such as ``@pytest.fixture``. They have not called a function that is still callable."""
+        node = self.node
+        if not isinstance(node, ast.FunctionDef | ast.ClassDef) or not callable(module.get(node.name)):
+            return self.code
+        origins = [module.get(_first_name(decorator)) for decorator in node.decorator_list]
+        are_foreign = all(isinstance(origin, ModuleType) and is_library(origin.__name__) for origin in origins)
+        return self.undecorated if are_foreign else self.code
+
+
+def _first_name(node: ast.expr) -> str:
+    match node:
+        case ast.Call(inner) | ast.Attribute(inner):
+            return _first_name(inner)
+    return node.id if isinstance(node, ast.Name) else ""
+
+
+def statements_of(module: Mapping[str, Any], code: CodeType | None) -> list[Statement]:
+    """Return the statements of the module with these global names. ``code`` is any of its functions."""
+    if "_ih" in module:  # the cells that IPython has run
+        return [found for number, cell in enumerate(module["_ih"]) for found in _compiled(f"In[{number}]", cell)]
+    if code is not None:
+        return _compiled(code.co_filename, "".join(remember(code)))
+    file = module.get("__file__") or ""
+    return _compiled(file, "".join(linecache.getlines(file)))
+
+
+@functools.lru_cache(maxsize=1_000)  # enough for the cells of a long notebook
+def _compiled(file: str, text: str) -> list[Statement]:
+    found = []
+    with contextlib.suppress(SyntaxError, ValueError), warnings.catch_warnings(action="ignore"):
+        for node in ast.parse(text).body:
+            match node:
+                case ast.If(test=ast.Compare(ast.Name("__name__"))):
+                    continue
+                case ast.FunctionDef(decorator_list=[first, *_]) | ast.ClassDef(decorator_list=[first, *_]):
+                    plain = copy.copy(node)
+                    plain.decorator_list = []
+                    plain.lineno = first.lineno  # by which its code is identified
+                    found.append(Statement(node, _compile(node, file), _compile(plain, file)))
+                case _:
+                    code = _compile(node, file)
+                    found.append(Statement(node, code, code))
+    return found
+
+
+def _compile(node: ast.stmt, file: str) -> CodeType:
+    flags = ast.PyCF_ALLOW_TOP_LEVEL_AWAIT  # as in a notebook
+    return cast(CodeType, compile(ast.Module([node], []), file, "exec", flags))
+
+
+def contributing(runs: Sequence[tuple[Statement, Run]], module: Mapping[str, Any], wanted: set[str]) -> list[Run]:
+    """Return the runs that assign or change what is ``wanted``. Add the names that they read to that set."""
+    changes = {run: run.changed_globals() for _, run in runs}
+    found: list[Run] = []
+    asked = wanted.copy()
+    while True:
+        count = len(found)
+        live = asked.copy()
+        for statement, run in reversed(runs):
+            # Machines are left to the search of their own scopes.
+            if run.assigned and all(isinstance(module.get(name), Directory) for name in run.assigned):
+                continue
+            if run.assigned & live or changes[run] & wanted:
+                if isinstance(statement.node, ast.Assign | ast.FunctionDef | ast.ClassDef):
+                    live -= run.assigned  # it overwrites what earlier statements gave
+                live |= _names_read(run.code)
+                wanted |= names_in(run.code)
+                if isinstance(statement.node, ast.FunctionDef | ast.ClassDef):  # it may read names that come later
+                    asked |= _names_read(run.code)
+                if run not in found:
+                    found.append(run)
+        if len(found) == count:
+            return found
+
+
+def _names_read(code: CodeType) -> set[str]:
+    nested = (names_in(constant) for constant in code.co_consts if isinstance(constant, CodeType))
+    return {step.argument for step in operations(code) if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")}.union(*nested)
+
+
+def imported(statement: Statement, module: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
+    """Yield the global names of each module that ``statement`` imports."""
+    for node in ast.walk(statement.node) if not isinstance(statement.node, ast.FunctionDef | ast.ClassDef) else ():
+        if isinstance(node, ast.Import):
+            names = [alias.name for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            package = str(module.get("__package__")).rsplit(".", node.level - 1)[0] if node.level else None
+            origin = ".".join(filter(None, [package, node.module]))
+            names = [origin, *(f"{origin}.{alias.name}" for alias in node.names)]
+        else:
+            continue
+        yield from (vars(sys.modules[name]) for name in names if name in sys.modules)
+
+
+def running_statement(caller: Stretch) -> Stretch:
+    """Cut the code of a module down to the statement that it was running. `contributing` selects among the others."""
+    if caller.code.co_name != "<module>" or caller.offsets is None or (source := source_of(caller.code)) is None:
+        return caller
+    steps = operations(caller.code)
+    line = next(step.line for step in steps if step.end not in caller.offsets)
+    first = max((node.lineno for node in source.tree.body if node.lineno <= line), default=0)
+    start = next(step.end for step in steps if step.line >= first)
+    return caller._replace(offsets=range(start, caller.offsets.stop))
+
+
+def names_mentioned(stretch: Stretch) -> frozenset[str]:
+    """Return the global names and attributes in the part of the code that has run."""
+    if stretch.offsets is None or stretch.code.co_name != "<module>":
+        return names_in(stretch.code)
+    arguments = [step.argument for step in operations(stretch.code) if step.end in stretch.offsets]
+    nested = (names_in(argument) for argument in arguments if isinstance(argument, CodeType))
+    return frozenset(argument for argument in arguments if isinstance(argument, str)).union(*nested)
