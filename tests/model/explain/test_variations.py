@@ -7,7 +7,7 @@ import pytest
 import gangproof
 from gangproof.render.verdict import reason_of
 from model.explain.scenes import illustrated
-from model.language import Machine, after, among, implies, max_, min_, require
+from model.language import Machine, after, all_, among, implies, max_, min_, require
 
 
 def counter():
@@ -68,6 +68,20 @@ def test_an_inherited_violation_comes_after_the_variations_own():
     verdict = gangproof.check(new)
     assert reason_of(verdict).startswith("stays_below_four")
     assert verdict.first_violation.name == "grows_only_below_two"
+
+
+@pytest.mark.extended
+def test_a_known_violation_of_rays_design_comes_after_the_variations_own():
+    design = import_module("specs.ray.design")
+    new = gangproof.vary(design.design, instances=2, jobs=2)
+
+    @new.always
+    def not_all_nodes_stop():
+        return ~all_(new.state.status[i] == design.Status.RAY_STOPPED for i in design.Instance)
+
+    verdict = gangproof.check(new)
+    assert verdict.first_violation.name in verdict.inherited_violations
+    assert reason_of(verdict).startswith("not_all_nodes_stop")
 
 
 @pytest.mark.extended

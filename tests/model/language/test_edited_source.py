@@ -17,9 +17,8 @@ import gangproof
 from model.language import Expr, SpecError, require
 from model.language.digest import digest
 from model.language.types import BOOL, INT
+from tests.helpers.model.python_styles import AGREES, RARER_ENUM_USES, RARER_HELPER_USES, REFUSED
 
-AGREES = "agrees"
-REFUSED = "refused"
 _numbers = itertools.count()
 
 
@@ -43,15 +42,16 @@ def load(tmp_path, monkeypatch):
 def outcome(base, variations, edited):
     """Apply ``variations`` in every order, and compare each result with the machine ``edited``."""
     found = set()
+    expected = digest(edited)
     for order in itertools.permutations(variations):
         try:
-            new = gangproof.combine(base, *order)
+            new = gangproof.combine(base, *order) if len(order) > 1 else order[0](base)
         except SpecError as error:
             print(error)
             found.add(REFUSED)
             continue
         new.name = edited.name
-        assert digest(new) == digest(edited), "the variation silently differs from the edit"
+        assert digest(new) == expected, "the variation silently differs from the edit"
         found.add(AGREES)
     assert len(found) == 1, "the order decides whether it is refused"
     print("outcome:", *found)
@@ -72,6 +72,10 @@ class Phase(enum.Enum):
     NEW = 0
     DONE = 1
     # more members
+
+    @classmethod
+    def every(cls):
+        return list(cls)
 
     def is_final(self):
         return self is Phase.DONE
@@ -236,6 +240,54 @@ def test_an_enum_in_a_small_spec(load, use, place):
     assert small(load, place, code, guard, WIDENED, {"# more members": "LOST = 2"}) == expected
 
 
+RARER_PLACES = [pytest.param("module", marks=pytest.mark.extended), pytest.param("function", marks=pytest.mark.slow)]
+
+
+@pytest.mark.parametrize("place", RARER_PLACES)
+@pytest.mark.parametrize("use", RARER_HELPER_USES)
+def test_a_rarer_use_of_a_helper(load, use, place):
+    code, value, expected = RARER_HELPER_USES[use]
+    guard = f"held[j] < ({value}), held[j] != limit()"
+    assert small(load, place, LIMIT + code, guard, RAISED, {"3 + extra": "4 + extra"}) == expected
+
+
+@pytest.mark.parametrize("place", RARER_PLACES)
+@pytest.mark.parametrize("use", RARER_ENUM_USES)
+def test_a_rarer_use_of_an_enum(load, use, place):
+    code, guard, expected = RARER_ENUM_USES[use]
+    assert small(load, place, code, guard, WIDENED, {"# more members": "LOST = 2"}) == expected
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "EXPECTED = limit()\nNAMES = {p: p.name for p in Phase}",
+        "for member in Phase:\n    print(member, limit())",
+        "import logging\nlogging.getLogger().debug(limit())",
+        "import pytest\n@pytest.mark.parametrize('p', list(Phase))\ndef test(p):\n    return limit()",
+    ],
+)
+def test_a_statement_on_which_the_spec_does_not_depend(load, code):
+    edits = {"3 + extra": "4 + extra", "# more members": "LOST = 2"}
+    assert small(load, "module", LIMIT + code, "held[j] < limit()", f"{RAISED}; {WIDENED}", edits) == AGREES
+
+
+@pytest.mark.parametrize(
+    "statement", ["from {} import BOUND", "from {} import BOUND as n\nBOUND = n", "from {} import *"]
+)
+def test_a_constant_from_another_module(load, tmp_path, statement):
+    helper = f"from {load(LIMIT).__name__} import limit\n"
+    settings = load(helper + "BOUND = limit()")
+    settings.__file__ = str(tmp_path / f"{settings.__name__}.py")
+    code = helper + statement.format(settings.__name__)
+    assert small(load, "module", code, "held[j] < BOUND + limit()", RAISED, {}) == REFUSED
+
+
+def test_code_that_is_too_long_to_read_is_refused(load, monkeypatch):
+    monkeypatch.setattr("model.language.variations.outside.heap._MAX_WORK", 0)
+    assert small(load, "module", LIMIT + "bound = limit()", "held[j] < bound", RAISED, {}) == REFUSED
+
+
 @pytest.mark.parametrize(
     ("code", "guard", "change", "edits"),
     [
@@ -304,6 +356,9 @@ def test_a_call_that_the_code_does_not_show(load, call):
         "for guard in (lambda: s.phase != Phase.DONE, lambda: limit() > 3): new.add_guard('take', guard)",
         "guards = {'take': lambda: limit() > 3}\n    for name, guard in guards.items(): new.add_guard(name, guard)",
         "guards = {'take': lambda: limit() > 3}; new.add_guard('take', guards['take'])",
+        "getattr(new, 'add_guard')('take', lambda: limit() > 3)",
+        "functools.partial(new.add_guard, 'take')(lambda: s.limit() > 3)",
+        "for n, (name, guard) in enumerate([('take', lambda: limit() > 3)]): new.add_guard(f'{name.lower()}', guard)",
         "def above(n): return lambda: limit() > n\n    new.add_guard('take', above(3))",
         "def add(name, guard): new.add_guard(str(name), guard)\n    add('take', lambda: limit() > 3)",
     ],

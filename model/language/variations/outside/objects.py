@@ -164,6 +164,8 @@ class Objects:
                 return own or {heap.language if domain is None else heap.existing(domain)}
             case Role.NAMES:
                 return own
+            case Role.FUNCTION | Role.BOUND if not name.startswith("__"):
+                return own
             case Role.DATA | Role.CONTAINER if name not in CONTAINER_METHODS:
                 return {heap.data}
             case Role.FOREIGN | Role.METHOD if name in DECLARING:  # such as a copy of a machine
