@@ -79,6 +79,7 @@ class Effort:
     gap: Fraction = Fraction(0)
     steps: int | None = None
     watch: Watch = field(default_factory=Watch)
+    tie_break_limit: float | None = None
 
     def left(self) -> float:
         """Return the seconds until the deadline, or 0 after a stop request."""
@@ -91,6 +92,10 @@ class Effort:
     def for_weight(self) -> Effort:
         """Return the budget of the first phase: three quarters of the time if a second phase follows."""
         return self.until(0.75 * self.left()) if self.fewest_nodes else self
+
+    def for_tie_break(self) -> Effort:
+        """Return the budget of a final phase ``nodes`` that begins now."""
+        return self if self.tie_break_limit is None else self.until(self.tie_break_limit)
 
     def until(self, seconds: float) -> Effort:
         """Return a copy that ends at most ``seconds`` from now."""

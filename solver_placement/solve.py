@@ -182,12 +182,14 @@ def solve(
     watch: Watch | None = None,
     first: frozenset[str] = frozenset(),
     max_launches: int | None = None,
+    tie_break_limit: float | None = None,
 ) -> Solution:
     """Place the waiting gangs of ``cluster`` beside its running pods.
 
     - ``time_limit`` is in seconds, and excludes building the model.
     - ``starts`` are valid placements of the same cluster. The result is no worse than any of them.
     - ``fewest_nodes=False`` skips the second phase, so a proven weight is OPTIMAL.
+    - ``tie_break_limit`` is the most seconds for each search of a final objective ``nodes``.
     - ``objectives`` are names from ``OBJECTIVES``, highest priority first. With ``moves``, running pods may move.
     - ``launch`` allows new nodes of the cluster's node types, by default at the lowest cost. ``max_launches``
       limits those above the types' minima.
@@ -210,7 +212,7 @@ def solve(
         if cluster.disruption_budgets or any(map(may_move, cluster.foreign)):
             same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=tuple(starts))
             same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch)
-            same = partial(same, max_launches=max_launches)
+            same = partial(same, max_launches=max_launches, tie_break_limit=tie_break_limit)
             return with_moves(cluster, lambda lifted, left: same(lifted, time_limit=left, first=first), time_limit)
     began = time.monotonic()
     check_sizes(cluster.applications)
@@ -219,7 +221,14 @@ def solve(
     if watch:
         watch.max_weight = pooled_weight(offered.cluster, offered.cluster.applications)
     effort = Effort(
-        began + time_limit, workers, seed, fewest_nodes=fewest_nodes, gap=gap, steps=steps, watch=watch or Watch()
+        began + time_limit,
+        workers,
+        seed,
+        fewest_nodes=fewest_nodes,
+        gap=gap,
+        steps=steps,
+        watch=watch or Watch(),
+        tie_break_limit=tie_break_limit,
     )
     placement, phases = _search(offered, first, names, method, tuple(starts), effort)
     phases = tuple(_within_pool(offered.cluster, phase) for phase in phases)

@@ -21,7 +21,7 @@ from gangproof.api.inputs import RAY, Input, asks_ray, paths_of, reading
 from gangproof.api.place import objectives_of
 from gangproof.api.policy_grid import PolicyWithOptions
 from gangproof.api.setups import Setups, config_of, unread_settings, without_config
-from gangproof.api.tie_outcomes import BRIEF, NO_TIES, THOROUGH, TieBudget, TieSearch
+from gangproof.api.tie_outcomes import BRIEF, THOROUGH, TieBudget, TieSearch
 from gangproof.errors import UsageError
 from gangproof.files import make_directory
 from gangproof.systems import default_policy, profile_of, run_scheduler
@@ -33,7 +33,7 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
-from solver_placement.comparison.allowance import TIE_BREAK_CALLS, Allowance, calls_within, is_large_for
+from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison, Contender, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
@@ -50,6 +50,10 @@ if TYPE_CHECKING:
 
 _SETTINGS_SHARE = 0.1
 """The part of the time limit that is kept for the few runs with other settings."""
+_MANY_NODES = 100
+"""Above this, the fewest nodes and the smallest case can take all the time that they get."""
+_SIDE_SHARE = 1 / 6
+"""The part of the time limit that each of them then gets. At 2,000 nodes, most end within it."""
 _OF_ADMITTED_GANGS = {"admission", "priority"}
 """The objectives that depend only on which gangs start."""
 
@@ -288,25 +292,21 @@ def compare(
         snapshot = rows[0].cluster
         goals = named or fair_objectives(*(row.cluster for row in rows))
         preferences = dict.fromkeys(name for row in rows for name in stated_preferences(row.cluster, goals))
-        is_large = is_large_for(snapshot, time_limit)
+        side_limit = time_limit * _SIDE_SHARE if len(snapshot.nodes) > _MANY_NODES else None
         studies = Studies(
             list(preferences),
             moves=True,
             regrets=regrets,
             losses=True,
             resource=None if resource is None else checked_resource(snapshot, resource),
-            fewest_nodes=bool(named) or not is_large_for(snapshot, time_limit, TIE_BREAK_CALLS),
-            measures_preferences=not is_large,
+            tie_break_limit=None if named else side_limit,
+            witness_limit=side_limit,
+            spare_seconds=time_limit * _SETTINGS_SHARE,
         )
         deadline = time.monotonic() + time_limit
-        seconds = time_limit * (1 - _SETTINGS_SHARE)
-        budget = NO_TIES if is_large else THOROUGH
-        found = _compare_rows(rows, goals, seconds, studies, budget, seed=seed, witness=witness and not is_large)
+        found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
         settings = _tried_settings(rows, found, Allowance(deadline, max(calls_within(snapshot, time_limit), 1)))
-    if witness and is_large:
-        note = "the input is too large to search for one within the time limit"
-        found = replace(found, comparison=replace(found.comparison, witness_note=note))
-    if named and not found.comparison.witness and _has_only_a_gap_in_nodes(found.comparison):
+    if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
         found = replace(found, comparison=replace(found.comparison, witness_note=note))
     for row, own in zip(rows, inputs, strict=True):

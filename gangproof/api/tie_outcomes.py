@@ -33,8 +33,6 @@ THOROUGH: Final = TieBudget(runs=256, node_visits=300_000)
 """A few CPU seconds at most."""
 BRIEF: Final = TieBudget(runs=64, node_visits=30_000)
 """For ``review``, where the comparison is one of several answers."""
-NO_TIES: Final = TieBudget(runs=0, node_visits=0)
-"""For an input so large that a single run would exceed the other budgets."""
 
 
 class _OverBudget(Exception):
@@ -80,9 +78,6 @@ class TieSearch:
         if not self._scheduler.draws_nodes:
             return None
         has_tied_pods = any(map(self._scheduler.has_tied_pods, self._cluster.applications))
-        if not self._budget.runs:
-            is_roomy = self._only_admission and not usual.evictions and _always_has_room(self._cluster)
-            return Outcomes((), 0, is_complete=is_roomy and not has_tied_pods)
         self._deadline = deadline
         nodes = self._nodes_that_differ(usual)
         if nodes is None and not (has_tied_pods or usual.evictions):

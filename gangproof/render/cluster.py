@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from gangproof.render.witness import constraints_text, requirement_text
+from gangproof.render.witness import constraints_text, requirement_text, topology_text
 from reference.cluster import (
     NOBODY,
     Application,
@@ -15,7 +15,6 @@ from reference.cluster import (
     Requirement,
     RunningPod,
     TaskGroup,
-    TopologyConstraint,
 )
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.node import taint_text
@@ -83,10 +82,10 @@ def _gang(app: Application) -> Iterator[str]:
         yield f"{group.name}: {count} x ({_join(_group(group))})"
     for each in app.composites:
         yield ", ".join(
-            [f"{each.name}: {each.min_children} of ({', '.join(each.children)})", *_topology(each.topology)]
+            [f"{each.name}: {each.min_children} of ({', '.join(each.children)})", *topology_text(each.topology)]
         )
     yield f"{app.min_members} pods in all" if app.min_members else ""
-    yield from _topology(app.topology)
+    yield from topology_text(app.topology)
     yield f"weight {app.weight}" if app.weight != 1 else ""
     yield f"priority {app.priority}" if app.priority else ""
     yield "" if app.can_preempt else "never preempts"
@@ -96,7 +95,7 @@ def _gang(app: Application) -> Iterator[str]:
 def _group(group: TaskGroup) -> Iterator[str]:
     yield _amounts(group.min_resource) or "no request"
     yield from constraints_text(group.constraints)
-    yield from _topology(group.topology)
+    yield from topology_text(group.topology)
     yield from _neighbours(group.neighbours)
 
 
@@ -107,10 +106,6 @@ def _pod(pod: RunningPod) -> Iterator[str]:
     yield "" if pod.user == NOBODY else f"user {pod.user.name}"
     yield "terminating" if pod.is_terminating else ""
     yield from _neighbours(pod.neighbours)
-
-
-def _topology(constraints: Iterable[TopologyConstraint]) -> Iterator[str]:
-    return (f"{'' if each.required else 'preferably '}in one {'/'.join(each.keys)}" for each in constraints)
 
 
 def _neighbours(rules: InterPodConstraints) -> Iterator[str]:

@@ -15,7 +15,7 @@ from gangproof.render.metrics import compaction_text, metrics_text
 from gangproof.render.placement import cut
 from gangproof.render.regrets import MAX_EXPLAINED_POLICIES, adds_to_losses, regret_lines
 from gangproof.render.text import counted, paragraph, percent, table
-from gangproof.render.witness import free, left_out, whole_request
+from gangproof.render.witness import free, left_out, merged_rows, whole_request
 from reference.errors import series
 from solver_placement import Comparison, Solution
 from solver_placement.comparison.compare import PolicyResult
@@ -63,7 +63,7 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
     if with_placements:
         parts += [_placements_text(policy, policy.own_optimum or solution) for policy in comparison.policies]
         return "\n\n".join(parts)
-    witness = comparison.witness
+    witness = comparison.smallest_case
     if witness is None:
         if any(each.gap for each in comparison.policies):
             parts.append(paragraph(f"No witness: {comparison.witness_note}."))
@@ -74,8 +74,8 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
         clauses = (paragraph(f"- {each}", indent="  ") for each in _BETWEEN_CLAUSES.split(reason))
         parts.append("\n".join([paragraph(f"Why {witness.policy} leaves out {gang} in that case:"), *clauses]))
     system = result.snapshot.system
-    gang_rows = [(a.name, whole_request(a, system)) for a in witness.cluster.applications]
-    node_rows = [(n.name, free(witness.cluster, n, system)) for n in witness.cluster.nodes]
+    gang_rows = merged_rows((gang.name, whole_request(gang, system)) for gang in witness.cluster.applications)
+    node_rows = merged_rows((node.name, free(witness.cluster, node, system)) for node in witness.cluster.nodes)
     queue_rows = [(q.name, show_limit(q.maximum, system)) for q in witness.cluster.queues if q.maximum]
     parts += [table(["gang", "members"], gang_rows), table(["node", "free"], node_rows)]
     if queue_rows:
@@ -160,10 +160,9 @@ def table_notes(result: ComparisonReport) -> Iterator[str]:
     elif len(phases) > 1 and not phases[-1].proven and all(phase.proven for phase in phases[:-1]):
         *proved, last = phases
         names = series(list(dict.fromkeys(phase.name.partition(" ")[0] for phase in proved)))
-        outcome = f"were not proved in time: {last.value:,} found, at least {last.bound:,} needed"
         yield (
             f"The optimum is proved in {names}. Its status is FEASIBLE only because the fewest {last.name}, which "
-            f"break ties, {outcome if last.bound else 'were not sought within this time limit'}."
+            f"break ties, were not proved in time: {last.value:,} found, at least {last.bound:,} needed."
         )
     if count := len(result.unplaceable):
         where = " beside the running pods" if result.cluster.running else ""

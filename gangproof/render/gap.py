@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from decimal import Decimal
 from fractions import Fraction
 from typing import Final, TypedDict
 
-from gangproof.render.losses import loss_clause
+from gangproof.render.losses import amount_text, loss_clause
 from gangproof.render.text import counted, percent
 from reference.cluster import VCORE, Resources
-from reference.errors import sample
+from reference.errors import sample, series
 from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
 from solver_placement.comparison.order_price import OrderPrice
 from solver_placement.comparison.preferences import Preference
-from solver_placement.comparison.scarce_resource import amount_of
+from solver_placement.comparison.scarce_resource import CPU, GPU, amount_of
 
 _PREFERENCES: Final = {
     "topology": "a preferred topology",
@@ -48,7 +47,7 @@ def _behind_text(result: PolicyResult, phase: Phase) -> str:
     text += f" (gap {percent(phase.gap)}){_doubt_clause(result)}."
     if not result.standing.falls_short:
         return f"{text} No better placement was found."
-    own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
+    own, best = (_idle(free, result.losses) for free in (result.idle, result.optimal_idle))
     return f"{text} It leaves {_listed(own)} idle; the best placement leaves {_listed(best)}." if own else text
 
 
@@ -175,12 +174,8 @@ class GapJson(TypedDict, total=False):
 
 def gap_json(result: PolicyResult) -> GapJson:
     """Return the phase that the gap refers to, and the idle amounts in thousandths."""
-    own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
+    own, best = (_idle(free, result.losses) for free in (result.idle, result.optimal_idle))
     phase = result.standing.open_phase
-    if result.losses:
-        resource = result.losses.packing.resource
-        own[resource] = amount_of(resource, result.idle)
-        best[resource] = amount_of(resource, result.optimal_idle)
     return {
         **_losses_json(result.losses),
         "gap_phase": phase.name if phase else None,
@@ -215,13 +210,15 @@ def _preference_json(preference: Preference) -> PreferenceJson:
     return {"objective": preference.objectives[-1], "gap": gap, "worst_gap": worst}
 
 
-def _idle(free: Resources) -> dict[str, int]:
-    gpus = [amount for name, amount in free.items() if is_gpu(name)]
-    return ({"gpu": sum(gpus)} if gpus else {}) | ({"cpu": free[VCORE]} if VCORE in free else {})
+def _idle(free: Resources, losses: Losses | None) -> dict[str, int]:
+    """Return the GPUs, the CPUs and the scarce resource."""
+    names = [GPU] if any(map(is_gpu, free)) else []
+    names += [CPU] if VCORE in free else []
+    names += [losses.packing.resource] if losses else []
+    return {name: amount_of(name, free) for name in names}
 
 
 def _listed(idle: dict[str, int]) -> str:
-    return " and ".join(
-        f"{Decimal(n if n < 100_000 else round(n, -3)) / 1000:,f} {name.upper()}{'' if n == 1000 else 's'}"
-        for name, n in idle.items()
-    )
+    """From 100 GPUs or CPUs on, the fraction is left out."""
+    rounded = {name: round(idle[name], -3) for name in (GPU, CPU) if idle.get(name, 0) >= 100_000}
+    return series([amount_text(name, amount) for name, amount in (idle | rounded).items()])

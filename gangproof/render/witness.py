@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import itertools
+from collections.abc import Iterable, Iterator
 
 from gangproof.render.amounts import show_resources
-from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup
+from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup, TopologyConstraint
 from reference.cluster.node import Operator, TaintEffect, Toleration, taint_text
 from reference.cluster.status import required_pods
+from reference.errors import series
 from reference.manifests.core.constraints import NODE_NAME
 from solver_placement.comparison.resize import least_request
 from solver_placement.comparison.witness import Witness
@@ -19,19 +21,36 @@ def members(app: Application, system: str = "") -> str:
 
 
 def whole_request(app: Application, system: str = "") -> str:
-    """Return the members, and the sizes that they do not imply."""
+    """Return the members, the sizes that they do not imply, the topology and the priority."""
     parts, most = [members(app, system)], sum(group.max_pods for group in app.task_groups)
     if (least := required_pods(app)) != app.members or most != app.members:
         parts.append(f"needs {least} of {most} pods")
     implied = least_request(app)
     if app.min_resources and any(amount != implied.amount(name) for name, amount in app.min_resources.items()):
         parts.append(f"minResources {show_resources(app.min_resources, system)}")
+    parts += topology_text(app.topology)
+    for part in (*app.task_groups, *app.composites):
+        parts += (f"{part.name} {text}" for text in topology_text(part.topology))
+    if app.priority:
+        parts.append(f"priority {app.priority}")
     return "; ".join(parts)
 
 
+def topology_text(constraints: Iterable[TopologyConstraint]) -> Iterator[str]:
+    """Yield ``in one rack``."""
+    return (f"{'' if rule.required else 'preferably '}in one {'/'.join(rule.keys)}" for rule in constraints)
+
+
+def merged_rows(rows: Iterable[tuple[str, ...]]) -> list[tuple[str, ...]]:
+    """Merge the rows that differ only in the name. They must be adjacent, because the order can be the cause."""
+    runs = itertools.groupby(rows, key=lambda row: row[1:])
+    return [(series([row[0] for row in run], 3), *cells) for cells, run in runs]
+
+
 def free(cluster: Cluster, node: Node, system: str | None = None) -> str:
-    """Return the free resources and taints of a node, and the labels that some gang selects on."""
+    """Return the free resources and taints of a node, and the labels that some gang depends on."""
     asked = {key for app in cluster.applications for g in app.task_groups for key in _keys(g.constraints)}
+    asked.update(key for app in cluster.applications for rule in app.all_topology for key in rule.keys)
     parts = [show_resources(cluster.free(node), cluster.system if system is None else system)]
     parts += [f"{key}={value}" for key, value in sorted(node.labels.items()) if key in asked]
     parts += [f"taint {taint_text(t)}" for t in node.taints if t.effect is not TaintEffect.PREFER_NO_SCHEDULE]

@@ -52,6 +52,7 @@ class Placed:
     caveats: tuple[Caveat, ...] = ()
     dropped_rules: tuple[DroppedRule, ...] = ()
     ray: LaunchComparison | None = None
+    packing_witness: Witness | None = None
 
     @property
     def dropped_text(self) -> str:
@@ -149,6 +150,7 @@ def place(
         (*(f"{row.name}: {v}" for v in row.refusals), *(f"optimal: {v}" for v in comparison.solution_refusals)),
         tuple(dropped),
         comparison.witness,
+        packing_witness=comparison.packing_witness,
         result=row,
         run=found.runs[row.name],
         caveats=found.caveats,

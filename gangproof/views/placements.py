@@ -112,8 +112,8 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
         if policy.own_optimum:
             placements = {policy.name: policy.placement, label: policy.own_optimum.placement}
             yield from _on_nodes(result.clusters[policy.name], placements, marked=regretted)
-    if found.witness:
-        yield Details(f"Smallest input on which {found.witness.policy} falls short", list(_witness(found.witness)))
+    if smallest := found.smallest_case:
+        yield Details(f"Smallest input on which {smallest.policy} falls short", list(_witness(smallest)))
     metrics = [
         metrics_text(found, result.snapshot.system),
         *([compaction_text(result.compaction)] if result.compaction else []),
@@ -198,8 +198,10 @@ def fuzz(result: Fuzzed) -> Iterator[Block]:
 
 
 def _witness(witness: Witness) -> Iterator[Block]:
+    from gangproof.render.witness import merged_rows
+
     yield witness.sentence
-    yield from (Table(head, rows) for head, rows in cluster_tables(witness.cluster))
+    yield from (Table(head, merged_rows(rows)) for head, rows in cluster_tables(witness.cluster))
     yield from _on_nodes(witness.cluster, {witness.policy: witness.placement, "optimal": witness.solution.placement})
 
 

@@ -8,12 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.framework.ties import ALWAYS_SCORED_NODES
 
-_FEW_CALLS: Final = 20
-"""Fewer calls than these cannot cut an input down to its smallest case."""
-TIE_BREAK_CALLS: Final = 200
-"""A proof of the fewest nodes takes as long as hundreds of calls."""
 _PAIRS_PER_SECOND: Final = 40_000
 """A call takes about a second for a million pairs of gang and node, so a study gets a few percent of the time limit."""
 
@@ -21,11 +16,6 @@ _PAIRS_PER_SECOND: Final = 40_000
 def calls_within(cluster: Cluster, time_limit: float) -> float:
     """Return the calls that each study may make in a comparison with this time limit."""
     return time_limit * _PAIRS_PER_SECOND / max(len(cluster.nodes) * len(cluster.applications), 1)
-
-
-def is_large_for(cluster: Cluster, time_limit: float, calls: int = _FEW_CALLS) -> bool:
-    """Return whether a study of so many ``calls`` must be left out, for the sake of the gap and the losses."""
-    return len(cluster.nodes) > ALWAYS_SCORED_NODES and calls_within(cluster, time_limit) < calls
 
 
 @dataclass(slots=True)

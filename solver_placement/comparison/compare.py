@@ -38,8 +38,6 @@ from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
 """1/WITNESS_SHARE of the time is reserved for the witness."""
-_OPTIMUM_SHARE = 2 / 3
-"""An optimum that is hard to prove must leave time for the losses."""
 _STUDY_SHARE = 4
 """Ties, preferences, moves and regrets each get at most this part of the time that is left."""
 
@@ -65,10 +63,11 @@ class Studies:
     losses: bool = False
     resource: str | None = None
     """That of the losses, by default the scarce one."""
-    fewest_nodes: bool = True
-    """Whether the solver optimises a final objective ``nodes``."""
-    measures_preferences: bool = True
-    """If not, ``preferences`` are only named."""
+    tie_break_limit: float | None = None
+    """The most seconds for a final objective ``nodes``."""
+    witness_limit: float | None = None
+    spare_seconds: float = 0
+    """What the studies leave of the time limit for the caller. The optimum does not get less for that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,6 +134,13 @@ class Comparison:
     witness_note: str
     moves: Moves | None = field(default=None, kw_only=True)
     """Set if more gangs fit, or may fit, after running pods move."""
+    packing_witness: Witness | None = field(default=None, kw_only=True)
+    """The smallest case of a loss by packing. Unlike ``witness``, it may exist although the input has no gap."""
+
+    @property
+    def smallest_case(self) -> Witness | None:
+        """The witness to show."""
+        return self.packing_witness or self.witness
 
     @property
     def refused(self) -> bool:
@@ -158,8 +164,9 @@ def compare(
 
     Policies that evict different pods, or that have other quotas in ``contenders``, are each measured against their
     own optimum; ``solution`` is that of the first.
-    ``time_limit`` is in seconds, for everything; a policy is not interrupted, and the solver has at least a third of
-    the time. Raises what ``solve`` raises, and Unsound if a valid placement is beyond the solver's bound.
+    ``time_limit`` is in seconds, for everything; a policy is not interrupted, and the optimum and the losses each
+    have at least a third of the time. Raises what ``solve`` raises, and Unsound if a valid placement is beyond the
+    solver's bound.
     """
     check_sizes(cluster.applications)
     names = tuple(objectives) or DEFAULT
@@ -167,15 +174,13 @@ def compare(
     studies = studies or Studies()
     known = {name: (contenders or {}).get(name) or Contender(cluster) for name in policies}
     runs = {name: _run(known[name].cluster, policy) for name, policy in policies.items()}
-    is_late = deadline - time.monotonic() < time_limit / 2  # a slow policy must not leave the losses without time
     yardsticks = {name: Yardstick(known[name].cluster, run.valid_part, names) for name, run in runs.items()}
     questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), names)])
     seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
-    if studies.losses:
-        seconds = max(seconds * _OPTIMUM_SHARE, time_limit / 3 / len(questions))
-    optima = Optima(list(yardsticks.values()), method, seed, breaks_ties=studies.fewest_nodes)
+    optima = Optima(list(yardsticks.values()), method, seed, tie_break_limit=studies.tie_break_limit)
     solution, *others = (optima.of(question, seconds) for question in questions)
     refused = tuple(str(violation) for best in (solution, *others) for violation in best.refusals)
+    deadline -= studies.spare_seconds
     results: list[PolicyResult] = []
     for name, yardstick in yardsticks.items():
         best = optima.of(yardstick, seconds)
@@ -185,7 +190,7 @@ def compare(
         if not result.refusals:
             share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
             now = time.monotonic()
-            least = time_limit / 3 / len(yardsticks) if is_late else 0
+            least = time_limit / 3 / len(yardsticks)  # a slow policy or optimum must not leave the losses without time
             allowance = Allowance(now + max(share, least), calls_within(cluster, time_limit))
             result = _with_losses(result, policies[name], known[name], yardstick, best, studies, allowance)
             result = _studied(result, known[name], yardstick, optima, studies, now + share)
@@ -194,13 +199,23 @@ def compare(
     if studies.moves and results and results[0].standing.proven and not results[0].refusals:
         moves = helpful_moves(cluster, results[0].placement, solution, names, _share(deadline) - time.monotonic())
     found, note = None, "the search was skipped"
+    of_packing = None
     if witness:
-        left = max(deadline - time.monotonic(), 0.0)
-        if not studies.fewest_nodes:  # on an input of that size, the search would take all the time that it gets
-            left = min(left, time_limit / WITNESS_SHARE)
-        found, note = _witness(cluster, policies, tuple(results), solution, left, seed, names, known)
+        deadline = min(deadline, time.monotonic() + (studies.witness_limit or time_limit))
+        # The first policy that falls short has the first claim to the time.
+        short = [result for result in results if result.standing.falls_short]
+        losing = short or [result for result in results if result.losses and result.losses.has_loss]
+        if losing:
+            name = losing[0].name
+            search = Search(name, policies[name], deadline - time.monotonic(), seed, objectives=names)
+            of_packing = _packing_witness(known[name].cluster, search, losing[0], solution)
+        if of_packing and short:
+            found, note = of_packing, ""
+        else:
+            left = max(deadline - time.monotonic(), 0.0)
+            found, note = _witness(cluster, policies, tuple(results), solution, left, seed, names, known)
     metrics = measure(questions[0].cluster, solution.placement)
-    return Comparison(tuple(results), solution, refused, metrics, found, note, moves=moves)
+    return Comparison(tuple(results), solution, refused, metrics, found, note, moves=moves, packing_witness=of_packing)
 
 
 def _share(deadline: float) -> float:
@@ -256,7 +271,7 @@ def _studied(
         objectives = (*decisive(yardstick.objectives), name)
         if name != "topology" and len(placement.admitted) == len(cluster.applications):
             continue  # the others only choose among gangs
-        if result.gap or not studies.measures_preferences:
+        if result.gap:
             preferences.append(Preference(objectives))
         else:
             preferences.append(under_preference(cluster, placement, outcomes, objectives, _share(deadline)))
@@ -309,6 +324,16 @@ def _run(cluster: Cluster, policy: Policy) -> _Run:
     return _Run(placement, Objective(weight_of(cluster, placement), placement.nodes_used()), refusals, seconds)
 
 
+def _packing_witness(cluster: Cluster, search: Search, result: PolicyResult, best: Solution) -> Witness | None:
+    """Without the later gangs, a loss by packing is a gap, even if the input has none."""
+    if not (result.losses and result.losses.has_loss and search.objectives[0] in ("admission", "priority")):
+        return None
+    part = keep_packing_cause(search, cluster, result.placement, result.losses)
+    search.has_fallback = result.standing.falls_short
+    cost = result.seconds + best.seconds
+    return find_witness(part, search, proven=search.can_shrink(cost) and search.falls_short(part), cost=cost)
+
+
 def _witness(
     cluster: Cluster,
     policies: Mapping[str, Policy],
@@ -319,22 +344,7 @@ def _witness(
     objectives: tuple[str, ...],
     contenders: Mapping[str, Contender] | None = None,
 ) -> tuple[Witness | None, str]:
-    """Return the witness for the first policy that falls short, or the reason why there is none.
-
-    A loss by packing comes first. Without the later gangs it is a gap, even if the input has none.
-    """
-    deadline = time.monotonic() + seconds
-    losing = next((r for r in results if r.standing.falls_short or (r.losses and r.losses.has_loss)), None)
-    if losing and losing.losses and losing.losses.has_loss and objectives[0] in ("admission", "priority"):
-        contender = (contenders or {}).get(losing.name) or Contender(cluster)
-        search = Search(losing.name, policies[losing.name], seconds, seed, objectives=objectives)
-        part = keep_packing_cause(search, contender.cluster, losing.placement, losing.losses)
-        if witness := find_witness(
-            part, search, proven=search.falls_short(part), cost=losing.seconds + solution.seconds
-        ):
-            return witness, ""
-        if not losing.standing.falls_short:
-            return None, f"no smaller case was found in which {losing.name} loses by packing alone"
+    """Return the witness for the first policy that falls short, or the reason why there is none."""
     short = [r for r in results if r.standing.falls_short]
     if not short:
         proven = not any(r.gap or r.refusals for r in results)
@@ -343,7 +353,7 @@ def _witness(
         return None, "every policy reaches the optimum" if proven else "no better placement was found"
     first = short[0]
     contender = (contenders or {}).get(first.name) or Contender(cluster)
-    search = Search(first.name, policies[first.name], deadline - time.monotonic(), seed, objectives=objectives)
+    search = Search(first.name, policies[first.name], seconds, seed, objectives=objectives)
     best = first.own_optimum or solution
     keep_cause(search, contender.cluster, first.placement, best, first.regrets, contender.order)
     cost = first.seconds + solution.seconds

@@ -27,8 +27,10 @@ def distinct_questions(yardsticks: Iterable[Yardstick]) -> list[Yardstick]:
 class Optima:
     """The best placements for one list of objectives. The solver starts from those of ``starts``."""
 
-    def __init__(self, starts: Sequence[Yardstick], method: str, seed: int, *, breaks_ties: bool = True) -> None:
-        self._breaks_ties = breaks_ties
+    def __init__(
+        self, starts: Sequence[Yardstick], method: str, seed: int, *, tie_break_limit: float | None = None
+    ) -> None:
+        self._tie_break_limit = tie_break_limit
         self._starts = starts
         self._method = method
         self._seed = seed
@@ -43,7 +45,7 @@ class Optima:
         if (best := self.known(yardstick)) is None:
             starts = [other for other in self._starts if ask_the_same(yardstick, other)]
             best = yardstick.solve(
-                starts, breaks_ties=self._breaks_ties, time_limit=seconds, method=self._method, seed=self._seed
+                starts, tie_break_limit=self._tie_break_limit, time_limit=seconds, method=self._method, seed=self._seed
             )
             self.solved.append((yardstick, best))
         return best

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import enum
 import math
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
@@ -79,8 +80,7 @@ def find_regrets(
     phase = yardstick.standing(best).open_phase
     if phase is None:
         return Regrets()
-    can_bisect = calls >= len(yardstick.cluster.applications).bit_length()
-    found = tuple(regrets_within(yardstick, best, order, Allowance(deadline, calls if can_bisect else 0)))
+    found = tuple(regrets_within(yardstick, best, order, Allowance(deadline, calls)))
     unexplained = abs(phase.bound - phase.value) - sum(regret.cost for regret in found)
     return Regrets(found, unexplained, order.text, best_has_moves=bool(best.placement.moves))
 
@@ -93,7 +93,10 @@ def each_regret(yardstick: Yardstick, best: Solution, order: DecisionOrder, dead
 def regrets_within(
     yardstick: Yardstick, best: Solution, order: DecisionOrder, allowance: Allowance
 ) -> Iterator[Regret]:
-    """Yield the regrets in order of decision, until one cannot be proved."""
+    """Yield the regrets in order of decision, until one cannot be proved.
+
+    The search for the first goes on when the calls are used up, unless it is too slow to end by the deadline.
+    """
     standing = yardstick.standing(best)
     if standing.open_phase is None or yardstick.start is None:
         return
@@ -162,6 +165,8 @@ class _Search:
         self._objectives = objectives
         self._phase = phase
         self._allowance = allowance
+        self._has_regret = False
+        self._seconds_per_call: list[float] = []
         waiting = order_of_submission(self._cluster).gangs
         self.gangs = list(dict.fromkeys((*filter(set(waiting).__contains__, order.gangs), *waiting)))
 
@@ -171,14 +176,23 @@ class _Search:
             return
         while low.fixed < high.fixed - 1 and self._agrees(low.best, self.gangs[low.fixed]):
             low = replace(low, fixed=low.fixed + 1)
+        if not self._has_regret and self._can_bisect(high.fixed - low.fixed):
+            self._allowance.calls = max(self._allowance.calls, 1)
         if low.fixed == high.fixed - 1:
             yield from self._regrets(low, high)
+            self._has_regret = True
             return
+        began = time.monotonic()
         middle = self.solve((low.fixed + high.fixed) // 2)
+        self._seconds_per_call.append(time.monotonic() - began)
         if not high.loss <= middle.loss <= low.loss:
             raise _Undecided
         yield from self.between(low, middle)
         yield from self.between(middle, high)
+
+    def _can_bisect(self, decisions: int) -> bool:
+        needed = (decisions.bit_length() - 1) * min(self._seconds_per_call, default=0)
+        return time.monotonic() + needed < self._allowance.deadline
 
     def _agrees(self, best: Placement, gang: str) -> bool:
         """Return whether ``best`` makes the same decision, which therefore loses nothing."""

@@ -30,6 +30,9 @@ PATIENCE = 5.0
 LARGEST_SAMPLE = 64
 """The most nodes in a sample."""
 
+_FEWEST_CHECKS = 20
+"""Fewer cannot cut an input down to its smallest case."""
+
 _FEW_NODES = 16
 _NAMED_GANGS = 8
 
@@ -84,6 +87,8 @@ class Search:
     all_must_fit: bool = field(default=False, kw_only=True)
     """Whether the optimum must admit every gang, as it does in the input."""
     has_same_cause: Callable[[Cluster, Yardstick, Solution], bool] | None = field(default=None, kw_only=True)
+    has_fallback: bool = field(default=False, kw_only=True)
+    """Whether another search needs time if this one finds nothing."""
 
     def __post_init__(self) -> None:
         self.deadline = time.monotonic() + self.seconds
@@ -96,6 +101,10 @@ class Search:
     def left(self) -> float:
         """Return the seconds left, at least 0."""
         return max(0.0, self.deadline - time.monotonic())
+
+    def can_shrink(self, cost: float) -> bool:
+        """Return whether there is time to cut down an input of which one check takes ``cost`` seconds."""
+        return cost * _FEWEST_CHECKS < self.seconds
 
     def falls_short(self, cluster: Cluster) -> bool:
         """Return whether the policy's placement of ``cluster`` is valid and worse than the proven optimum."""
@@ -130,11 +139,11 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
 
     ``proven`` says that the whole cluster shows the difference, and ``cost`` is the time to check it in seconds.
     """
-    whole = proven and cost * 20 < search.seconds
+    whole = proven and search.can_shrink(cost)
     start = cluster if whole else None
     # Few parts of a large input keep the cause, so cutting it down takes long.
     if not whole or (search.has_same_cause and len(cluster.nodes) > _FEW_NODES):
-        spare = search.left() / 2 if whole else 0
+        spare = search.left() / 2 if whole or search.has_fallback else 0
         samples = takewhile(lambda _: search.left() > spare, _samples(cluster, search))
         start = next(filter(search.falls_short, samples), start)
     if start is None:

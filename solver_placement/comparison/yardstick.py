@@ -11,7 +11,7 @@ from reference.cluster import Cluster, Placement, Queue, Reason, ReasonCode, Res
 from reference.cluster.flavor_quota import needs_flavors
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
-from solver_placement.answer import Phase, Solution, Status
+from solver_placement.answer import Phase, Solution
 from solver_placement.classes.launches import Offer
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
@@ -146,20 +146,13 @@ class Yardstick:
     def _without_refused(self, placement: Placement) -> Placement:
         return replace(placement, pending={n: why for n, why in placement.pending.items() if n not in self._refused})
 
-    def solve(self, others: Iterable[Yardstick] = (), *, breaks_ties: bool = True, **options: Any) -> Solution:
-        """Solve the question, starting from this placement and from those ``others`` that answer it too.
-
-        Without ``breaks_ties``, a final objective ``nodes`` is only measured.
-        """
+    def solve(self, others: Iterable[Yardstick] = (), **options: Any) -> Solution:
+        """Solve the question, starting from this placement and from those ``others`` that answer it too."""
         starts = [each.start for each in dict.fromkeys((self, *others)) if each.key == self.key and each.start]
-        solved = self.objectives if breaks_ties else decisive(self.objectives)
         # The plain question has faster methods than the general one.
-        names = DEFAULT if solved == DEFAULT[:1] else solved
-        options["fewest_nodes"] = names == solved
+        names = DEFAULT if self.objectives == DEFAULT[:1] else self.objectives
+        options["fewest_nodes"] = names == self.objectives
         best = solve(self.cluster, starts=starts, objectives=names, first=self.required, **options)
-        if solved != self.objectives:
-            nodes = Phase("nodes", "minimise", best.objective.nodes, 0)
-            best = replace(best, phases=(*best.phases, nodes), status=best.status if nodes.proven else Status.FEASIBLE)
         evicting = replace(best.placement, evictions=self.placement.evictions, released=self.placement.released)
         flavors = tuple(sorted((*evicting.flavors, *self._reserved)))
         return replace(

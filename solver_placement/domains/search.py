@@ -77,6 +77,7 @@ def search_domains(
     search = _Search(layout, effort if is_alone else effort.until(0.6 * effort.left()))
     search.raise_weight(is_alone=is_alone)
     if is_whole and effort.fewest_nodes and (is_alone or search.effort.reached(search.weight, search.bound)):
+        search.effort = search.effort.for_tie_break()
         search.lower_nodes(is_alone=is_alone)
     phases = (
         Phase("admission", "maximise", search.weight, search.bound),

@@ -39,7 +39,7 @@ def two_phases(problem: Problem, formulation: Formulation, start: Found, effort:
     formulation.hint(best)
     formulation.model.minimize(nodes)
     before, effort.watch.phase = effort.watch.phase, "nodes"
-    second = run(formulation.model, effort, maximise=False, watched=fewest)
+    second = run(formulation.model, effort.for_tie_break(), maximise=False, watched=fewest)
     effort.watch.phase = before
     if second.outcome is Outcome.IMPOSSIBLE:
         raise Unsound(f"a weight of {kept} was placed, yet the model has no placement of it")

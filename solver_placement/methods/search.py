@@ -43,6 +43,7 @@ def search_on(problem: Problem, known: Found, effort: Effort) -> Found:
             second.step()
             first.offer(second.best)
     best, fewest = first.best, known.nodes_bound
+    effort = effort.for_tie_break()
     while effort.fewest_nodes and effort.left() > 0:
         # A packing with fewer nodes may also have more weight, which must then be kept.
         if second is None or second.at_least != problem.weight(best):

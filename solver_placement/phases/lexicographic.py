@@ -44,6 +44,10 @@ WINDOW = 16
 MAX_IN_VAIN = 150
 """A phase ends after this many consecutive windows without improvement."""
 
+_FINISHING_SHARE = 0.15
+_MAX_FINISHING = 2.0
+"""The part of the time, and the most seconds, that are kept for a last window that is late and for the placement."""
+
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
 
 
@@ -119,9 +123,12 @@ class Lexicographic:
 
     def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:
         """Return the best placement found, and the value and bound of each phase."""
+        effort = replace(effort, deadline=effort.deadline - min(_FINISHING_SHARE * effort.left(), _MAX_FINISHING))
         self._all_at_once(effort)
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
+            if self.preliminary < phase == len(self.goals) - 1 and self.goals[phase].name == "nodes":
+                effort = effort.for_tie_break()
             self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
         first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
         weighty = all(app.weight for app in self.question.cluster.applications)

@@ -154,6 +154,7 @@ COMPARE = View(
     policies=each(_policies, _POLICY),
     optimal=At("comparison", _OPTIMUM),
     witness=At("comparison.witness", _WITNESS),
+    packing_witness=At("comparison.packing_witness", _WITNESS),
     after_moves=At("comparison.moves", _AFTER_MOVES),
 )
 WORST_CASE = View(

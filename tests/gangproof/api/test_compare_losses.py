@@ -8,8 +8,9 @@ import pytest
 import gangproof as gp
 from gangproof.errors import UsageError
 from gangproof.render.gap import gap_text
+from gangproof.render.witness import free, merged_rows, whole_request
 from gangproof.views import figures
-from reference.cluster import GangStyle, RunningPod, Settings
+from reference.cluster import GangStyle, RunningPod, Settings, TopologyConstraint
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import InputError
 
@@ -59,7 +60,36 @@ def test_a_gang_is_passed_over_without_a_gap_and_the_setting_starts_it(policy):
 def test_the_verdict_and_the_smallest_case_show_a_loss_without_a_gap():
     comparison = gp.compare(STARVED, "kubernetes", time_limit=3600).comparison
     assert "train" in gap_text(comparison.policies[0])
-    assert comparison.witness.solution.placement.admitted == ("train", "tune")
+    assert comparison.packing_witness.solution.placement.admitted == ("train", "tune")
+    assert comparison.witness is None
+
+
+def test_an_input_too_large_for_any_calls_keeps_its_regret_witness_ties_and_fewest_nodes(monkeypatch):
+    monkeypatch.setattr("solver_placement.comparison.allowance._PAIRS_PER_SECOND", 0)
+    cluster = cluster_of(101, gang("tune", 2, 1), gang("train", 100, 8))
+    comparison = gp.compare(cluster, "volcano", time_limit=3600).comparison
+    (row,) = comparison.policies
+    assert ([regret.gang for regret in row.regrets.found], row.regrets.unexplained) == (["tune"], 0)
+    assert row.ties.runs
+    assert (comparison.solution.status.value, comparison.solution.nodes_bound) == ("OPTIMAL", 101)
+    assert len(comparison.witness.cluster.nodes) < 101
+
+
+def test_the_idle_amounts_include_the_scarce_resource():
+    cluster = cluster_of(1, gang("only", 1, 2))
+    node = gp.Node("n", gp.Resources(vcore=8000, memory=2**34))
+    hungry = replace(cluster.applications[0], task_groups=(gp.TaskGroup("w", 1, gp.Resources(memory=2**33)),))
+    report = gp.compare(replace(cluster, nodes=(node,), applications=(hungry,)), lambda cluster: {}, witness=False)
+    assert "16Gi of memory" in gap_text(report.comparison.policies[0])
+
+
+def test_the_smallest_case_merges_equal_rows_and_shows_racks():
+    in_rack = replace(gang("train", 2, 8), topology=(TopologyConstraint(("rack",)),))
+    cluster = cluster_of(0, in_rack)
+    nodes = [gp.Node(f"n{number}", gpus(8), {"rack": rack}) for number, rack in enumerate("aab")]
+    cluster = replace(cluster, nodes=tuple(nodes))
+    assert [name for name, _ in merged_rows((node.name, free(cluster, node)) for node in nodes)] == ["n0 and n1", "n2"]
+    assert "rack" in whole_request(in_rack)
 
 
 def test_a_setting_is_added_to_the_rows_own_file(tmp_path):
