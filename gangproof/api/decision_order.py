@@ -5,7 +5,7 @@ Only the scheduler that wrote a log is imported, so that a review loads no other
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
@@ -59,9 +59,18 @@ def _of_volcano(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     pending = run.placement.pending
     committed: set[str] = set()
     preempted_for = defaultdict[str, list[str]](list)
+    # A job whose quota is held is in no step. It would have been tried before the next job of its queue.
+    rank = {name: (-gang.priority, gang.submitted, name) for name, gang in gangs.items()}
+    not_enqueued = defaultdict[str, deque[str]](deque)
+    for name in sorted(gangs.keys() & pending.keys(), key=rank.__getitem__):
+        if Reason.of(pending[name]).code is ReasonCode.QUOTA_HELD:
+            not_enqueued[gangs[name].queue].append(name)
     for step in run.log:
         if not isinstance(step, Step) or step.job not in gangs or step.kind is StepKind.ENQUEUE:
             continue
+        skipped = not_enqueued[gangs[step.job].queue]
+        while skipped and rank[skipped[0]] < rank[step.job]:
+            recorder.refuse(skipped.popleft())
         if step.kind is StepKind.DISCARD:
             recorder.refuse(step.job)
         elif step.job not in pending:

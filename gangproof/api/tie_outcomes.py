@@ -82,6 +82,8 @@ class TieSearch:
         nodes = self._nodes_that_differ(usual)
         if nodes is None and not (has_tied_pods or usual.evictions):
             return Outcomes((), 0, is_complete=True)
+        if time.monotonic() > deadline:
+            return Outcomes((), 0, is_complete=False)
         found = {self._key(usual): usual}
         runs = 0
         # A larger cluster is scored in random samples, so that nodes can win without a tie.

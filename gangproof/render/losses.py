@@ -74,6 +74,8 @@ def loss_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
         shut_out.setdefault((decision.gang, decision.better), []).append(gang)
     for gangs in shut_out.values():
         yield f"- {decision_text(losses.decisions[gangs[0]], ' or '.join(gangs))}"
+    if losses.passed_over and not losses.decisions:
+        yield "- The decision that took the room was not identified."
     if losses.unknown_reasons:
         yield f"- The policy gives no cause for {_names(losses.unknown_reasons)}; a rule of its own may be the reason."
     if result.doubts:

@@ -261,7 +261,8 @@ def _studied(
     """Add the ties and the preferences of a valid placement."""
     cluster = contender.cluster
     placement = result.placement
-    outcomes = contender.outcomes(placement, _share(deadline))
+    # Most of a slow run may come before its first tie, where it cannot be interrupted.
+    outcomes = contender.outcomes(placement, min(_share(deadline), deadline - result.seconds))
     ties = None
     if outcomes:
         ties = worst_tie(cluster, placement, outcomes, yardstick.objectives, optima, _share(deadline))

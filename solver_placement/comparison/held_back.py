@@ -63,7 +63,7 @@ class Rules:
         if self._repacking.placement.flavors:
             return not self._quota_depends_on_placement or "passed_over" in reason.details
         if cause is ReasonCode.QUOTA_HELD:
-            return True
+            return reason.code is not ReasonCode.PLACEHOLDER_TIMEOUT  # the placeholders may have come after its turn
         if reason.code is ReasonCode.PLACEHOLDER_TIMEOUT or "inqueue" in reason.details:
             return False  # its turns have what others held, and Volcano's limit may be the size of the cluster
         return self._final_quotas.admits(self._repacking.gangs[gang])  # then the policy has a stricter limit

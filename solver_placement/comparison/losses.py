@@ -208,7 +208,8 @@ class LossSearch:
         cause = cause_of(reason)
         holders = rules.holders(gang)
         held = HeldBack(gang, cause.value, str(reason), self._needed_by(gang), holders)
-        if rules.holds_back(gang) or cause in (ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT):
+        is_quota_held = cause is ReasonCode.QUOTA_HELD and (holders or reason.code is cause)
+        if rules.holds_back(gang) or cause is ReasonCode.USER_LIMIT or is_quota_held:
             return None if cause in NO_ROOM else held
         if limit := self._room.why_no_quota(gang, turns[0], keeps_shares=False):
             return replace(held, rule=limit.code.value, reason=str(limit), holders=())

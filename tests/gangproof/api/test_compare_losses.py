@@ -123,6 +123,20 @@ def test_a_gang_above_its_share_is_no_loss_although_it_finds_no_node():
     assert (row["packing_loss"]["bound"], rules_of(row)["train"]) == (0, ("fair_share",))
 
 
+def with_maximum(cluster, count):
+    return replace(cluster, queues=gp.QueueTree(gp.Queue("root", children=(gp.Queue("root.a", gpus(count)),))))
+
+
+def test_a_job_that_is_not_enqueued_is_listed_although_a_later_one_takes_the_nodes():
+    cluster = cluster_of(1, gang("huge", 2, 5), gang("blocked", 1, 6), gang("late", 1, 4))
+    assert rules_of(row_of(with_maximum(cluster, 15), "volcano")) == {"blocked": ("quota_held", "huge")}
+
+
+def test_placeholders_that_take_the_quota_after_the_turn_excuse_no_loss():
+    cluster = cluster_of(3, gang("tune", 2, 3), gang("train", 2, 8), gang("late", 3, 4))
+    assert "train" in row_of(with_maximum(cluster, 26), "yunikorn-current")["passed_over"]
+
+
 def test_the_pods_of_a_pending_gang_are_named_as_the_cause():
     row = row_of(cluster_of(1, gang("huge", 3, 4), gang("small", 1, 2)), "kueue")
     assert rules_of(row) == {"small": ("held_by_pending_gang", "huge")}

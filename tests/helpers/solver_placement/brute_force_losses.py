@@ -6,6 +6,7 @@ It uses no code of the solver, of the validator or of a scheduler.
 import itertools
 import random
 from collections import Counter
+from dataclasses import replace
 
 import gangproof as gp
 from reference.cluster import Constraints, GangStyle, RunningPod, TopologyConstraint
@@ -54,18 +55,63 @@ def random_cluster(seed, *, nodes=(2, 3, 3), queues="a", priorities=False, topol
     return gp.Cluster(tuple(machines), gp.QueueTree(gp.Queue("root", children=leaves)), tuple(gangs), tuple(running))
 
 
+def crowded_cluster(seed, *, queues="a", priorities=(0, 10, 10, 20), quotas=True, topology=True, **shape):
+    """Return a cluster with victims on most nodes, in which quotas and racks are about as tight as the nodes."""
+    cluster = random_cluster(seed, nodes=(3, 3, 4), queues=queues, **shape)
+    chance = random.Random(f"crowded {seed}")
+    running = []
+    for node in cluster.nodes:
+        for number in range(chance.choice((0, 1, 2, 2))):
+            size = request(chance, chance.randint(1, node.capacity[GPU] // 2500)) + gp.Resources(pods=1)
+            name = f"old-{node.name}-{number}"
+            running.append(RunningPod(name, node.name, f"root.{chance.choice(queues)}", size, name))
+    in_rack = (TopologyConstraint(("rack",)),) if topology else ()
+    gangs = tuple(
+        replace(gang, priority=chance.choice(priorities), topology=in_rack if chance.random() < 0.7 else ())
+        for gang in cluster.applications
+    )
+    free = sum(node.capacity[GPU] for node in cluster.nodes) - sum(pod.resources[GPU] for pod in running)
+
+    def leaf(name):
+        used = sum(pod.resources[GPU] for pod in running if pod.queue == name)
+        limit = used + 1000 * chance.randint(free // (2000 * len(queues)), free // 1000)
+        return gp.Queue(name, gp.Resources({GPU: limit} if quotas and chance.random() < 0.6 else {}))
+
+    tree = gp.QueueTree(gp.Queue("root", children=tuple(leaf(f"root.{name}") for name in queues)))
+    return replace(cluster, queues=tree, applications=gangs, running=tuple(running))
+
+
+def cluster_of_racks(seed):
+    """Return a crowded cluster in which each gang needs about one rack for several small pods."""
+    cluster = crowded_cluster(seed, quotas=False)
+    chance = random.Random(f"racks {seed}")
+
+    def in_rack(gang):
+        group = gp.TaskGroup("w", chance.randint(2, 4), request(chance, chance.randint(1, 3)))
+        return replace(gang, task_groups=(group,), topology=(TopologyConstraint(("rack",)),))
+
+    return replace(cluster, applications=tuple(map(in_rack, cluster.applications)))
+
+
 def asked(gangs, resource):
     return sum(group.min_resource.get(resource, 0) * group.min_member for gang in gangs for group in gang.task_groups)
 
 
+def within_quotas(cluster, gangs, evicted=()):
+    for queue in cluster.queues.leaves():
+        staying = [pod for pod in cluster.running if pod.queue == queue.name and pod.name not in evicted]
+        for resource, limit in queue.maximum.items():
+            used = sum(pod.resources.get(resource, 0) for pod in staying)
+            if used + asked([gang for gang in gangs if gang.queue == queue.name], resource) > limit:
+                return False
+    return True
+
+
 def pack(cluster, gangs, evicted=()):
     """Return the pods by gang, task group and node if all ``gangs`` fit, or else None."""
+    if not within_quotas(cluster, gangs, evicted):
+        return None
     staying = [pod for pod in cluster.running if pod.name not in evicted]
-    for queue in cluster.queues.leaves():
-        for resource, limit in queue.maximum.items():
-            used = sum(pod.resources.get(resource, 0) for pod in staying if pod.queue == queue.name)
-            if used + asked([gang for gang in gangs if gang.queue == queue.name], resource) > limit:
-                return None
     free = {node.name: Counter(dict(node.capacity)) for node in cluster.nodes}
     for pod in staying:
         free[pod.node].subtract(dict(pod.resources))
@@ -80,7 +126,9 @@ def pack(cluster, gangs, evicted=()):
         gang, group = pods[len(placed)]
         racks = {node.labels["rack"] for other, _, node in placed if other is gang and gang.topology}
         size = dict(group.min_resource)
-        for node in cluster.nodes:
+        # Equal pods take their nodes in order.
+        first = cluster.nodes.index(placed[-1][2]) if placed and placed[-1][1] is group else 0
+        for node in cluster.nodes[first:]:
             is_allowed = racks <= {node.labels["rack"]} and set(group.constraints.node_selector) <= node.labels.items()
             if is_allowed and all(amount <= free[node.name][resource] for resource, amount in size.items()):
                 free[node.name].subtract(size)
@@ -107,16 +155,15 @@ def packing_loss(cluster, placement, resource, held_back=()):
     return max(asked(added, resource) for added in fitting_sets(cluster, kept, others, evicted))
 
 
-def passed_over(cluster, placement, order):
-    """A gang has its turn in ``order``, and another after the last eviction."""
+def passed_over(cluster, turns, *, with_holders=True):
+    """Return the gangs that fit at one of their ``turns``, or that would if pending gangs held nothing."""
     found = set()
-    for position, gang in enumerate(order):
-        for decided in (order[: position + 1], order):
-            earlier = [other for other in decided if other.name in placement.admitted]
-            names = {other.name for other in decided}
-            evicted = {eviction.victim for eviction in placement.evictions if eviction.preemptor in names}
-            if gang.name in placement.pending and pack(cluster, [*earlier, gang], evicted):
-                found.add(gang.name)
+    for turn in turns:
+        others = turn.held if with_holders else turn.delayed
+        if with_holders and not turn.is_allowed:
+            continue
+        if pack(cluster, [*turn.started, *others, turn.gang], turn.evicted):
+            found.add(turn.gang.name)
     return found
 
 
