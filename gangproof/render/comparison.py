@@ -69,6 +69,9 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False) 
             parts.append(paragraph(f"No witness: {comparison.witness_note}."))
         return "\n\n".join(parts)
     opening = "The input was cut down to a smaller case with the same cause. " if witness.cluster != cluster else ""
+    (losses,) = (policy.losses for policy in comparison.policies if policy.name == witness.policy)
+    if losses and losses.has_loss and not comparison.packing_witness:
+        opening = "No smaller case of the loss by packing was found. This one only shows a gap. "
     parts.append(paragraph(opening + witness.sentence))
     for gang, reason in left_out(witness).items():
         clauses = (paragraph(f"- {each}", indent="  ") for each in _BETWEEN_CLAUSES.split(reason))

@@ -330,7 +330,6 @@ def _packing_witness(cluster: Cluster, search: Search, result: PolicyResult, bes
     if not (result.losses and result.losses.has_loss and search.objectives[0] in ("admission", "priority")):
         return None
     part = keep_packing_cause(search, cluster, result.placement, result.losses)
-    search.has_fallback = result.standing.falls_short
     cost = result.seconds + best.seconds
     return find_witness(part, search, proven=search.can_shrink(cost) and search.falls_short(part), cost=cost)
 

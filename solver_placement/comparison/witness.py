@@ -87,8 +87,6 @@ class Search:
     all_must_fit: bool = field(default=False, kw_only=True)
     """Whether the optimum must admit every gang, as it does in the input."""
     has_same_cause: Callable[[Cluster, Yardstick, Solution], bool] | None = field(default=None, kw_only=True)
-    has_fallback: bool = field(default=False, kw_only=True)
-    """Whether another search needs time if this one finds nothing."""
 
     def __post_init__(self) -> None:
         self.deadline = time.monotonic() + self.seconds
@@ -143,7 +141,8 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
     start = cluster if whole else None
     # Few parts of a large input keep the cause, so cutting it down takes long.
     if not whole or (search.has_same_cause and len(cluster.nodes) > _FEW_NODES):
-        spare = search.left() / 2 if whole or search.has_fallback else 0
+        # No sample may have the cause, and then the whole input or another search needs time.
+        spare = search.left() / 2 if search.has_same_cause else 0
         samples = takewhile(lambda _: search.left() > spare, _samples(cluster, search))
         start = next(filter(search.falls_short, samples), start)
     if start is None:

@@ -127,8 +127,6 @@ class Lexicographic:
         self._all_at_once(effort)
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
-            if self.preliminary < phase == len(self.goals) - 1 and self.goals[phase].name == "nodes":
-                effort = effort.for_tie_break()
             self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
         first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
         weighty = all(app.weight for app in self.question.cluster.applications)
@@ -186,6 +184,8 @@ class Lexicographic:
             if found is not None:
                 self._bound(goal.sign * found[1])
                 self.offer(found[0])
+        if self.preliminary < self._phase == len(self.goals) - 1 and goal.name == "nodes":
+            effort = effort.for_tie_break()  # only now, because the relaxation often ends with a proof
         whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MAX_CELLS
         self._search(effort.until(0.5 * effort.left()) if whole else effort)
         if whole:
