@@ -18,7 +18,7 @@ _PLUGINS = ("priority", "gang", "drf", "predicates", {"name": "capacity", "enabl
 
 
 def schedule(cluster: Cluster, program: str = PROGRAM) -> Counts:
-    """Run the allocate action, with the queues' maxima as capabilities."""
+    """Run the stock actions, with the queues' maxima as capabilities."""
     return in_batches(cluster, partial(_bind, program), QueueTree(_unknown_limits(cluster.queues.root)))
 
 
@@ -46,6 +46,8 @@ def _bind(program: str, cluster: Cluster) -> dict[str, str]:
     for age, gang in enumerate(cluster.applications):
         group = pod_group(f"gang{age}", f"root.{gang.queue}", gang.members, priority=gang.priority)
         group["metadata"]["creationTimestamp"] = datetime.fromtimestamp(age, UTC).isoformat()
+        group["spec"]["minResources"] = objects.quantities(gang.placeholder_ask.without_pods())
+        group["status"]["phase"] = "Pending"
         groups[gang.name] = group
     pods = objects.occupants(cluster)
     pods += [member(waiting.pod, groups[waiting.gang.name], waiting.group.name) for waiting in waiting_pods(cluster)]
@@ -53,14 +55,31 @@ def _bind(program: str, cluster: Cluster) -> dict[str, str]:
     running = {pod.queue: pod_group(f"running.{pod.queue}", f"root.{pod.queue}", 1) for pod in cluster.running}
     for number, pod in enumerate(cluster.running):
         pods.append(member(objects.pod(f"running-{number}", pod.resources, node=pod.node), running[pod.queue]))
+    bound: dict[str, str] = {}
+    # A gang that fails in one session can fit in the next, in which the nodes have other scores.
+    while new := _next_bindings(program, cluster, [*groups.values(), *running.values()], pods):
+        bound |= new
+        for waiting in waiting_pods(cluster):
+            if waiting.name in new:
+                groups[waiting.gang.name]["status"]["phase"] = "Running"
+        for pod in pods:
+            if node := new.get(pod["metadata"]["name"]):
+                pod["spec"]["nodeName"] = node
+                pod["status"] = {"phase": "Running"}
+    return bound
+
+
+def _next_bindings(
+    program: str, cluster: Cluster, groups: list[objects.Object], pods: list[objects.Object]
+) -> dict[str, str]:
     steps = run_session(
         program,
-        ["allocate", "backfill"],
+        ["enqueue", "allocate", "backfill"],
         _PLUGINS,
         nodes=[objects.node(node) for node in cluster.nodes],
         queues=_queues(cluster),
         priorityClasses=[priority_class(gang.priority) for gang in cluster.applications],
-        groups=[*groups.values(), *running.values()],
+        groups=groups,
         pods=pods,
     )
     return bindings(steps)

@@ -29,13 +29,34 @@ def _minimum(app: Application) -> Resources:
     return app.placeholder_ask if app.min_resources is None else app.min_resources
 
 
-def _behind_a_full_root(now: Prediction) -> Iterator[Application]:
-    if _is_hierarchical(now) and (evicting := {app.name for app in now.evicting()}):
-        supply, used = total(n.capacity for n in now.cluster.nodes), total(p.resources for p in now.cluster.running)
-        for app in _to_enqueue(now):
-            used += _minimum(app)
-            if app.name in evicting and any(used[name] > supply.amount(name) for name in _minimum(app)):
-                yield app
+def _over_the_root(now: Prediction) -> Iterator[Application]:
+    """Yield the jobs that exceed the cluster together with all that may be enqueued before them."""
+    if not (_is_hierarchical(now) and (waiting := _to_enqueue(now))):
+        return
+    cluster = now.cluster
+    supply = total(node.capacity for node in cluster.nodes)
+    claimed = total(pod.resources for pod in cluster.running) + total(map(_minimum, cluster.applications))
+    later: dict[str, Resources] = {}
+    for app in sorted(waiting, key=lambda app: (app.priority, -app.submitted)):
+        behind = later.get(app.queue, NOTHING)
+        asked = _minimum(app).without_pods()
+        if any(claimed.amount(name) - behind.amount(name) > supply.amount(name) for name in asked):
+            yield app
+        later[app.queue] = behind + asked
+
+
+def _behind_a_full_root(now: Prediction) -> list[Application]:
+    return [app for app in _over_the_root(now) if app.name not in now.placement.pending]
+
+
+def _gaining_from_a_full_root(now: Prediction) -> list[Application]:
+    """A job that is not enqueued leaves its quota to others, and its nodes if it starts in the model."""
+    if not (refused := {app.name for app in _over_the_root(now)}):
+        return []
+    pending = now.placement.pending
+    if refused - pending.keys():
+        return now.pending()
+    return [app for app in now.pending() if Reason.of(pending[app.name]).code is ReasonCode.QUOTA_HELD]
 
 
 def _queues_that_reclaim_below_the_root(cluster: Cluster) -> list[str]:
@@ -120,12 +141,20 @@ RELEASES: Final = Releases(
     ("1.13", "1.15"),
     (
         Difference(
-            "limits the root queue to the cluster's size, so a job that must evict pods is never enqueued",
+            "limits the root queue to the cluster's size, so a job that must evict pods is never enqueued, "
+            "and waiting jobs can keep out one that fits",
             "commit 95b765350",
             ("1.14.2", "1.15.0"),
             Effect.BLOCKS,
             _behind_a_full_root,
             exposed=_queues_that_reclaim_below_the_root,
+        ),
+        Difference(
+            "limits the root queue to the cluster's size, so a job that is not enqueued can leave room for others",
+            "commit 95b765350",
+            ("1.14.2", "1.15.0"),
+            Effect.ADMITS,
+            _gaining_from_a_full_root,
         ),
         Difference(
             "disables the capacity plugin, and with it scheduling, if child queues claim more than their parent has",

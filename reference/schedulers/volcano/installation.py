@@ -14,6 +14,7 @@ from reference.cluster import NOTHING, PODS, Cluster, QueueTree, Resources
 from reference.cluster import Queue as ClusterQueue
 from reference.cluster.settings.volcano import PluginSettings, QueueStatus, VolcanoSettings
 from reference.errors import InputError
+from reference.manifests.core.releases import version_of
 from reference.schedulers.names import running_name
 from reference.schedulers.volcano.api import ROOT, Queue
 from reference.schedulers.volcano.options import (
@@ -32,6 +33,9 @@ _POINTS: Final = {
     "enabledOverused": Point.OVERUSED,
     "enabledAllocatable": Point.ALLOCATABLE,
 }
+
+_SCORES_CHANGE_OF_BALANCE: Final = (1, 16)
+"""The score changed in the libraries of Kubernetes 1.36 (kubernetes#135573). Volcano 1.15 has those of 1.35."""
 
 
 def own_settings(cluster: Cluster, options: Options) -> VolcanoSettings | None:
@@ -58,6 +62,8 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
         disruption_budgets=tuple(budget.for_scheduler(running_name) for budget in cluster.disruption_budgets),
         updates_status=True,
         rounds_shares=True,
+        scores_final_balance=cluster.system == "volcano"
+        and () < version_of(cluster.release) < _SCORES_CHANGE_OF_BALANCE,
     )
     statuses = {each.name: each for each in settings.queues}
     queues = []

@@ -119,6 +119,8 @@ class Configuration:
     """Whether backfill keeps a maximum of pods. Volcano's does not, but the queues of other systems require it."""
     rounds_shares: bool = field(default=False, kw_only=True)
     """Whether proportion's shares have Volcano's rounding errors. The specs use exact shares."""
+    scores_final_balance: bool = field(default=False, kw_only=True)
+    """Whether nodeorder scores a node's balance with the pod, and not how the pod changes it."""
     explains: bool = field(default=True, kw_only=True)
     """Whether each waiting job gets a reason. Otherwise a session skips those that are sure to be refused."""
 

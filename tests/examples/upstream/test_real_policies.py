@@ -12,9 +12,9 @@ from hypothesis import Phase, given, seed, settings
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, Resources, TaskGroup
 from gangproof.api.tie_outcomes import THOROUGH, TieSearch
-from reference.cluster import QueueTree
+from reference.cluster import QueueTree, Settings, total
+from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.framework import get_policy
-from reference.schedulers.volcano.options import Options
 from reference.strategies.contended import contended_clusters
 from reference.validate import validate
 from tests.helpers.paths import ROOT
@@ -23,46 +23,64 @@ from tests.test_greedy_against_optimal import plain_optimum, weight_of
 
 pytestmark = [pytest.mark.upstream, pytest.mark.parametrize("system", ["kubernetes", "volcano"])]
 
+UNITS = {"vcore": 1000, "memory": 2**30, "nvidia.com/gpu": 1000, "pods": 1}
+
 
 def file_of(system):
     return ROOT / "examples" / f"real-{system}" / "policy.py"
 
 
-def scored_by_cpu(cluster):
-    """Rename the other resources. v1.14.1 scores a node's balance, and our later Volcano how a pod changes it."""
+def with_real_amounts(cluster):
+    """The generator counts in the smallest units, and Kubernetes rounds a thousandth of a GPU up."""
 
-    def renamed(resources):
-        names = {"memory": "example.com/memory", "nvidia.com/gpu": "example.com/gpu"}
-        return Resources({names.get(name, name): amount for name, amount in resources.items()})
+    def scaled(resources):
+        return Resources({name: amount * UNITS[name] for name, amount in resources.items()})
 
     def groups(gang):
-        return tuple(replace(group, min_resource=renamed(group.min_resource)) for group in gang.task_groups)
+        return tuple(replace(group, min_resource=scaled(group.min_resource)) for group in gang.task_groups)
 
     return replace(
         cluster,
-        nodes=tuple(replace(node, capacity=renamed(node.capacity)) for node in cluster.nodes),
+        nodes=tuple(replace(node, capacity=scaled(node.capacity)) for node in cluster.nodes),
+        queues=cluster.queues.map(lambda queue: replace(queue, maximum=scaled(queue.maximum))),
         applications=tuple(replace(gang, task_groups=groups(gang)) for gang in cluster.applications),
-        running=tuple(replace(pod, resources=renamed(pod.resources)) for pod in cluster.running),
+        running=tuple(replace(pod, resources=scaled(pod.resources)) for pod in cluster.running),
     )
 
 
-@pytest.fixture(autouse=True)
-def same_actions(monkeypatch):
-    """Give our Volcano the actions of the example. With enqueue, waiting jobs would reserve their quota."""
-    configuration = Options.configuration
-    actions = ("allocate", "backfill")
-    monkeypatch.setattr(Options, "configuration", lambda *given: replace(configuration(*given), actions=actions))
+def as_volcano_snapshot(cluster):
+    """Add the release, the plugins and the minResources of the example."""
+    plugins = map(PluginSettings, ("priority", "gang", "drf", "predicates", "nodeorder"))
+    volcano = VolcanoSettings(tiers=((*plugins, PluginSettings("capacity", hierarchy=True)),))
+    gangs = tuple(replace(gang, min_resources=gang.placeholder_ask.without_pods()) for gang in cluster.applications)
+    return replace(cluster, applications=gangs, system="volcano", release="v1.14.1", settings=Settings(volcano=volcano))
+
+
+def with_limited_root(cluster):
+    size = total(node.capacity for node in cluster.nodes).without_pods()
+    return replace(cluster, queues=QueueTree(replace(cluster.queues.root, maximum=size)))
 
 
 def agreement(system, cluster, real):
-    options = {"queues": "capacity"} if system == "volcano" else {}  # as the example configures it
-    usual = get_policy(system).run(cluster, options).placement
+    usual = get_policy(system).run(cluster).placement
     if real.admitted == usual.admitted:
         return "same gangs"
-    ties = TieSearch(cluster, system, options, THOROUGH, only_admission=True, seed=0)(usual, math.inf)
+    ties = TieSearch(cluster, system, None, THOROUGH, only_admission=True, seed=0)(usual, math.inf)
     if real.admitted in [placement.admitted for placement in ties.placements]:
         return "same gangs after other ties"
     return "other gangs" if ties.is_complete else "too many ties"
+
+
+def volcano_agreement(cluster, real):
+    """Where the root's limit of v1.14.1 decides, our answer must say so, and agree once it has that limit."""
+    snapshot = as_volcano_snapshot(cluster)
+    found = agreement("volcano", with_limited_root(snapshot), real)
+    if found.startswith("same") and agreement("volcano", snapshot, real) == "other gangs":
+        answer = gangproof.schedule(snapshot)
+        doubted = {caveat.gang for caveat in answer.caveats if "root queue" in caveat.text}
+        assert doubted.intersection(set(real.admitted) ^ set(answer.placement.admitted))
+        return "same gangs with the root's limit"
+    return found
 
 
 def test_it_is_valid_agrees_with_the_reference_and_never_beats_the_optimum(system):
@@ -73,14 +91,15 @@ def test_it_is_valid_agrees_with_the_reference_and_never_beats_the_optimum(syste
     # The real scheduler breaks ties at random, so a failure cannot be shrunk.
     @seed(SEED)
     @settings(max_examples=100 * SCALE, phases=[Phase.generate], database=None)
-    @given(contended_clusters().map(scored_by_cpu) if system == "volcano" else contended_clusters())
-    def check(cluster):
+    @given(contended_clusters())
+    def check(drawn):
+        cluster = with_real_amounts(drawn)
         real = policy.run(cluster, options).placement
-        optimum = plain_optimum(cluster)
+        optimum = plain_optimum(drawn)
         assert validate(cluster, real) == []
         assert weight_of(cluster, real) <= optimum
         seen["optimal" if weight_of(cluster, real) == optimum else "below the optimum"] += 1
-        found = agreement(system, cluster, real)
+        found = volcano_agreement(cluster, real) if system == "volcano" else agreement(system, cluster, real)
         seen[found] += 1
         assert found != "other gangs", real.assignments
 
@@ -88,6 +107,12 @@ def test_it_is_valid_agrees_with_the_reference_and_never_beats_the_optimum(syste
     print(system, dict(seen))
     assert seen["optimal"] > 0 < seen["below the optimum"]
     assert seen["too many ties"] <= 2 * SCALE
+
+
+def test_only_volcano_lets_a_waiting_gang_fill_the_root(system):
+    cluster = gangproof.load(file_of("volcano").with_name("full-root.json")).cluster
+    real = get_policy(f"{file_of(system)}:POLICY").run(cluster, program_options(system)).placement
+    assert real.admitted == (() if system == "volcano" else ("small",))
 
 
 def test_it_keeps_the_rules_at_their_boundaries(system):

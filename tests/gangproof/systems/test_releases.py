@@ -102,6 +102,27 @@ def subjects(cluster):
     return {(each.subject, each.gang) for each in gangproof.schedule(cluster).caveats if "release" in each.subject}
 
 
+def test_a_waiting_job_can_fill_the_root_of_an_old_release(load):
+    stuck = volcano_job("a-stuck", 3)
+    stuck["spec"]["tasks"][0]["template"]["spec"]["nodeSelector"] = {"pool": "none"}
+    objects = volcano_conf(HIERARCHY), stuck, volcano_job("b-fits", 2)
+    assert ("release blocks", "default/b-fits") in subjects(load("vc-scheduler:v1.14.1", *objects))
+    assert not subjects(load("vc-scheduler:v1.14.2", *objects))
+
+
+@pytest.mark.parametrize(("tag", "chosen"), [("v1.15.1", "even"), ("latest", "skewed")])
+def test_the_balance_score_is_that_of_the_release(tag, chosen, load):
+    def used(name, cpu, memory):
+        yield make("v1", "Node", name, status={"allocatable": {"cpu": 100, "memory": "100Gi", "pods": 9}})
+        containers = [{"resources": {"requests": {"cpu": cpu, "memory": memory}}}]
+        yield make("v1", "Pod", name, spec={"nodeName": name, "containers": containers}, status={"phase": "Running"})
+
+    conf = volcano_conf("actions: enqueue, allocate\ntiers:\n- plugins: [{name: predicates}, {name: nodeorder}]")
+    nodes = *used("even", 40, "40Gi"), *used("skewed", 10, "70Gi")
+    cluster = load(f"vc-scheduler:{tag}", conf, *nodes, volcano_job("job", 10))
+    assert [cell.node for cell in gangproof.schedule(cluster).placement.assignments] == [chosen]
+
+
 def test_other_gangs_and_other_policies_are_not_in_doubt(load):
     assert not subjects(load("vc-scheduler:v1.13.0", volcano_conf(HIERARCHY), volcano_job("fits", 1)))
     other = gangproof.schedule(load("vc-scheduler:v1.13.0", *borrowed()), "first-fit")

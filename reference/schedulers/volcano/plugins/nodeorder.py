@@ -42,7 +42,10 @@ class NodeOrder(Plugin):
         if weights["mostrequested"]:
             score += weights["mostrequested"] * scores.allocation_score(use, most=True)
         names = (VCORE, MEMORY, _GPU) if asked.amount(_GPU) else (VCORE, MEMORY)
-        balance = scores.balanced_allocation([(state.used(n), asked.amount(n), has.get(n, 0)) for n in names])
+        if self.session.configuration.scores_final_balance and any(map(asked.amount, names)):
+            balance = scores.evenness((state.used(n) + asked.amount(n), has.get(n, 0)) for n in names)
+        else:
+            balance = scores.balanced_allocation([(state.used(n), asked.amount(n), has.get(n, 0)) for n in names])
         return score + weights["balancedresource"] * balance
 
     def has_batch_order(self, task: Task, near: str) -> bool:
