@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import Application, Cluster, Constraints, Queue, Reason, ReasonCode, Resources, TaskGroup, total
-from reference.cluster.amounts import show
+from reference.cluster.amounts import resource_name, show
 from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.kinds import NodeKind
 from solver_placement.classes.movers import NO_QUEUE
@@ -25,7 +25,7 @@ def find_hopeless(
     cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
 ) -> dict[str, str]:
     """Return the reason for each gang that cannot be admitted. ``weightless`` allows gangs of weight 0."""
-    nodes = _NodeRoom(kinds)
+    nodes = _NodeRoom(kinds, cluster.system)
     usage = {
         q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
         for q in cluster.queues
@@ -37,8 +37,8 @@ def find_hopeless(
             found[app.name] = f"weight {app.weight}: admitting it is worth nothing"
         elif not app.composites:  # a composite may need only some of its children, so their sum proves nothing
             ask = total(accounts.charge(g.pod_resource) * g.min_member for g in app.task_groups if g.min_member)
-            over_limit = _larger_than_queue(ask, cluster.queues.path(app.queue), usage) or _over_account(app, accounts)
-            if over_limit:
+            over_limit = _larger_than_queue(ask, cluster.queues.path(app.queue), usage, cluster.system)
+            if over_limit := over_limit or _over_account(app, accounts):
                 found[app.name] = over_limit
             elif shortage := nodes.shortage(app):
                 found[app.name] = Reason(shortage, ReasonCode.NO_NODE_FITS)
@@ -48,7 +48,8 @@ def find_hopeless(
 class _NodeRoom:
     """The free resources of the nodes. Pods of one shape are counted once."""
 
-    def __init__(self, kinds: Sequence[NodeKind]) -> None:
+    def __init__(self, kinds: Sequence[NodeKind], system: str) -> None:
+        self._system = system
         self._kinds = kinds
         self._allowed = functools.cache(lambda constraints: [kind for kind in kinds if kind.node.admits(constraints)])
         self._rooms: dict[tuple[Constraints, Resources], int] = {}
@@ -65,11 +66,11 @@ class _NodeRoom:
             if key not in self._rooms:
                 self._rooms[key] = sum(_fit(group, kind) * len(kind.names) for kind in self._allowed(group.constraints))
             if (room := self._rooms[key]) == 0:
-                self._refusals[key] = self._refusals.get(key) or _why_no_node(group, self._kinds)
+                self._refusals[key] = self._refusals.get(key) or _why_no_node(group, self._kinds, self._system)
                 return f"no node admits task group {group.name}: {self._refusals[key]}"
             if room < group.min_member:
                 return f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
-        return _larger_than_cluster(app, self._free) if len(needed) > 1 else None
+        return _larger_than_cluster(app, self._free, self._system) if len(needed) > 1 else None
 
 
 def why_no_way(app: Application) -> str:
@@ -81,17 +82,19 @@ def why_no_way(app: Application) -> str:
     return Reason("the nodes have no room for enough of its groups and members", ReasonCode.NO_NODE_FITS)
 
 
-def _larger_than_cluster(app: Application, free: Counter[str]) -> str | None:
+def _larger_than_cluster(app: Application, free: Counter[str], system: str) -> str | None:
     """Report the first resource of which the gang needs more than all nodes have free."""
     short = (
-        f"{name} {show(name, need)} > {show(name, free[name])} free"
+        f"{resource_name(name, system)} {show(name, need)} > {show(name, free[name])} free"
         for name, need in app.placeholder_ask.items()
         if need > free[name]
     )
     return next((f"larger than the cluster: {each}" for each in short), None)
 
 
-def _larger_than_queue(ask: Resources, path: Sequence[Queue], usage: Mapping[str, Mapping[str, int]]) -> str | None:
+def _larger_than_queue(
+    ask: Resources, path: Sequence[Queue], usage: Mapping[str, Mapping[str, int]], system: str
+) -> str | None:
     """Report the first queue, from the root, whose remaining quota the gang exceeds."""
     for queue in path:
         for name, limit in queue.maximum.items():
@@ -99,7 +102,8 @@ def _larger_than_queue(ask: Resources, path: Sequence[Queue], usage: Mapping[str
             room, need = max(limit - running, 0), ask.amount(name)
             if need > room and need > 0:
                 held = f" (maximum {show(name, limit)}, running pods hold {show(name, running)})" if running else ""
-                text = f"larger than queue maximum {queue.name}: {name} {show(name, need)} > {show(name, room)}{held}"
+                excess = f"{resource_name(name, system)} {show(name, need)} > {show(name, room)}"
+                text = f"larger than queue maximum {queue.name}: {excess}{held}"
                 return Reason(text, ReasonCode.QUOTA, queue=queue.name, resource=name, needed=need, available=room)
     return None
 
@@ -126,12 +130,12 @@ def _fit(group: TaskGroup, kind: NodeKind) -> int:
     return min((free // asked for free, asked in amounts if free is not None), default=UNLIMITED)
 
 
-def _why_no_node(group: TaskGroup, kinds: Sequence[NodeKind]) -> str:
+def _why_no_node(group: TaskGroup, kinds: Sequence[NodeKind], system: str) -> str:
     """Count the reasons for which the nodes reject a pod that fits none of them."""
     why: Counter[str] = Counter()
     for kind in kinds:
         short = (
-            f"{r}: needs {show(r, asked)}, too little free"
+            f"{resource_name(r, system)}: needs {show(r, asked)}, too little free"
             for r, asked in group.pod_resource.items()
             if (free := kind.free.get(r, 0)) is not None and free < asked
         )

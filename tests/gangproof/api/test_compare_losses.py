@@ -1,5 +1,6 @@
 """What ``compare`` says about a loss: who causes it, which rule holds a gang back, and which setting helps."""
 
+import importlib
 import json
 from dataclasses import replace
 
@@ -66,13 +67,14 @@ def test_the_verdict_and_the_smallest_case_show_a_loss_without_a_gap():
 
 def test_an_input_too_large_for_any_calls_keeps_its_regret_witness_ties_and_fewest_nodes(monkeypatch):
     monkeypatch.setattr("solver_placement.comparison.allowance._PAIRS_PER_SECOND", 0)
-    cluster = cluster_of(101, gang("tune", 2, 1), gang("train", 100, 8))
+    monkeypatch.setattr(importlib.import_module("gangproof.api.compare"), "_MANY_NODES", 2)
+    cluster = cluster_of(4, gang("tune", 2, 1), gang("train", 3, 8))
     comparison = gp.compare(cluster, "volcano", time_limit=3600).comparison
     (row,) = comparison.policies
     assert ([regret.gang for regret in row.regrets.found], row.regrets.unexplained) == (["tune"], 0)
     assert row.ties.runs
-    assert (comparison.solution.status.value, comparison.solution.nodes_bound) == ("OPTIMAL", 101)
-    assert len(comparison.witness.cluster.nodes) < 101
+    assert (comparison.solution.status.value, comparison.solution.nodes_bound) == ("OPTIMAL", 4)
+    assert len(comparison.witness.cluster.nodes) == 2
 
 
 def test_the_idle_amounts_include_the_scarce_resource():
@@ -81,6 +83,11 @@ def test_the_idle_amounts_include_the_scarce_resource():
     hungry = replace(cluster.applications[0], task_groups=(gp.TaskGroup("w", 1, gp.Resources(memory=2**33)),))
     report = gp.compare(replace(cluster, nodes=(node,), applications=(hungry,)), lambda cluster: {}, witness=False)
     assert "16Gi of memory" in gap_text(report.comparison.policies[0])
+
+
+def test_a_cause_names_the_resource_as_the_system_does():
+    huge = gp.Application("huge", "root.a", (gp.TaskGroup("w", 1, gp.Resources(vcore=64000)),))
+    assert "cpu" in gp.compare(replace(cluster_of(1, huge), system="kubernetes")).unplaceable["huge"]
 
 
 def test_the_smallest_case_merges_equal_rows_and_shows_racks():

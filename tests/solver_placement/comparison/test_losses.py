@@ -131,7 +131,7 @@ def check(policy, given, seed):
     )
 
 
-@pytest.mark.parametrize("seeds", SAMPLES)
+@pytest.mark.parametrize("seeds", [pytest.param([*range(10), 34], marks=pytest.mark.extended), SAMPLES[1]])
 def test_the_answers_equal_brute_force(seeds):
     seen = Counter()
     for number, policy in enumerate(SHAPES):
