@@ -7,7 +7,7 @@ import pytest
 
 from model.language import Variation
 from tests.helpers.paths import ROOT
-from tests.helpers.specs import released
+from tests.helpers.specs import decisions, released
 from tests.helpers.specs.released import differences
 
 # Small scopes that together use every released choice. The rows of each sizes.csv are added to them.
@@ -68,36 +68,6 @@ SAMPLES = {
 SIZES = {"yunikorn edition=current": "yunikorn/current"}
 MAX_STATES = 50_000
 
-CURRENT = "yunikorn edition=current"
-ENDS_WITH_A_POD = [
-    "reals=2",
-    "reals=2 preemptions=1",
-    "reals=2 node_removals=1",
-    "restarts=1 recovery=lost",
-    "groups=2",
-]
-RESULTS = ["graph", "exit", "property *"]
-
-# Deliberate differences: a pattern for the scope, a pattern for the key of the difference, and the reason.
-CORRECTIONS = [
-    # yunikorn
-    *(
-        (f"{CURRENT} {scope}", "graph", "queues kept the pod of an application that had ended")
-        for scope in ENDS_WITH_A_POD
-    ),
-    (f"{CURRENT} reals=2 node_removals=1", "property user_usage_*", "a node's removal took that pod from its user"),
-    *((f"{CURRENT} app_removals=1", key, "a removal freed a pod that is parked elsewhere") for key in RESULTS),
-    *((f"{CURRENT} *max_apps=1 style=hard", key, "a failed gang freed its place in the parent") for key in RESULTS),
-    # ray
-    ("ray *split=true kuberay=true*", "graph", "a restarted node was taken for the one that a loop had seen draining"),
-    # volcano and predicate_cache
-    ("volcano *size=2 scale_ups=1*", "g*", "a job whose minMember had grown was given a task that it did not have"),
-    ("volcano *namespace_weight=2,1 quota_changes=1*", "g*", "the first session reset every weight to 1"),
-    # kubernetes
-    # the others
-    ("kueue *priority=1,1,0,0 strategy=*", "g*", "a preemptor could not give up after passing over a candidate"),
-]
-
 
 def rows_of_sizes(spec):
     folder = SIZES.get(spec, spec.replace("volcano_", "volcano/"))
@@ -111,7 +81,7 @@ def scopes(parameters_of):
     return [f"{spec} {parameters}".strip() for spec in SAMPLES for parameters in parameters_of(spec)]
 
 
-CORRECTIONS += [
+CORRECTIONS = decisions.CORRECTIONS + [
     (scope, "graph", "an event put a rejected group of the current edition into activeQ at once")
     for scope in (*scopes(SAMPLES.get), *scopes(rows_of_sizes))
     if scope.split()[0] == "kubernetes" and not any(word in scope for word in ("edition=", "pod_by_pod", "requests="))
@@ -126,7 +96,7 @@ def assert_unchanged(scope):
 
     found = [f"{key}  ->  {text}" for key, text in differences(scope).items() if not is_corrected(key)]
     assert not found, "\n".join(
-        [*found, "If this is deliberate, add it to CORRECTIONS in tests/specs/test_released.py"]
+        [*found, "If this is deliberate, add it to CORRECTIONS in tests/helpers/specs/decisions.py"]
     )
 
 

@@ -6,7 +6,7 @@ import functools
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from model.language import Machine
+from model.language import Machine, Variation
 from model.semantics import State
 from reference.schedulers.yunikorn import Core, Environment, Event, EventName
 from specs._support.loading import build_spec
@@ -14,6 +14,7 @@ from specs.yunikorn import Edition
 from specs.yunikorn.conformance.binding import Call, Follower, environment_for, subject_for
 from specs.yunikorn.conformance.replayer import FIXED, fingerprint
 from specs.yunikorn.conformance.snapshot import Snapshot
+from tests.helpers.specs.decisions import NOT_IN_THE_REFERENCE
 
 Parameters = tuple[tuple[str, object], ...]
 """Parameters of the spec, hashable: name and value, sorted by name."""
@@ -26,7 +27,13 @@ def parameters(**values: object) -> Parameters:
 @functools.lru_cache(maxsize=64)
 def machine_for(given: Parameters) -> Machine:
     """One machine per parameter set: building it costs as much as some hundred steps."""
-    return build_spec("yunikorn", {"edition": Edition.SEED, "strict_order": True, **dict(given)})
+    return implemented(build_spec("yunikorn", {"edition": Edition.SEED, "strict_order": True, **dict(given)}))
+
+
+def implemented(machine: Machine) -> Machine:
+    """Return ``machine`` without the new actions that the reference lacks."""
+    lacking = [action.name for action in machine.actions if action.name in NOT_IN_THE_REFERENCE]
+    return Variation(machine).remove(*lacking) if lacking else machine
 
 
 def new_core(machine: Machine) -> Core:

@@ -9,6 +9,7 @@ import pytest
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.options import Gate as CoreGate
 from reference.schedulers.yunikorn.state import TrackedApplication
+from specs._support.loading import build_spec
 from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
@@ -17,7 +18,8 @@ from specs.yunikorn import Edition
 from specs.yunikorn.conformance.replayer import CLOSED, Replayer
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
-from tests.helpers.specs.yunikorn_walk import Parameters, machine_for, parameters
+from tests.helpers.specs.decisions import NOT_IN_THE_REFERENCE
+from tests.helpers.specs.yunikorn_walk import Parameters, implemented, machine_for, parameters
 from tests.specs.yunikorn.test_faults import (
     completes_before_confirmations,
     confirmed_placeholder_stays,
@@ -41,6 +43,23 @@ SMALL = {"apps": 2, "size": (1, 2), "nodes": 1, "capacity": 2, "quota": 2}
 def replayed(given: Parameters, depth: int) -> Replayed:
     machine = machine_for(given)
     return replay(machine, Replayer(machine), depth)
+
+
+def test_each_action_is_in_the_reference_or_is_listed() -> None:
+    machine = build_spec("yunikorn", {})
+    replayer = Replayer(machine)
+    lacking = set()
+    for action in machine.actions:
+        arguments = tuple(machine.show(symbol.domain, 0) for symbol in action.symbols)
+        try:
+            replayer.perform(replayer.start(), (action.name, arguments), {}, {})
+        except (Divergence, KeyError):  # the core knows this step, but not as the first one
+            continue
+        except ValueError:
+            lacking.add(action.name)
+    assert lacking == set(NOT_IN_THE_REFERENCE), (
+        "Add a new action to specs/yunikorn/conformance, or to NOT_IN_THE_REFERENCE in tests/helpers/specs/decisions.py"
+    )
 
 
 @pytest.mark.parametrize("given", [ALONE, ONE_NODE], ids=["two nodes", "one node"])
@@ -114,12 +133,13 @@ DEEP = {"no_quota_for_real_pods": 16, "starts_over": 12}
 
 
 def of_the_seed() -> list[Mutant]:
-    return [m for m in mutants("yunikorn") if m.parameters["edition"] is Edition.SEED]
+    of_design = (m for m in mutants("yunikorn") if m.parameters["edition"] is Edition.SEED)
+    return [m for m in of_design if not any(edit.action in NOT_IN_THE_REFERENCE for edit in m.edits)]
 
 
 def faulty(mutant: Mutant, depth: int) -> Replayed:
     """The mutated spec, replayed by the core that the parameters describe."""
-    return replay(mutant.make(), Replayer(machine_for(tuple(sorted(mutant.parameters.items())))), depth)
+    return replay(implemented(mutant.make()), Replayer(machine_for(tuple(sorted(mutant.parameters.items())))), depth)
 
 
 @pytest.mark.extended
