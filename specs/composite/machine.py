@@ -103,6 +103,15 @@ def _scopes(m: Machine) -> None:
         changes=0,
     )
     m.scope(
+        "failed_binding",
+        "A binding fails while a spare pod keeps the root unschedulable.",
+        pods=(3, 2),
+        blocks=1,
+        slots=(2, 2),
+        busy=0,
+        changes=0,
+    )
+    m.scope(
         "nested",
         "Composites on two levels fail and are rolled back.",
         children=4,

@@ -280,7 +280,9 @@ def declare_decision(m: Machine, t: Tree, changes: int) -> None:
         enters = (t.queue == Queue.OUTSIDE) & ((after(t.queue) == Queue.ACTIVE) | backs_off)
         is_at_rest = ~m.any_enabled(but=[_action(m, "create_pod"), _action(m, "finish")])
         is_kept_out = (t.queue == Queue.OUTSIDE) & ~t.done & is_ready & is_at_rest
-        return implies(enters, after(is_ready)) & ~is_kept_out
+        returns = ((t.queue == Queue.OUTSIDE) | decided()) & among(after(t.queue), Queue.ACTIVE, Queue.BACKOFF)
+        returns_for_nothing = returns & ~after(has_pending_pod(t))
+        return implies(enters, after(is_ready)) & ~is_kept_out & ~returns_for_nothing
 
     with reachable_if(m, changes > 0):
 

@@ -9,7 +9,10 @@ import pytest
 import gangproof
 from gangproof.cli import run
 from model.difference.comparing import difference
-from model.mutants.generation import generate, generate_in_scopes
+from model.explore import Exploration
+from model.lowering.lower import lowering_like
+from model.mutants.generation import Mutant, generate, generate_in_scopes
+from model.mutants.judging import Judge
 from model.mutants.result import MutantFate
 from model.semantics import Semantics
 from model.verdict import Outcome
@@ -244,3 +247,26 @@ def test_a_mutant_is_the_same_after_python_has_specialized_the_code(tmp_path):
     pool = runpy.run_path(str(tmp_path / "pool.py"))["pool"]
     machines = [pool() for _ in range(12)]
     assert {len(by_scope) for by_scope in generate_in_scopes(machines)} == {len(machines)}
+
+
+@pytest.mark.extended
+def test_a_shared_lowering_gives_the_verdicts_of_a_new_one():
+    machine = gangproof.machine("predicate_cache", jobs=1)
+    shared = lowering_like(machine)
+
+    def summary(explored):
+        return explored.verdict.coverage.actions, [result.outcome for result in explored.verdict.properties]
+
+    for mutant in generate(machine)[::8]:
+        mutated = mutant.applied_to(machine)
+        assert summary(Exploration(mutated, lowering=shared)) == summary(Exploration(mutated)), mutant.mutation.name
+
+
+@pytest.mark.extended
+def test_a_property_that_a_variation_leaves_untested_catches_no_mutant():
+    new = gangproof.vary("ray", instances=2, jobs=2, kuberay=True, vanish=False, crash=False, retries=0)
+    new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
+    judge = Judge(new, threads=1)
+    assert "a_busy_cluster_shrinks" in judge.verdict.not_tested
+    no_change = Mutant(judge.mutants[0].mutation)
+    assert judge.fate_of(no_change).fate is MutantFate.UNCHANGED
