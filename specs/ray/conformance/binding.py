@@ -10,6 +10,7 @@ a divergence. Launches of one type are interchangeable: if Ray gives an instance
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from types import MappingProxyType
@@ -48,7 +49,13 @@ _OWNED: Final = frozenset(status.name for status in HAS_CLOUD_INSTANCE)
 
 def scope_of(machine: Machine) -> Scope:
     """Return a machine's scope. Raise ValueError for parameters that are not bound."""
-    given = machine.parameters
+    # A direct call or a user's variation lacks `parameters`, but knows the call of `ray` that it came from.
+    call = machine.origin
+    if call is None:
+        raise ValueError(f"the binding requires the spec ray or a variation of it, not {machine.name}")
+    bound = inspect.signature(call.func).bind(*call.args, **call.keywords)
+    bound.apply_defaults()
+    given = bound.arguments
     scope = Scope(**{**given, "edition": Edition(given["edition"]), "timers": Timers(given["timers"])})
     if scope.split or scope.late_launches:
         raise ValueError("the binding requires split=false and late_launches=0")

@@ -8,13 +8,14 @@ from typing import Any
 import pytest
 
 from gangproof.api.drivers.reference.ray import RayDriver
-from model.language import Machine
+from model.language import Machine, Variation
 from reference.schedulers.ray.edition import Edition as Release
 from reference.schedulers.ray.instance_manager import life_cycle, step, sync
 from reference.schedulers.ray.request import InstanceStatus
 from specs._support.loading import build_spec
 from specs._support.walking import Divergence
-from specs.ray import Edition, Timers
+from specs.ray import Edition, Timers, ray
+from specs.ray.conformance.binding import scope_of
 from specs.ray.conformance.following import Follower
 from specs.ray.life_cycle import published
 from tests.helpers.specs.driving import covered, fuzz
@@ -48,6 +49,13 @@ def started(name: str = "current") -> Follower:
     follower = Follower(machine_for(name))
     follower.loop()
     return follower
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("legacy", [False, True])
+def test_a_variation_of_a_direct_call_has_its_scope(legacy: bool) -> None:
+    scope = scope_of(Variation(ray(Edition.SEED, jobs=1, timers=Timers.OFF, legacy=legacy)))
+    assert (scope.current, scope.jobs, scope.timeouts) == (False, 1, False)
 
 
 def test_a_whole_life() -> None:

@@ -22,7 +22,7 @@ SCOPES: Final = {
     ),
     "ray": (
         "request_resources=2 min_workers=1 retries=0",
-        "max_workers=3 jobs=4 upscaling_speed=1 max_concurrent_launches=1 timers=free vanish=false crash=false",
+        "max_workers=3 jobs=4 upscaling_speed=1 max_concurrent_launches=1 timers=free vanish=false kuberay=true",
         "kuberay=true autoscaler_crashes=2 upscaling_speed=2 errors=true",
         "reconfigure=true drains=true errors=true",
         "types=2 max_nodes=3 jobs=4",
