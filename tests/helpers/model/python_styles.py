@@ -95,6 +95,7 @@ RARER_HELPER_USES = {
     "yielded helper": ("def every():\n    yield limit\nbound = next(every())()", "bound", REFUSED),
     "text": ("bound = int(f'{limit()}')", "bound", REFUSED),
     "eval": ("bound = eval('limit()')", "bound", REFUSED),
+    "computed text": ("def g():\n    return limit()\nbound = eval('G()'.lower())", "bound", REFUSED),
     "getattr": (
         "class Box:\n    def get(self):\n        return limit()\nbound = getattr(Box(), 'get')()",
         "bound",

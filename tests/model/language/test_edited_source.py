@@ -283,6 +283,11 @@ def test_a_constant_from_another_module(load, tmp_path, statement):
     assert small(load, "module", code, "held[j] < BOUND + limit()", RAISED, {}) == REFUSED
 
 
+def test_an_enum_that_names_the_elements_of_a_sort(load):
+    code = "Name = enum.StrEnum('Name', 'A B')\nm.rename(Job, Name)"
+    assert small(load, "function", code, "held[j] < 3", 'new.add_members("Name", "C")', {}) == REFUSED
+
+
 def test_code_that_is_too_long_to_read_is_refused(load, monkeypatch):
     monkeypatch.setattr("model.language.variations.outside.heap._MAX_WORK", 0)
     assert small(load, "module", LIMIT + "bound = limit()", "held[j] < bound", RAISED, {}) == REFUSED

@@ -20,6 +20,7 @@ CONTAINER_METHODS: Final = frozenset(("send", "__next__", "__enter__")).union(
 DECLARING: Final = (
     *("state", "replace_helper", "add_members", "add_guard", "replace_guard", "replace_write", "weaken"),
     *("action", "always", "sometimes", "possible", "terminal", "variable", "scalar"),
+    *("auxiliary", "initially", "eventually", "leads_to", "drop_guard", "drop_write", "excuse"),
 )
 """Attributes by which an unknown object is taken for a machine."""
 
@@ -182,10 +183,13 @@ class Library:
         return None
 
     def _evaluate(self, source: str | None) -> Things:
-        """The names in ``source`` escape. A computed text may name any helper or enum that it can see."""
+        """The names in ``source`` escape. A computed text may name whatever it can see of the spec's module."""
         around = {self._reader.run.names, self._reader.module()}
         if source is None:
-            return self._objects.escape(self._objects.any_attribute(around) & self._reader.targets)
+            modules = {target.value.__module__ for target in self._reader.targets}
+            visible = self._objects.any_attribute(around)
+            own = (thing for thing in visible if thing.exists and thing.role in (Role.FUNCTION, Role.CLASS))
+            return self._objects.escape({thing for thing in own if thing.value.__module__ in modules})
         return self._objects.escape(union(self._objects.attribute(around, name) for name in re.findall(r"\w+", source)))
 
     def _build_class(self, body: Thing, arguments: Arguments) -> Things:

@@ -33,6 +33,8 @@ _NOT_FOR_OPERATORS: Final = (
     *_CONSTRUCTORS,
     *("__getattr__", "__getattribute__", "__setattr__", "__call__", "__init_subclass__", "__annotate_func__"),
 )
+_LISTING: Final = ("sort", "rename", "extend")
+"""Methods that may list an argument, such as a StrEnum for the names of a sort."""
 _LABELS: Final = ("__name__", "__qualname__", "__module__", "__doc__")
 
 
@@ -79,6 +81,9 @@ class Objects:
                     arguments = Arguments(starred=inner | arguments.everything())
                     inner = {heap.existing(callee.value.func)} if callee.exists else heap.read(callee, "func")
                 return self.call(inner, arguments)
+            case Role.LANGUAGE if callee.value is _LISTING:
+                self.iterate(arguments.everything())
+                return {heap.language}
             case Role.LANGUAGE:  # which otherwise calls a function only as a body, or as a spec
                 return self.call(arguments.everything(), Arguments()) if callee.value is by_size else {heap.language}
             case Role.STATE:  # m.attached(Words)
@@ -160,6 +165,8 @@ class Objects:
             case Role.LANGUAGE:
                 if name in ("state", "attached"):
                     return {self._reader.state}
+                if name in _LISTING:
+                    return {heap.made(None, Role.LANGUAGE, _LISTING)}
                 domain = static_attribute(owner.value, name) if name == "domain" else None
                 return own or {heap.language if domain is None else heap.existing(domain)}
             case Role.NAMES:
@@ -169,7 +176,9 @@ class Objects:
             case Role.DATA | Role.CONTAINER if name not in CONTAINER_METHODS:
                 return {heap.data}
             case Role.FOREIGN | Role.METHOD if name in DECLARING:  # such as a copy of a machine
-                return {self._reader.state if name == "state" else heap.language}
+                return self._attribute(heap.language, name)
+            case Role.FOREIGN if owner is heap.unknown and name in ("extend", "step", "apply"):  # of a variation
+                return self._attribute(heap.language, name)
         # All attributes of a library's object lead back to that object, which keeps their number finite.
         return own or {heap.made(None, Role.METHOD, name, owner.owner if owner.role is Role.METHOD else owner)}
 

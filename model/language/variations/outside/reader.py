@@ -6,7 +6,7 @@ import builtins
 import inspect
 import sys
 from collections import ChainMap
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Iterable, Sequence
 from types import CodeType, FunctionType
 from typing import Final
 
@@ -157,7 +157,7 @@ class Reader:
 
     # ---- the operations
 
-    def _apply(self, operation: Operation, inputs: list[Things]) -> Things:
+    def _apply(self, operation: Operation, inputs: Sequence[Things]) -> Things:
         heap, objects, argument = self.heap, self.objects, operation.argument
         match operation.kind:
             case Kind.CONSTANT:
