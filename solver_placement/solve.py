@@ -48,6 +48,9 @@ FEW_NODE_VARIABLES = 200
 FEW_PAIRS = 2_000
 """Up to this many gangs times nodes, ``auto`` does without the search in domains, whose kernel takes time to load."""
 
+_FINISHING_SHARE = 0.4
+"""The last model and the placement cannot be interrupted. They take up to this part of the time of the set-up."""
+
 SUPPORTED_FEATURES = frozenset(
     {
         Feature.TOPOLOGY,
@@ -395,7 +398,10 @@ def _in_phases(
     effort: Effort,
 ) -> Answer:
     """Solve for any objectives. A large admission problem starts from a solution that ignores inter-pod rules."""
+    began = time.monotonic()
     phases = _lexicographic(offered, first, names, method, starts, effort)
+    finishing = _FINISHING_SHARE * min(time.monotonic() - began, effort.left())
+    effort = replace(effort, deadline=effort.deadline - finishing)
     if names[0] == "admission" and not phases.preliminary and not phases.exact and not phases.first_is_proven:
         plain, _ = reduce_to(as_resources(offered.cluster), frozenset(Feature) - NEIGHBOURS, "")
         part = replace(effort.until(0.4 * effort.left()), fewest_nodes=False)

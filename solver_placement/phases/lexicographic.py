@@ -44,10 +44,6 @@ WINDOW = 16
 MAX_IN_VAIN = 150
 """A phase ends after this many consecutive windows without improvement."""
 
-_FINISHING_SHARE = 0.15
-_MAX_FINISHING = 2.0
-"""The part of the time, and the most seconds, that are kept for a last window that is late and for the placement."""
-
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
 
 
@@ -123,7 +119,6 @@ class Lexicographic:
 
     def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:
         """Return the best placement found, and the value and bound of each phase."""
-        effort = replace(effort, deadline=effort.deadline - min(_FINISHING_SHARE * effort.left(), _MAX_FINISHING))
         self._all_at_once(effort)
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
