@@ -219,6 +219,7 @@ class Difference(Displayed):
         if outcome is Outcome.HOLDS:
             redefined = [each.name for each in self.properties if each.is_redefined]
             still = [each.name for each in self.properties if each.new and each.new.outcome is Outcome.VIOLATED]
+            untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
             words += [
                 "no property broke",
                 *(
@@ -226,6 +227,7 @@ class Difference(Displayed):
                     for what, names in (
                         ("healed", list(self.healed)),
                         ("still violated", still),
+                        ("no longer reached, so not tested", untested),
                         ("redefined", redefined),
                     )
                     if names

@@ -31,9 +31,11 @@ def test_the_premise_of_an_added_property_need_not_occur(spec):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("spec", ["ray", ray_design], ids=["by_name", "imported"])
-def test_an_added_goal_that_a_variation_misses_is_named_and_not_vacuous(spec):
+def test_an_added_goal_that_a_variation_misses_is_vacuous_only_if_selected(spec):
     goal = "a_busy_cluster_shrinks"
     new = gangproof.vary(spec, instances=2, jobs=2, kuberay=True)
     new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
-    verdict = gangproof.check(new, only=[goal])
+    verdict = gangproof.check(new)
     assert (verdict[goal].outcome, verdict.not_tested) == (Outcome.HOLDS, (goal,))
+    assert goal in gangproof.diff(new).reason
+    assert gangproof.check(new, only=[goal]).outcome is Outcome.VACUOUS
