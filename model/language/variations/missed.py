@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import sys
+import threading
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -55,7 +56,7 @@ def check_stretch(machine: Variation, targets: Targets, stretch: Stretch) -> Non
 def _check_runs(machine: Variation, runs: Iterable[Run]) -> None:
     for run in runs:
         for use in run.uses():
-            if not (use.is_escape and _is_bundled_change(machine, use.target)):
+            if not (use.escape and _is_bundled_change(machine, use.target)):
                 raise _refusal(use)
 
 
@@ -126,8 +127,8 @@ def _package(module: str | None) -> tuple[str, ...]:
 
 def _refusal(use: Use) -> SpecError:
     name = use.target.__name__
-    if use.is_escape:
-        problem = f"{use.at} may use {name} outside any action or property, where the change would miss it"
+    if use.escape:
+        problem = f"{use.escape} may use {name} outside any action or property, where the change would miss it"
         advice = f"move that expression into the bodies, or edit {name} in a copy of the spec"
     elif isinstance(use.target, type):
         problem = f"{use.at} lists the members of {name} outside any action or property, so it would miss the new ones"
@@ -149,8 +150,12 @@ class _Build(NamedTuple):
 def _built_again(machine: Variation) -> _Build:
     """Watch the spec's function run again. The result is empty if that function is unknown, or cannot run twice."""
     build = _Build(set(), set())
+    has_workers = False  # whose calls a tracer does not see
 
     def note(frame: FrameType, *_: object) -> Any:
+        nonlocal has_workers
+        is_pool = str(frame.f_globals.get("__name__")).startswith(("concurrent.", "multiprocessing."))
+        has_workers |= is_pool or frame.f_code is threading.Thread.start.__code__
         if OPEN.recording is not None or is_library(frame.f_globals.get("__name__")):
             return None
         build.codes.add(id(frame.f_code))
@@ -167,7 +172,7 @@ def _built_again(machine: Variation) -> _Build:
             return _Build(set(), set())
         finally:
             sys.settrace(tracer)
-    return build
+    return _Build(set(), set()) if has_workers else build
 
 
 def _is_excluded(use: Use, scope: CodeType, build: _Build) -> bool:

@@ -225,8 +225,6 @@ def small(load, place, code, guard, change, edits, size=""):
 @pytest.mark.parametrize("use", HELPER_USES)
 def test_a_helper_in_a_small_spec(load, use, place):
     code, value, expected = HELPER_USES[use]
-    if (use, place) == ("assertion", "no source"):
-        expected = REFUSED
     guard = f"held[j] < ({value})"
     if expected == REFUSED:
         guard += ", held[j] != limit()"  # a missed call is harder to notice beside one that is replaced

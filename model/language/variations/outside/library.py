@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 import functools
+import logging
 import re
 from collections import Counter, OrderedDict, deque
 from typing import TYPE_CHECKING, Final
@@ -26,12 +27,13 @@ DECLARING: Final = (
 
 _MODULES: Final = (
     *("abc", "builtins", "collections", "contextlib", "copy", "dataclasses"),
-    *("enum", "functools", "itertools", "types", "typing"),
+    *("enum", "functools", "itertools", "logging", "operator", "types", "typing"),
 )
 _INSPECTING: Final = (
     *("isinstance", "issubclass", "callable", "id", "hash", "print", "repr", "str", "format"),
     *("int", "bool", "float", "abs", "round", "divmod", "range"),
 )
+_LOGGING: Final = ("debug", "info", "warning", "error")
 _COUNTING: Final = ("len", "any", "all", "hasattr", "dir", "join", "index", "count")
 _COLLECTING: Final = (
     *("list", "tuple", "set", "frozenset", "deque", "sorted", "reversed", "chain", "mappingproxy"),
@@ -71,6 +73,17 @@ class Library:
             return self._reflect("setattr", arguments)
         if name == "setter" and owner.role is Role.WRAPPER:
             return self._function("property", arguments.after({owner}))
+        if name == "itemgetter" and owner.role is Role.DATA:
+            return self._objects.item(arguments.at(0), {owner})
+        if name == "attrgetter":
+            is_name = owner.role is Role.DATA and (owner.value or "").isidentifier()
+            return self._objects.attribute(arguments.at(0), owner.value) if is_name else None
+        if name in _LOGGING and isinstance(owner.value, logging.Logger):
+            return self._function("print", arguments)
+        if name in ("format", "format_map") and owner.role is Role.DATA:  # a field may read a property
+            fields = self._heap.nested(arguments.everything())
+            self._objects.any_attribute({thing for thing in fields if thing.role is Role.INSTANCE})
+            return self._function("format", arguments)
         if owner.role not in (Role.CONTAINER, Role.DATA) and owner.value is not dict:
             return None
         given = arguments.everything()
@@ -113,7 +126,7 @@ class Library:
         """Apply a function that stores, wraps or looks at its arguments."""
         reader, heap = self._reader, self._heap
         given = arguments.everything()
-        if name in _INSPECTING:
+        if name in _INSPECTING + _LOGGING:
             self._objects.inspect(given)
             return {heap.data}
         if name in ("dataclass", "lru_cache") and all(thing.role is Role.DATA for thing in arguments.unnamed()):
@@ -127,6 +140,16 @@ class Library:
                 return {reader.new(Role.CONTAINER, {reader.new(Role.CONTAINER, value="default")})}
             case "field" if "default" in arguments.keywords:
                 return given
+            case "attrgetter" | "itemgetter" if len(arguments.positional) == 1:
+                return {heap.made(None, Role.METHOD, name, key) for key in given}
+            case "getLogger":
+                return {heap.existing(logging.root)}
+            case "map" | "filter" if arguments.positional and not arguments.starred:
+                items = tuple(map(self._objects.iterate, arguments.positional[1:]))
+                results = self._objects.call(arguments.at(0), Arguments(items))
+                return {reader.new(Role.CONTAINER, results if name == "map" else union(items))}
+            case "asdict" | "astuple":
+                return {reader.new(Role.CONTAINER, self._objects.any_attribute(given))}
             case "cast":
                 return arguments.at(1)
             case "wraps":

@@ -17,6 +17,7 @@ from model.language.variations.outside.things import (
     CLASSES,
     ITEMS,
     RESULT,
+    UNKEYED,
     UNNAMED,
     Arguments,
     Role,
@@ -281,6 +282,14 @@ class Objects:
         results = self._run_special_methods(things)
         return self._heap.items(things | results) | results | self._run_special_methods(results)
 
+    def dictionary(self, keys: Sequence[Things], values: Sequence[Things]) -> Things:
+        """Make a dictionary. A value whose key is a known text also gets a place of its own."""
+        table = self._reader.new(Role.CONTAINER, union([*keys, *values]), dict)
+        for candidates, value in zip(keys, values, strict=True):
+            for key in candidates:
+                self._heap.add(table, key if key.role is Role.DATA and key.value is not None else UNKEYED, value)
+        return {table}
+
     def item(self, containers: Things, keys: Things) -> Things:
         """Read an item or a slice."""
         heap = self._heap
@@ -289,7 +298,9 @@ class Objects:
         for container in containers:
             if type(container.value) is dict and all(text is not None and text in container.value for text in texts):
                 found.update(heap.existing(container.value[text], container.global_names) for text in texts)
-                found |= heap.added(container, ITEMS)
+                found |= heap.added(container, UNKEYED)
+            elif container.role is Role.CONTAINER and container.value is dict and None not in texts:
+                found |= union(heap.added(container, key) for key in (*keys, UNKEYED))
             else:
                 found |= heap.items({container})
         generic = {kind for kind in containers - self._reader.targets if kind.role is Role.CLASS}

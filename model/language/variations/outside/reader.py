@@ -22,6 +22,7 @@ from model.language.variations.outside.runs import Run, Stretch, Use
 from model.language.variations.outside.things import (
     ITEMS,
     RESULT,
+    UNKEYED,
     Arguments,
     Role,
     Thing,
@@ -63,7 +64,8 @@ class Reader:
         except (TooMuchCode, RecursionError):  # so the code may do anything
             for run in found:
                 run.assigned.update(run.code.co_names)
-                run.own_uses += [Use(target.value, definition(run.code), is_escape=True) for target in self.targets]
+                at = definition(run.code)
+                run.own_uses += [Use(target.value, at, escape=at) for target in self.targets]
         return found
 
     def _begin(self, stretch: Stretch) -> Run:
@@ -100,7 +102,7 @@ class Reader:
     def note_uses(self, things: Things, *, is_escape: bool = False) -> None:
         """Record that it calls or lists ``things``."""
         for target in things & self.targets if self.run.includes(self._operation) else ():
-            use = Use(target.value, self._line(), is_escape)
+            use = Use(target.value, self._line(), self._line() if is_escape else None)
             if use not in self.run.own_uses:
                 self.run.own_uses.append(use)
 
@@ -108,6 +110,8 @@ class Reader:
         """Record that it stores ``values`` in ``things``."""
         for thing in things:
             self.heap.add(thing, key, values)
+            if key == ITEMS:
+                self.heap.add(thing, UNKEYED, values)
             if thing.is_module:
                 self.run.assigned.add(key)
             elif thing.role is not Role.LANGUAGE:
@@ -121,13 +125,14 @@ class Reader:
             if (scope := self._scopes[definition_of(code)]) is not None:
                 self._bind(scope, function, arguments)
             return scope
+        is_escape = self.heap.unknown in arguments.starred
         # One run for each line of call keeps the users of a shared function, such as a decorator, apart.
-        key = function, None if self.heap.unknown in arguments.starred else operation
+        key = function, None if is_escape else operation
         is_new = key not in self.runs
         run = self.runs.setdefault(key, Run(code, Thing(Role.NAMES, code, owner=function.owner)))
         self._bind(run, function, arguments)
         if caller.includes(operation):
-            caller.calls[self._line(), run] = None
+            caller.calls[self._line(), run] = is_escape
         if is_new:
             self.heap.outdated.add(run)
             self._update(run)
@@ -180,6 +185,11 @@ class Reader:
                 objects.store_item(container, keys[0] if len(keys) == 1 else {self.new(Role.CONTAINER)}, value)
             case Kind.DELETE:
                 self.change(inputs[0], ITEMS, objects.inspect(union(inputs)))
+            case Kind.PACK if operation.opname == "BUILD_MAP":
+                return objects.dictionary(inputs[::2], inputs[1::2])
+            case Kind.PACK if operation.opname == "BUILD_CONST_KEY_MAP":
+                (keys,) = operation.inputs[-1]
+                return objects.dictionary(list(map(self._constant, keys.argument)), inputs[:-1])
             case Kind.PACK:
                 return {self.new(Role.CONTAINER, union(inputs))}
             case Kind.APPEND:

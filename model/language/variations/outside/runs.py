@@ -9,10 +9,11 @@ from dataclasses import dataclass, field
 from types import CodeType, FunctionType
 from typing import Any, NamedTuple
 
-from model.language.errors import Location, is_diagnostic
+from model.language import bytecode
+from model.language.errors import Location, is_diagnostic, nodes_at
 from model.language.redirection import code_of
-from model.language.variations.outside.operations import Operation
-from model.language.variations.outside.things import Thing, captured_by
+from model.language.variations.outside.operations import Kind, Operation, operations
+from model.language.variations.outside.things import Role, Thing, captured_by
 
 
 class Stretch(NamedTuple):
@@ -39,8 +40,8 @@ class Use(NamedTuple):
 
     target: Callable[..., object]
     at: Location
-    is_escape: bool = False
-    """Whether the line only hands it to code that may do so."""
+    escape: Location | None = None
+    """If only unknown code may do so, the line that calls that code."""
 
 
 @dataclass(eq=False)
@@ -51,8 +52,8 @@ class Run:
     names: Thing
     offsets: range | None = None
     own_uses: list[Use] = field(default_factory=list)
-    calls: dict[tuple[Location, Run], None] = field(default_factory=dict)
-    """An ordered set."""
+    calls: dict[tuple[Location, Run], bool] = field(default_factory=dict)
+    """For each line and callee, whether unknown code stands between them."""
     changed: set[Thing] = field(default_factory=set)
     assigned: set[str] = field(default_factory=set)
     """The global names that it assigns."""
@@ -85,10 +86,34 @@ class Run:
     def uses(self) -> Iterator[Use]:
         """Yield its uses and those of its callees, unless they only serve a message or an assertion."""
         found = [self]
+        escapes: dict[Run, Location | None] = {self: None}
         for run in found:  # which grows
-            uses = sorted(run.own_uses, key=lambda use: (use.is_escape, use.at.line, use.target.__name__))
-            yield from (use for use in uses if not is_diagnostic(use.at, ast.Assert))
-            for at, callee in run.calls:
+            for use in sorted(run.own_uses, key=lambda use: (bool(use.escape), use.at.line, use.target.__name__)):
+                if not _only_checks(run.code, use.at):
+                    yield use._replace(escape=escapes[run] or use.escape)
+            for (at, callee), is_escape in run.calls.items():
                 if callee not in found and any(below.own_uses for below in callee.with_callees()):
-                    if not is_diagnostic(at, ast.Assert):  # which parses the file
+                    if callee._has_side_effects() or not _only_checks(run.code, at):  # which parses the file
                         found.append(callee)
+                        escapes[callee] = escapes[run] or (at if is_escape else None)
+
+    def _has_side_effects(self) -> bool:
+        runs = self.with_callees()
+        changed = {thing for run in runs for thing in run.changed} - {run.names for run in runs}
+        return any(run.assigned for run in runs) or any(thing.exists or thing.role is Role.NAMES for thing in changed)
+
+
+def _only_checks(code: CodeType, at: Location) -> bool:
+    """Return whether the line can only print a message, or end the spec with an error."""
+    nodes = nodes_at(at)
+    if not nodes:  # there is no source
+        line = [operation for operation in operations(code) if operation.line == at.line]
+        raises = any(operation.opname == "RAISE_VARARGS" for operation in line)
+        is_covered = any(bytecode.handler(code, bytecode.at(code, operation.end)[1]) is not None for operation in line)
+        return raises and not is_covered and all(operation.kind is not Kind.STORE for operation in line)
+    if any(isinstance(node, ast.NamedExpr) for node in nodes):
+        return False
+    if any(isinstance(node, ast.Try | ast.With) for node in nodes):  # the spec may go on after the error
+        return is_diagnostic(at)
+    conditions = (node for node in nodes if isinstance(node, ast.If) and not node.orelse)
+    return any(isinstance(node.body[0], ast.Raise) for node in conditions) or is_diagnostic(at, ast.Assert)

@@ -17,6 +17,8 @@ from model.language.redirection import code_of
 
 ITEMS: Final = "<items>"
 """The place for the contents of a container or wrapper, and for the defaults of a function."""
+UNKEYED: Final = "<unkeyed>"
+"""The place for those items of a dictionary whose keys are not known."""
 CLASSES: Final = "<classes>"
 """The place for the class of an instance, and for the bases of a class."""
 UNNAMED: Final = "<unnamed>"
