@@ -47,6 +47,18 @@ def illustrated(machine: Machine, trace: Trace, violated: str = "") -> Trace:
     return replace(trace, illustration=Illustration(tuple(scenes), violated, read=frozenset(read & listed)))
 
 
+def scene_of(machine: Machine, state: NamedState) -> Scene | None:
+    """Return one state as a cluster, or None if the spec has no picture that works."""
+    if machine.picture_function is None:
+        return None
+    scene = Scene()
+    try:
+        machine.picture_function(_Values(_fixed_values(machine) | _variables(state), set()), scene)
+    except Exception:  # noqa: BLE001 - the user's code may raise anything
+        return None
+    return scene
+
+
 def _read_by(machine: Machine, name: str) -> set[str]:
     """The variables that a property names. Those in the guards that ``enabled`` stands for would be too many."""
     claims = (claim for claim in machine.properties if claim.name == name)

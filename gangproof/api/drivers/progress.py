@@ -13,7 +13,6 @@ A driver need not end its workloads, so a way does not count if the first step t
 
 from __future__ import annotations
 
-import functools
 import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator
@@ -22,7 +21,7 @@ from random import Random
 from typing import Final, NamedTuple
 
 from gangproof.api.drivers.counts import Counts
-from gangproof.api.drivers.endings import may_end_workload
+from gangproof.api.drivers.endings import ends_workload
 from gangproof.api.drivers.goals import Goals, Watch
 from gangproof.api.drivers.runs import Rest, Run
 from gangproof.api.drivers.vocabulary import Vocabulary
@@ -123,40 +122,23 @@ class Progress:
         for ways in (self._blocked_ways(essential, taken), stuck):
             # A walk may take detours, so blame the way with the fewest actions that no run took.
             for way in sorted(ways, key=lambda way: len(set(way.actions) - taken)):
-                if action := self._omitted(way, taken):
+                if action := self._omitted(way, taken, has_achieved=has_achieved):
                     return Shortfall(way.goal, action)
         return None
 
-    def _omitted(self, way: _Way, taken: set[str]) -> str | None:
+    def _omitted(self, way: _Way, taken: set[str], *, has_achieved: bool) -> str | None:
         """Return the scheduler's action that the way lacks, or None if it waits for the environment."""
         untaken = [action for action in dict.fromkeys(way.actions) if action not in taken]
-        # The test needs an action that alone would keep a promise, unless that spans the whole life of a workload.
-        is_promised = len(untaken) == 1 and way.goal in self._goals.promised
+        # A wrong guess must not excuse a promise, or a test that has achieved nothing.
+        may_guess = has_achieved and way.goal not in self._goals.promised
         ends = set()
-        if not is_promised or way.goal in self._promised_on_arrival:
-            for action in self._own.intersection(untaken):
-                position = way.actions.index(action)
-                source, target = way.states[position : position + 2]
-                if may_end_workload(self._words, source, target, taken, is_promised=is_promised):
-                    ends.add(action)
+        for action in self._own.intersection(untaken):
+            position = way.actions.index(action)
+            if ends_workload(self._words.tracker, way.states[position], way.states[position + 1], may_guess=may_guess):
+                ends.add(action)
         if untaken and untaken[0] in ends:
             return None
         return next((action for action in (*untaken, *way.actions) if action in self._own - ends), None)
-
-    @functools.cached_property
-    def _promised_on_arrival(self) -> set[str]:
-        """The promises that the arrival of workloads triggers."""
-        start = least_state(self._words.tracker.initial)
-        # A driver may send an arrival as an event of its own, so take whatever the spec can begin with.
-        arrivals = tuple(sorted({self._actions[instance] for instance in self._words.tracker.targets(start)}))
-        random = Random(0)
-        triggered: set[str] = set()
-        for _ in range(_STARTS):
-            ranks = {action: random.random() for action in arrivals}
-            steps = itertools.islice(self._walk(start, self._words.instances(arrivals), ranks), _STEPS // _STARTS)
-            for state in (start, *(target for _, target in steps)):
-                triggered.update(goal for goal in self._goals.promised if self._goals.cases(goal, state).triggered)
-        return triggered
 
     def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
         """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""

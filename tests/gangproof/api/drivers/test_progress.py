@@ -135,61 +135,77 @@ def test_a_promised_step_is_required_and_an_optional_one_is_not(steps, missed):
     assert (result.outcome, result.missed_action) == ("vacuous" if missed else "passed", missed)
 
 
-def slots(names: str, trigger: Stage | None) -> Machine:
-    """``names`` are those of the step that gives a job a slot, and of the step that frees it."""
-    m = Machine("slots")
-    m.sort(Job, 2)
+def reservations(start: str, end: str, goals: list[Stage], has_picture: bool) -> Machine:
+    """Both the step named ``start`` and the one named ``end`` lower a number."""
+    m = Machine("reservations")
+    m.sort(Job, 1)
     stage = m.variable("stage", Job, Stage, init=Stage.NEW)
-    free = m.scalar("free", range(3), init=2)
+    held = m.variable("held", Job, range(3), init=0)
 
-    def declare(name, old, new, freed):
+    def declare(name, old, new, slots):
         def move(j: Job):
             require(stage[j] == old)
             stage[j] = new
-            free.next += freed
+            held[j] = slots
 
         move.__name__ = name
         m.action(move)
 
-    start, end = names.split()
+    def expect(goal):
+        def reached():
+            return any_(stage[j] == goal for j in Job)
+
+        reached.__name__ = f"a_job_is_{goal.name.lower()}"
+        m.sometimes(reached)
+
+    def draw(s, cluster):
+        cluster.gang("job1")
+        cluster.pods("job1", running=s.stage["job1"] == "RUNNING")
+
     declare("submit", Stage.NEW, Stage.QUEUED, 0)
-    declare(start, Stage.QUEUED, Stage.RUNNING, -1)
-    declare(end, Stage.RUNNING, Stage.DONE, 1)
-
-    @m.sometimes
-    def a_job_is_done():
-        return any_(stage[j] == Stage.DONE for j in Job)
-
-    if trigger:
-
-        @m.leads_to(fairness=[m.progress()])
-        def jobs_end(j: Job):
-            return stage[j] == trigger, stage[j] == Stage.DONE
-
+    declare("reserve", Stage.QUEUED, Stage.ADMITTED, 2)
+    declare(start, Stage.ADMITTED, Stage.RUNNING, 1)
+    if end:
+        declare(end, Stage.RUNNING, Stage.DONE, 0)
+    for goal in goals:
+        expect(goal)
+    if has_picture:
+        m.picture(draw)
     return m
 
 
+class Submitting:
+    inputs = ("submit",)
+    events = (("cycle",),)
+
+    def __init__(self, steps):
+        self.steps = steps
+
+    def perform(self, _, job=None):
+        return [(step, job) for step in self.steps if job]
+
+
 @pytest.mark.extended
-@pytest.mark.parametrize(("start", "end"), [("bind", "finish"), ("finish_binding", "leave")])
-def test_the_end_of_a_workload_is_known_by_its_effect(start, end):
-    class Submitting:
-        inputs = ("submit",)
+@pytest.mark.parametrize("has_picture", [False, True])
+@pytest.mark.parametrize(("start", "end"), [("start", ""), ("start", "finish"), ("finish_binding", "leave")])
+def test_a_start_is_not_taken_for_the_end_of_a_workload(start, end, has_picture):
+    spec = reservations(start, end, [Stage.RUNNING], has_picture)
+    assert gangproof.fuzz_driver(spec, Submitting, options={"steps": ["reserve"]}, inputs=300).missed_action == start
 
-        def __init__(self, starts):
-            self.starts = starts
 
-        def perform(self, _, job):
-            return [(start, job)] if self.starts else [{"free": 2}]
-
-    def missed(*, starts, trigger=None):
-        spec = slots(f"{start} {end}", trigger)
-        return gangproof.fuzz_driver(spec, Submitting, options={"starts": starts}, inputs=40).missed_action
-
-    assert missed(starts=True) == ""
-    assert missed(starts=False) == start
-    assert missed(starts=True, trigger=Stage.QUEUED) == ""
-    assert missed(starts=False, trigger=Stage.QUEUED) == start
-    assert missed(starts=True, trigger=Stage.RUNNING) == end
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("end", "goals", "has_picture", "missed"),
+    [
+        ("leave", [Stage.DONE], True, ""),
+        ("leave", [Stage.RUNNING, Stage.DONE], False, ""),
+        ("finish", [Stage.DONE], False, "finish"),
+    ],
+)
+def test_the_end_of_a_workload_is_excused_only_with_evidence(end, goals, has_picture, missed):
+    spec = reservations("start", end, goals, has_picture)
+    result = gangproof.fuzz_driver(spec, Submitting, options={"steps": ["reserve", "start"]}, inputs=300)
+    assert (result.outcome, result.missed_action) == ("vacuous" if missed else "passed", missed)
 
 
 @pytest.mark.extended
