@@ -29,8 +29,8 @@ def whole_request(app: Application, system: str = "") -> str:
     if app.min_resources and any(amount != implied.amount(name) for name, amount in app.min_resources.items()):
         parts.append(f"minResources {show_resources(app.min_resources, system)}")
     parts += topology_text(app.topology)
-    for part in (*app.task_groups, *app.composites):
-        parts += (f"{part.name} {text}" for text in topology_text(part.topology))
+    parts += (f"{group.name} {text}" for group in app.task_groups for text in topology_text(group.topology))
+    parts += (f"{composite.name} {text}" for composite in app.composites for text in topology_text(composite.topology))
     if app.priority:
         parts.append(f"priority {app.priority}")
     return "; ".join(parts)

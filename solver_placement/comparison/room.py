@@ -44,6 +44,7 @@ class Room:
         self._left_after = functools.cache(self._count_slots)
         self._left_at = functools.cache(self._count_slots_at)
         self._quotas = functools.cache(self._charge_quotas)
+        self._quotas_at = functools.cache(self._charge_other_pods)
 
     def has_nodes(self, gang: str, turn: Turn) -> bool:
         """Return False if the nodes lack the room, however the earlier gangs are packed."""
@@ -55,7 +56,7 @@ class Room:
         app = self._repacking.gangs[gang]
         if app.composites or self._repacking.cluster.settings.kueue:  # the tree only approximates Kueue's quota
             return None
-        return self._quotas(keeps_shares)[turn.started].why_not(app)
+        return self._quotas_at(keeps_shares, turn).why_not(app)
 
     def may_fit(self, gang: str, turn: Turn, *, keeps_shares: bool = True) -> bool:
         """Return False if the nodes or the quotas rule the gang out."""
@@ -117,6 +118,17 @@ class Room:
             quotas.count(gang)
             usages.append(quotas)
         return usages
+
+    def _charge_other_pods(self, keeps_shares: bool, turn: Turn) -> Quotas:
+        """Add the pods of gangs that have not started, and the victims that still run."""
+        quotas = self._quotas(keeps_shares)[turn.started].copy()
+        for cell in turn.held_pods:
+            for group, count in self._pods([cell]):
+                quotas.charge(self._repacking.gangs[cell.application].queue, group.pod_resource * count)
+        for pod in map(self._bound.__getitem__, turn.victims):
+            if not pod.is_terminating:
+                quotas.charge(pod.queue, pod.resources)
+        return quotas
 
 
 def _minimum(gang: Application) -> Pods:

@@ -122,7 +122,10 @@ class Lexicographic:
         self._all_at_once(effort)
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
-            self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
+            shares = self._time[phase:]
+            if effort.tie_break_limit is not None and len(shares) > 1 and self.goals[-1].name == "nodes":
+                shares.pop()  # the tie-break gets only what the others leave
+            self._improve(effort.until(effort.left() * shares[0] / sum(shares)))
         first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
         weighty = all(app.weight for app in self.question.cluster.applications)
         placement = self.question.invert(self.best, left_out(first and weighty))
