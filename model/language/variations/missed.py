@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 import sys
 import threading
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from model.language import bytecode
 from model.language.amendments import unamended
 from model.language.environments import Environment, is_library, spec_frames
 from model.language.errors import Location, SpecError, line_of, where
@@ -37,7 +38,7 @@ def check_earlier_code(
         if is_library(Stretch(code, values).globals.get("__name__")):
             continue
         # What the variation has computed since its last change, as in ``before = s.limit()``, is meant to be old.
-        offsets = range(last_changes.get(key, running[key])) if key in running else None
+        offsets = _up_to_change(code, last_changes.get(key, running[key]), running[key]) if key in running else None
         stretches.append(Stretch(code, values, offsets))
     build = functools.cache(lambda: _built_again(machine))  # slow, and rarely needed
     for run in Reader(machine, targets).read(stretches):
@@ -45,6 +46,33 @@ def check_earlier_code(
             if run.may_skip_calls() or not _is_excluded(use, run.code, build()):
                 raise _refusal(use)
     check_environments(machine, targets, environments, stretches)
+    for target in targets:
+        _check_constants_without_source(target, environments, stretches)
+
+
+def _up_to_change(code: CodeType, change: int, now: int) -> range:
+    """Return the offsets that may have run before the one at ``change``. In a finished loop, later ones have too."""
+    steps = bytecode.instructions(code)
+    jumps = [(steps[step.target].offset, step.offset) for step in steps if step.target is not None]
+    loop_ends = [source for destination, source in jumps if destination <= change < source < now]
+    return range(max(loop_ends, default=change))
+
+
+def _check_constants_without_source(
+    target: Callable[..., object], environments: Sequence[Environment], scopes: Sequence[Stretch]
+) -> None:
+    """Python's plain prompt keeps no finished statement, so any constant that follows ``target`` may come from it."""
+    name = target.__qualname__.partition(".")[0]
+    if "<locals>" in target.__qualname__ or any(modules.defines(scope.code, name) for scope in scopes):
+        return
+    functions = (Stretch.of(function) for environment in environments for function in environment.functions())
+    for reader in (*scopes, *functions):
+        is_same_module = reader.globals.get("__name__") == target.__module__
+        if not is_same_module or modules.statements_of(reader.globals, reader.code):
+            continue
+        for constant in modules.constants_after(name, reader):
+            problem = f"{constant} was assigned by a statement without source, which may have used {target.__name__}"
+            raise SpecError(f"{problem}; put the spec in a file or a notebook", where())
 
 
 def check_stretch(machine: Variation, targets: Targets, stretch: Stretch) -> None:

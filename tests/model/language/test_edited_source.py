@@ -495,3 +495,33 @@ def test_the_bundled_variations_cause_no_refusal(name, helper):
     new.sized_by = None  # so that reading the code decides alone
     node = parsed(name)[2]["design", helper]
     assert digest(twisting(None, "design", node)(new)) != digest(new)
+
+
+# ---- code that is easy to overlook
+
+
+def test_a_call_at_the_end_of_a_loop_reaches_the_next_change(load):
+    change = """bound = 1
+    for name in ("first", "second"):
+        new.scalar(name, range(9), init=bound)
+        bound = s.step()
+    new.replace_helper("step", lambda: 2)"""
+    module = load(SPEC.format(top="", inside="", guard="held[j] < 3", size="", change=change))
+    with pytest.raises(SpecError, match="calls step outside"):
+        module.change(module.spec())
+
+
+@pytest.mark.parametrize(
+    ("top", "guard", "expected"),
+    [
+        (LIMIT + "bound = limit()", "held[j] < bound", REFUSED),
+        ("bound = 1\n" + LIMIT, "held[j] < limit(bound)", AGREES),
+        (LIMIT + "unused = limit()", "held[j] < limit()", AGREES),
+    ],
+)
+def test_a_constant_that_was_typed_at_the_prompt(load, top, guard, expected):
+    change = 'new.replace_helper("limit", lambda extra=0: 4 + extra)'
+    text = SPEC.format(top=top, inside="", guard=f"{guard}, held[j] <= limit()", size="", change=change)
+    module = load(text, "<stdin>")
+    edited = load(text.replace("3 + extra", "4 + extra"), "<stdin>")
+    assert outcome(module.spec(), [module.change], edited.spec()) == expected

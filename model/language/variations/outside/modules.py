@@ -6,6 +6,7 @@ import ast
 import contextlib
 import copy
 import functools
+import itertools
 import linecache
 import sys
 import warnings
@@ -105,6 +106,23 @@ def contributing(runs: Sequence[tuple[Statement, Run]], module: Mapping[str, Any
 def _names_read(code: CodeType) -> set[str]:
     nested = (names_in(constant) for constant in code.co_consts if isinstance(constant, CodeType))
     return {step.argument for step in operations(code) if step.opname in ("LOAD_NAME", "LOAD_GLOBAL")}.union(*nested)
+
+
+def defines(code: CodeType, name: str) -> bool:
+    """Return whether ``code`` has the definition of the function or class ``name``."""
+    return any(isinstance(constant, CodeType) and constant.co_qualname == name for constant in code.co_consts)
+
+
+def constants_after(name: str, reader: Stretch) -> list[str]:
+    """Return the global data that ``reader`` mentions, and that were first assigned after ``name``."""
+    mentioned = names_mentioned(reader)
+    later = itertools.dropwhile(lambda other: other != name, reader.globals)
+    return [other for other in later if other in mentioned and _is_data(reader.globals[other])]
+
+
+def _is_data(value: object) -> bool:
+    is_part_of_a_spec = type(value).__module__.startswith("model.language")
+    return not (callable(value) or isinstance(value, ModuleType) or is_part_of_a_spec)
 
 
 def imported(statement: Statement, module: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
