@@ -188,8 +188,8 @@ class Reader:
             case Kind.PACK if operation.opname == "BUILD_MAP":
                 return objects.dictionary(inputs[::2], inputs[1::2])
             case Kind.PACK if operation.opname == "BUILD_CONST_KEY_MAP":
-                (keys,) = operation.inputs[-1]
-                return objects.dictionary(list(map(self._constant, keys.argument)), inputs[:-1])
+                (loads_keys,) = operation.inputs[-1]
+                return objects.dictionary(list(map(self._constant, loads_keys.argument)), inputs[:-1])
             case Kind.PACK:
                 return {self.new(Role.CONTAINER, union(inputs))}
             case Kind.APPEND:
