@@ -95,6 +95,7 @@ def test_a_variation_takes_the_steps_of_equivalent_parameters(spec, base, guards
     assert steps(new) == steps(load(spec, equivalent))
 
 
+@pytest.mark.extended
 def test_a_variation_reaches_an_action_that_its_base_does_not():
     new = gangproof.vary("yunikorn", nodes=3, capacity=1, size=2, quota=2, gate="none")
     s = new.state

@@ -27,6 +27,7 @@ def states(m):
     return gangproof.check(m).coverage.distinct_states
 
 
+@pytest.mark.extended
 def test_a_variable_of_a_variation():
     base = gangproof.machine("yunikorn", **CURRENT)
     before = digest(base)
@@ -34,6 +35,7 @@ def test_a_variable_of_a_variation():
     assert digest(base) == before
 
 
+@pytest.mark.extended
 @both_ways
 def test_only_a_recent_variable_gives_way(build):
     m = build("yunikorn", **CURRENT)
@@ -55,6 +57,7 @@ def test_a_python_name_in_an_action():
     assert m.warnings == ()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("spec", "name"), [("yunikorn", "reject_oversized"), ("ray", "adopt"), ("ray", "cancel_queued")]
 )

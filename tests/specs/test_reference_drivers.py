@@ -141,6 +141,7 @@ DRIVERS = {
 }
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("spec", DRIVERS)
 @pytest.mark.parametrize("examples", [5, pytest.param(150, marks=pytest.mark.slow)])
 def test_the_reference_follows_its_spec(spec, examples):
@@ -168,6 +169,7 @@ def test_unequal_sizes_tell_the_two_readings_of_y9_apart():
     covered(machine(size=size), YuniKornDriver, 300)
 
 
+@pytest.mark.extended
 def test_a_kueue_queue_of_weight_zero_that_does_not_borrow_has_no_share():
     workloads = {"queue": (2, 2, 1, 0, 0), "size": (1, 2, 1, 3, 1), "priority": (1, 0, 0, 0, 0)}
     machine = gangproof.machine("kueue", nominal=(2, 4, 0), weight=(0, 1, 3), strategy="final", **workloads)

@@ -155,6 +155,7 @@ def test_a_helper_of_the_second_release_keeps_its_meaning(scope):
         assert values_in_random_states(live, call) == expected, number
 
 
+@pytest.mark.extended
 def test_a_restored_helper_does_not_hide_a_users_variable():
     new = Variation(load_spec("kubernetes"))
     own = new.scalar("evicted", bool, init=False)

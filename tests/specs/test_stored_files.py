@@ -78,6 +78,7 @@ def test_the_earlier_spec_can_be_asked_for():
     assert (result.coverage.distinct_states, is_told(result)) == (18_542, False)
 
 
+@pytest.mark.extended
 def test_the_explorer_resumes_a_checkpoint():
     result = explore(gangproof.machine("yunikorn", **UNEQUAL), resume=Path("yunikorn.checkpoint"))
     assert (result.coverage.distinct_states, is_told(result)) == (18_542, True)
@@ -85,11 +86,13 @@ def test_the_explorer_resumes_a_checkpoint():
         explore(gangproof.machine("yunikorn", **UNEQUAL, legacy=False), resume=Path("yunikorn.checkpoint"))
 
 
+@pytest.mark.extended
 def test_a_machine_that_was_built_without_the_loader():
     gangproof.check(yunikorn(**UNEQUAL, legacy=True), checkpoint="own", max_states=100)
     assert explore(yunikorn(**UNEQUAL), resume=Path("own")).coverage.distinct_states == 18_542
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("check", [explore, gangproof.check])
 def test_a_variation_that_a_spec_function_has_built(check):
     def no_gate():
@@ -106,6 +109,7 @@ def test_a_checkpoint_of_a_variation():
     assert "legacy=true" in output
 
 
+@pytest.mark.extended
 def test_a_checkpoint_does_not_undo_a_change():
     changed = gangproof.vary("yunikorn", **UNEQUAL).drop_guard("allocate_placeholder", "may_start")
     changed.name = "yunikorn"
@@ -139,6 +143,7 @@ def test_an_old_point_of_a_sweep_is_kept_and_a_new_one_is_about_todays_spec():
     assert Path("ray.jsonl").read_bytes().startswith((DATA / "ray.jsonl").read_bytes())
 
 
+@pytest.mark.extended
 def test_traces():
     same = gangproof.replay("yunikorn", "yunikorn.itf.json", apps=3, size=(1, 2, 1), quota=2, nodes=1)
     assert (same.problem, is_told(same)) == (None, False)
@@ -161,6 +166,7 @@ def test_a_variation_that_was_built_outside_a_function(build, states):
         gangproof.check(build(limit=2), resume=file)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("build", VARIATIONS[:4])
 def test_such_a_variation_is_also_built_on_the_first_release(build):
     """That release had other machines, so this needs no change of today's specs to be a test."""

@@ -66,6 +66,7 @@ def test_a_policy_gets_no_rule_that_it_does_not_declare(cluster):
     assert not features(cluster) & RULES
 
 
+@pytest.mark.extended
 def test_the_printed_command_reproduces_the_saved_failure(capsys):
     Path("failure.json").write_text("mine")
     assert run(["fuzz", "--policy", f"{SCHEDULERS}:leaf_only"]) == 1
@@ -110,6 +111,7 @@ def test_the_worst_gap_has_a_witness(capsys):
     assert 0 < gap["mean"] <= gap["worst"]
 
 
+@pytest.mark.extended
 def test_all_small_clusters_find_a_forgotten_parent():
     result = gangproof.fuzz(f"{SCHEDULERS}:leaf_only", exhaustive=True)
     assert result.failure.kind == "queue maximum"

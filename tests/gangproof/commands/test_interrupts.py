@@ -258,6 +258,7 @@ def test_a_budget_leaves_a_checkpoint_where_one_is_asked_for(
         assert again[key] == whole[key]
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 def test_a_signal_leaves_no_process_behind(tmp_path: Path) -> None:
     """The workers of `gangproof mutants` end when it is killed."""

@@ -54,6 +54,7 @@ def has_ended(file):
         return True
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(sys.platform == "darwin", reason="each copy imports the file again")
 def test_fuzz_imports_once_and_gives_each_trial_its_own_state(monkeypatch):
     monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")

@@ -74,6 +74,7 @@ def test_an_edited_action_must_fire_also_with_only():
     assert (verdict.outcome, verdict.never_fired) == (Outcome.VACUOUS, ("finish",))
 
 
+@pytest.mark.extended
 def test_only_reports_a_violation_that_it_leaves_out(capsys):
     arguments = ["yunikorn", "queues=two_leaves", "--only", "node_capacity"]
     status, found, _ = answer(capsys, "check", *arguments)

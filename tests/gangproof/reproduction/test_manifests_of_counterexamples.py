@@ -167,6 +167,7 @@ def test_a_spec_without_a_mapping_is_refused(tmp_path):
     assert not any(tmp_path.iterdir())
 
 
+@pytest.mark.extended
 def test_a_property_that_pods_show_is_preferred(tmp_path):
     found = manifests(POD_BY_POD, tmp_path / "a")
     assert (found.property, found.status) == ("deadlock_free", "reproduced")

@@ -181,6 +181,7 @@ def busy(system, nodes, jobs, size):
     return [*(host(f"n{i}", 2) for i in range(nodes)), *running, *GANGS[system](size)]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("system", GANGS)
 @settings(max_examples=example_count(20), deadline=None)
 @given(data=st.data(), noise=st.lists(st.sampled_from(sorted(NOISE)), min_size=1, max_size=5))

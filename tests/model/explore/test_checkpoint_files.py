@@ -169,6 +169,7 @@ def test_neighbouring_files_are_kept(tmp_path: Path) -> None:
     assert sorted(p.name for p in tmp_path.iterdir()) == ["run", "run.part"]
 
 
+@pytest.mark.extended
 def test_a_checkpoint_of_another_spec_is_not_overwritten(tmp_path: Path) -> None:
     path = tmp_path / "run"
     interrupted(sized(), path, 6)

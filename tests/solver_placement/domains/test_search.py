@@ -152,6 +152,7 @@ def test_placements_are_valid_with_every_rule(cluster: Cluster) -> None:
     check(replace(cluster, nodes=nodes, applications=apps))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("rules", ["rack", "apart", "affinity"])
 def test_a_planted_optimum_is_nearly_reached_and_repeated(rules: str) -> None:
     cluster, best = planted(8, rules)

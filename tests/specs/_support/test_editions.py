@@ -91,6 +91,7 @@ def test_a_parameter_that_the_edition_lacks_is_reported(
     assert len(told.splitlines()) == 1
 
 
+@pytest.mark.extended
 def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
     """Each default of the common function is that of the edition's own, and each parameter is one."""
     common = {p.name: p for p in parameters_of(yunikorn)}

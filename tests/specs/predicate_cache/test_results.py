@@ -72,6 +72,7 @@ def test_today_mixed_pods_under_one_role_still_share_errors() -> None:
     assert violated(explore(mended)) == {}
 
 
+@pytest.mark.extended
 def test_editions_differ_for_pods_without_a_role_only() -> None:
     answers = {
         (a, e): explore(predicate_cache(annotation=a, edition=e)).outcome is Outcome.HOLDS

@@ -111,6 +111,7 @@ def test_a_launch_too_many_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "took launch" in fuzz(follower.machine, RayDriver, 3000).failure.message
 
 
+@pytest.mark.extended
 def test_an_instance_that_is_gone_and_stays_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     follower = started()
     follower.happen(("submit_job", ()))

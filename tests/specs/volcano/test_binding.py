@@ -59,6 +59,7 @@ def test_the_one_session_of_a_layout_is_one_of_the_spec(layout: str, edition: st
     assert walk.follower.taken[-1] == ("close_session", ())
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("edition", EDITIONS)
 def test_the_reference_performs_every_action_between_sessions(edition: str) -> None:
     """All runs of five events in the smallest scope. Where the spec has an action, the reference has the event; a

@@ -150,6 +150,7 @@ def test_every_run_of_a_case_ends_with_the_designs_numbers() -> None:
     assert not ends_are(Layout.CASE3_BLANK, Edition.SEED, (0, 0, 3, 9))
 
 
+@pytest.mark.extended
 def test_case_3_with_one_share_for_all_queues() -> None:
     assert ends_are(Layout.CASE3, Edition.SHIPPED, (4, 0, 0, 12), (4, 0, 1, 11))
     assert not ends_are(Layout.CASE3, Edition.SHIPPED, (4, 0, 0, 12))
@@ -231,6 +232,7 @@ def test_after_the_first_job_the_other_namespace_comes(edition: Edition, holds: 
     assert (explore(machine)["taking_turns"].outcome is Outcome.HOLDS) is holds
 
 
+@pytest.mark.extended
 def test_one_pod_beside_many_gets_its_place() -> None:
     assert ends_are(Layout.MOTIVATION, Edition.SEED, (1, 2))
     assert ends_are(Layout.MOTIVATION, Edition.CURRENT, (1, 2), (0, 3))

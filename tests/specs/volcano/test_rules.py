@@ -42,6 +42,7 @@ def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
     RULES.assert_followed_or_left_out(rule)
 
 
+@pytest.mark.extended
 def test_every_action_says_which_rule_or_report_it_follows() -> None:
     """External events, such as a drained node, cite a report instead of a design rule."""
     documented = {a.name: a.doc for machine in RULES.machines for a in machine.actions}

@@ -76,6 +76,7 @@ def test_batches_that_overlap_or_are_empty() -> None:
     assert len(read(machine_for("default"), batches, "events.json").records) == 3
 
 
+@pytest.mark.extended
 def test_a_violated_property_is_reported() -> None:
     """A placeholder's pod is deleted while the core allocates it: the group's counters are wrong from then on."""
     found = run("deletions", events_of(machine_for("deletions"), Random(0), 40))

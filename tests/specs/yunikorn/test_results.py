@@ -50,6 +50,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
         assert vacuous(verdict) == []
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "parameters",
     [

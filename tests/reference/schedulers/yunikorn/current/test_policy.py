@@ -126,6 +126,7 @@ def test_cycles_that_skip_nothing_do_the_same(question: Cluster, case: Case) -> 
         assert (schedule(question, TODAY), case.text(case.run())) == quick
 
 
+@pytest.mark.extended
 def test_steps_are_named_as_actions_of_the_spec() -> None:
     scopes = (["style=hard"], ["style=soft"], ["leaf_quota=1"])
     actions = {each.name for scope in scopes for each in load_spec("yunikorn", ["edition=current", *scope]).actions}
