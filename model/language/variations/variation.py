@@ -372,6 +372,8 @@ class Variation(Machine):
         for part in parts if self._amendments and self._is_users() else ():
             if isinstance(part, Action) or not part.is_generated:
                 check_is_current(part, self._amendments)
+            if self._is_frozen():
+                continue
             if self._amendments.enums:
                 environments = environments_of(part, self._amendments)
                 check_identity(environments)
