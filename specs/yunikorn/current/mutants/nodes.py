@@ -193,6 +193,7 @@ NODES = (
         "real_pods_wait_for_the_gang",
         rewritten("restart", _placeholders_count, "a bound placeholder counts as a started real pod"),
         parameters=RESTART,
+        consequences=("gangs_start_whole",),
     ),
     report(
         "1555",
