@@ -26,6 +26,8 @@ UNNAMED: Final = "<unnamed>"
 RESULT: Final = "<result>"
 
 ATOMS: Final = frozenset((int, bool, float, str, bytes, range, type(None), type(...)))
+_LOADERS: Final = ("specs._support.loading", "specs.registry")
+"""Like `gangproof.machine`, they only call a spec. Their code leads to too much other code to be read."""
 _COLLECTIONS: Final = (list, tuple, set, frozenset, deque)
 _MAPPINGS: Final = (dict, MappingProxyType, ChainMap)
 
@@ -110,6 +112,8 @@ def role_of(value: Any) -> Role:
         role, module = Role.CLASS, value.__module__
     else:
         role, module = Role.INSTANCE, kind.__module__
+    if module in _LOADERS:
+        return Role.LANGUAGE
     if kind is SimpleNamespace or not is_library(module):
         return role
     if module.partition(".")[0] in ("model", "gangproof"):
