@@ -10,7 +10,7 @@ from specs.registry import spec_function
 pytestmark = pytest.mark.extended
 
 NEGATIONS = {
-    "comes_before": lambda old, q, j, i: ~old(q, j, i),
+    "is_ready": lambda old, q, j: ~old(q, j),
     "has_room": lambda old, n: ~old(n),
     "is_whole": lambda old, j: ~old(j),
 }
@@ -30,7 +30,7 @@ def called(_, function):
 
 @pytest.mark.parametrize("obtain", [loaded, looked_up, called])
 @pytest.mark.parametrize(
-    ("name", "helper"), [("volcano_reclaim", "comes_before"), ("yunikorn", "has_room"), ("predicate_cache", "is_whole")]
+    ("name", "helper"), [("volcano_reclaim", "is_ready"), ("yunikorn", "has_room"), ("predicate_cache", "is_whole")]
 )
 def test_a_replacement_is_accepted(name, helper, obtain):
     assert digest(negated(name, spec_function(name), helper, obtain)) != digest(gangproof.vary(name))
