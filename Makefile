@@ -2,7 +2,7 @@
 #   demo             Verify YuniKorn's design, test its reference scheduler, and compare it with the optimum
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about three minutes
+#   test             Run the quick tests, in three to seven minutes
 #   test-all         Run test, test-extended, test-verdicts, test-samples, test-newest, test-peers, test-page, test-upstream
 #   test-extended    Run the tests marked `extended`
 #   coverage         Run the quick and the extended tests, and check their coverage
