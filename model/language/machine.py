@@ -611,28 +611,34 @@ class Machine(DataDeclarations, Displayed, Directory):
         """Whether ``action`` can fire: with these arguments, or with any where none are given."""
         return enabling.enabled(self._action_of(action, "enabled()"), arguments)
 
-    def any_enabled(self, *, but: Sequence[Callable[..., Any] | Action] = (), toward: Sequence[object] = ()) -> Expr:
+    def any_enabled(
+        self,
+        *,
+        but: Sequence[Callable[..., Any] | Action] = (),
+        toward: Sequence[object] = (),
+        arguments: Sequence[Symbol] = (),
+    ) -> Expr:
         """Whether any action can fire, except those in ``but``. Declare all actions first.
 
         ``toward`` lists actions and variables. Then only steps count that may lead to such an action, by writing what
-        each of its false guards reads, or to a write of such a variable. Elements in the list are the first
+        each of its false guards reads, or to a write of such a variable. ``arguments`` are the first
         arguments of those actions.
         """
         left_out = [self._action_of(a, "any_enabled(but=...)") for a in but]
         self._actions_fixed_at = where()
         counted = tuple(action for action in self.actions if action not in left_out)
         excepted = tuple(action.name for action in left_out)
+        if arguments and not toward:
+            raise SpecError("any_enabled(arguments=...) needs the actions in toward=...", where())
         if not toward:
             return enabling.any_enabled(counted, excepted)
-        elements = tuple(goal for goal in toward if isinstance(goal, Symbol))
         goals = [
             goal if isinstance(goal, VariableBase) else self._action_of(goal, "any_enabled(toward=...)")
             for goal in toward
-            if not isinstance(goal, Symbol)
         ]
         names = tuple(goal.name for goal in goals)
         targets = tuple(goal for goal in goals if isinstance(goal, Action))
-        return enabling.enabled_toward(enabling.EnabledToward(counted, elements, excepted, names, targets))
+        return enabling.enabled_toward(enabling.EnabledToward(counted, tuple(arguments), excepted, names, targets))
 
     def progress(self, *, but: Sequence[Callable[..., Any]] = ()) -> Fairness:
         """The fairness that some action is taken as long as any is enabled, except those in ``but``.

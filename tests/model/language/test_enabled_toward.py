@@ -3,7 +3,7 @@
 import pytest
 
 from model.explore import explore
-from model.language import Machine, SpecError, Variation, require
+from model.language import Machine, Sort, SpecError, Variation, any_, require
 from model.language.digest import digest
 from model.language.serializing import from_nodes, to_nodes
 from model.verdict import Outcome
@@ -77,3 +77,16 @@ def test_a_stored_machine_is_the_same():
 def test_a_goal_must_be_an_action_or_a_variable():
     with pytest.raises(SpecError, match="toward"):
         door().any_enabled(toward=["push"])
+
+
+def test_arguments_need_an_action_to_belong_to():
+    class Key(Sort):
+        pass
+
+    m = door()
+    m.sort(Key, 2)
+    with pytest.raises(SpecError, match="toward"):
+
+        @m.always
+        def can_go_on():
+            return any_(m.any_enabled(arguments=[key]) for key in Key)
