@@ -155,7 +155,10 @@ def _package(module: str | None) -> tuple[str, ...]:
 
 def _refusal(use: Use) -> SpecError:
     name = use.target.__name__
-    if use.escape:
+    if use.is_assumed:
+        problem = f"the code that begins at {use.at} is too complex to tell where it uses {name}"
+        advice = f"edit {name} in a copy of the spec"
+    elif use.escape:
         problem = f"{use.escape} may use {name} outside any action or property, where the change would miss it"
         advice = f"move that expression into the bodies, or edit {name} in a copy of the spec"
     elif isinstance(use.target, type):

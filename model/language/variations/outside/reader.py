@@ -65,7 +65,7 @@ class Reader:
             for run in found:
                 run.assigned.update(run.code.co_names)
                 at = definition(run.code)
-                run.own_uses += [Use(target.value, at, escape=at) for target in self.targets]
+                run.own_uses += [Use(target.value, at, escape=at, is_assumed=True) for target in self.targets]
         return found
 
     def _begin(self, stretch: Stretch) -> Run:

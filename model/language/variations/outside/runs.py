@@ -42,6 +42,8 @@ class Use(NamedTuple):
     at: Location
     escape: Location | None = None
     """If only unknown code may do so, the line that calls that code."""
+    is_assumed: bool = False
+    """Whether the code that begins at that line was too long to read."""
 
 
 @dataclass(eq=False)
