@@ -103,6 +103,7 @@ def command(
             check_empty_directory(options["manifests"], [trace_file])
     instance = Instance.parse(spec, parameters)
     machine = instance.machine if resume is None else machine_to_resume(resume, instance.machine)[0]
+    # Only another scope may declare the property. Building the scopes is slow, so look there last.
     is_undeclared = shown is not None and all(claim.name != shown for claim in machine.properties)
     by_scope = in_scopes(instance) if options["scopes"] and is_undeclared else []
     check_properties(machine, [shown], *(scoped.machine for _, scoped in by_scope))

@@ -73,14 +73,15 @@ def digests_of(machine: Machine, options: Options, releases: Iterable[str] = ())
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
     texts = accepted_texts(machine)
     text = next(texts)
+    settings = _settings(machine, options)
     for release in dict.fromkeys((present_release(), *releases, *_UNSTAMPED_VERSIONS)):
-        yield digest_of_text(_prefix(release, machine, options) + text)
+        yield digest_of_text(f"{release} {settings}{text}")
     for with_docstrings in texts:
-        yield digest_of_text(_prefix(_FIRST_VERSION, machine, options) + with_docstrings)
+        yield digest_of_text(f"{_FIRST_VERSION} {settings}{with_docstrings}")
 
 
-def _prefix(release: str, machine: Machine, options: Options) -> str:
-    return f"{release} {options.symmetry} {_audited(machine)}"
+def _settings(machine: Machine, options: Options) -> str:
+    return f"{options.symmetry} {_audited(machine)}"
 
 
 def _audited(machine: Machine) -> str:
@@ -99,7 +100,8 @@ def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Poi
     is_vacuous = any(is_audited(each) and point.properties.get(each.name) == "vacuous" for each in machine.properties)
     if point.release or not is_vacuous:
         return point
-    return point if point.digest == machine_digest(machine, _prefix(Release.THIRD.value, machine, options)) else None
+    prefix = f"{Release.THIRD.value} {_settings(machine, options)}"
+    return point if point.digest == machine_digest(machine, prefix) else None
 
 
 def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
