@@ -7,12 +7,12 @@ import math
 import pkgutil
 import sys
 import time
-from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 from gangproof._notebook import Viewed
 from gangproof._progress import counting, shows_progress
@@ -83,8 +83,8 @@ class FuzzedDriver(Viewed):
     is_obsolete: bool = False
     """Whether an input of the replayed run is no longer possible."""
     scopes: tuple[str, ...] = ()
-    """The further parameters with which a reference scheduler was tested. The counts include them. If the test did not
-    pass, it ended in the last one, which ``parameters`` then has."""
+    """The further parameters with which a reference scheduler was tested. If the test did not pass, it ended in the
+    last one, which ``parameters`` then has. The counts are always those of ``parameters``."""
 
     def __bool__(self) -> bool:
         """True only for a pass."""
@@ -160,11 +160,15 @@ def fuzz_driver(
     deadline = math.inf if time_limit is None else started + time_limit
     test = _Test(driver, options or {}, seed, deadline, progress and _with_present_stderr(progress))
     if saved:
-        result = test.run(built, names_of(ignore), saved)
+        result = test.replay(built, names_of(ignore), saved)
     else:
         result = test.explore(built, names_of(ignore), scopes, inputs or DEFAULT_INPUTS)
     result = replace(result, seconds=time.monotonic() - started)
     return with_saved_failure(result, Path(output)) if result.failure and output is not None else result
+
+
+_Send: TypeAlias = Callable[[FuzzedDriver, Search], FuzzedDriver]
+"""Sends inputs to a driver that has started, and adds the outcome to a result."""
 
 
 @dataclass
@@ -179,24 +183,30 @@ class _Test:
     sent: int = 0
     """The inputs in the scopes that have ended."""
     declined: set[object] = field(default_factory=set)
+    """The actions that the driver has declined in the latest scope."""
 
     def explore(self, built: Machine, ignored: Sequence[str], scopes: list[Instance], inputs: int) -> FuzzedDriver:
-        """The further ``scopes`` share half of the inputs."""
+        """Test ``built``. After a pass, the further ``scopes`` share half as many inputs."""
+        first = self._with_untaken(self._generate(built, ignored, inputs))
         share = inputs // (2 * len(scopes)) if scopes else 0
-        if share < _LEAST_IN_SCOPE:
-            scopes = []
-        result = self.run(built, ignored, inputs - share * len(scopes))
+        if not first or share < _LEAST_IN_SCOPE:
+            return first
+        tested: tuple[str, ...] = ()
         for scope in scopes:
-            if result:
-                result = _with_scope(result, scope, self.run(scope.machine, _property_names(scope.machine), share))
-        if result.failure:
-            return result
-        never = [name for name, count in result.covered.items() if not count]
-        return replace(result, untaken=reasons(result.machine, never, self.declined, result.inputs, self._is_late))
+            tested += (" ".join(scope.assignments),)
+            result = self._generate(scope.machine, _property_names(scope.machine), share)
+            if not result:
+                return replace(self._with_untaken(result), scopes=tested)
+        return replace(first, scopes=tested)
 
-    def run(self, built: Machine, ignored: Sequence[str], inputs: int | Saved) -> FuzzedDriver:
-        """Test one machine with this many inputs, or with those of a saved run."""
-        is_replay = isinstance(inputs, Saved)
+    def replay(self, built: Machine, ignored: Sequence[str], saved: Saved) -> FuzzedDriver:
+        """Send the inputs of a saved run."""
+        return self._run(built, ignored, partial(_replay, saved=saved), is_replay=True)
+
+    def _generate(self, built: Machine, ignored: Sequence[str], inputs: int) -> FuzzedDriver:
+        return self._run(built, ignored, partial(_explore, inputs=inputs, progress=self._show_progress))
+
+    def _run(self, built: Machine, ignored: Sequence[str], send: _Send, *, is_replay: bool = False) -> FuzzedDriver:
         name = name_of(self.driver)
         result = FuzzedDriver(built.name, dict(built.parameters), name, self.seed, built, is_replay=is_replay)
         made = reference_driver(built) if self.driver == REFERENCE else self.driver
@@ -210,15 +220,18 @@ class _Test:
                 return replace(result, failure=Failure(Kind.of(error), str(error)))
             search = Search(Vocabulary(built, name, first, ignored), connection, self._check_time)
             try:
-                if isinstance(inputs, Saved):
-                    result = _replay(result, search, inputs)
-                else:
-                    result = _explore(result, search, inputs, self._show_progress)
+                result = send(result, search)
             except BudgetSpent as spent:
                 result = replace(result, reason=str(spent))
         self.sent += search.counts.inputs
-        self.declined |= search.counts.declined
+        self.declined = search.counts.declined
         return _with_counts(result, search)
+
+    def _with_untaken(self, result: FuzzedDriver) -> FuzzedDriver:
+        if result.failure:
+            return result
+        never = [name for name, count in result.covered.items() if not count]
+        return replace(result, untaken=reasons(result.machine, never, self.declined, result.inputs, self._is_late))
 
     def _show_progress(self, inputs: int) -> None:
         if self.progress:
@@ -235,22 +248,6 @@ class _Test:
 def _property_names(built: Machine) -> list[str]:
     """A further scope compares only steps and states, because the spec itself may violate a property there."""
     return [claim.name for claim in built.properties]
-
-
-def _with_scope(earlier: FuzzedDriver, scope: Instance, latest: FuzzedDriver) -> FuzzedDriver:
-    """Add the counts of a further scope to a pass. Any other outcome of that scope replaces the pass."""
-    shown = earlier if latest else latest
-    return replace(
-        shown,
-        scopes=(*earlier.scopes, " ".join(scope.assignments)),
-        runs=earlier.runs + latest.runs,
-        inputs=earlier.inputs + latest.inputs,
-        steps=earlier.steps + latest.steps,
-        observations=earlier.observations + latest.observations,
-        covered={**shown.covered, **(Counter(earlier.covered) + Counter(latest.covered))},
-        outgrown=earlier.outgrown + latest.outgrown,
-        lacking=earlier.lacking or latest.lacking,
-    )
 
 
 def with_saved_failure(result: FuzzedDriver, file: Path) -> FuzzedDriver:

@@ -82,7 +82,10 @@ def cause(failure: Failure) -> str:
 def notes(result: FuzzedDriver) -> Iterator[str]:
     """Yield the limits of the answer."""
     if result.scopes and result:
-        yield f"Half of the inputs tested {len(result.scopes)} further sets of parameters, which --json lists."
+        yield (
+            f"With {counted(len(result.scopes), 'further set')} of parameters, which --json lists, the spec allows the "
+            "steps and states too. No property was checked there."
+        )
     elif result.scopes:
         yield f"The test ended with the parameters {result.scopes[-1]}."
     if failure := result.failure:
