@@ -40,6 +40,9 @@ AS_WRITTEN = "holds as written, but see"
 CHECKS_NOTHING = "checks nothing: "
 """How the reason begins if a property holds whatever the actions do."""
 
+NOT_REACHED = "not reached in "
+"""How the reason begins if no state satisfies a goal."""
+
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
 
@@ -219,9 +222,16 @@ class Verdict(Displayed):
 
     @property
     def not_tested(self) -> tuple[str, ...]:
-        """The properties that would be VACUOUS, had they not been added after variations were written."""
+        """The properties that would make the outcome VACUOUS, had they not been added after variations were written."""
         caseless = (result.name for result in self.properties if result.how == DOES_NOT_APPLY)
-        return tuple(name for name in caseless if name in self.added)
+        return (*(name for name in caseless if name in self.added), *self.excused_goals)
+
+    @property
+    def excused_goals(self) -> tuple[str, ...]:
+        """The ``added`` goals that no run reaches. Each is VACUOUS, but counts only if ``only`` asks for it."""
+        vacuous = (result for result in self.properties if result.outcome is Outcome.VACUOUS)
+        missed = (result.name for result in vacuous if result.how.startswith(NOT_REACHED))
+        return tuple(name for name in missed if name in self.added and name not in self.selected)
 
     @property
     def little_checked(self) -> str:
@@ -256,7 +266,8 @@ class Verdict(Displayed):
     @property
     def outcome(self) -> Outcome:
         """The worst of all: violated, unknown, vacuous, holds."""
-        found = {p.outcome for p in self.properties}
+        excused = self.excused_goals
+        found = {p.outcome for p in self.properties if p.name not in excused}
         undecided = self.vacuity and set(self.vacuity.undecided) - set(self.vacuity.accepted)
         if not self.coverage.complete or undecided or self.never_entered is None:
             found.add(Outcome.UNKNOWN)

@@ -45,9 +45,7 @@ class Mutant:
 
     def make(self) -> Machine:
         """Build the spec with the fault."""
-        machine = mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
-        machine._added -= {self.violated, *self.consequences}  # its author knows these properties
-        return machine
+        return mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
 
     @property
     def lines(self) -> int:

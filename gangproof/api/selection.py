@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from model.language import Machine, PropertyKind
+from model.language import Machine
 from model.language.variations.inheritance import Inheritance, unchanged
-from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.verdict import Outcome, Verdict
 
 
 def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Verdict:
@@ -15,17 +15,10 @@ def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Ve
 
     In a variation, an inherited action need not fire then, and no step needs to enter an inherited ``when`` block.
     """
-
-    def as_selected(result: PropertyVerdict) -> PropertyVerdict:
-        """A goal that a release lacked is excused only for programs that do not know it."""
-        if result.kind == PropertyKind.SOMETIMES.value and result.name in verdict.not_tested:
-            return replace(result, outcome=Outcome.VACUOUS, how="not reached in any state")
-        return result
-
     others = {claim.name for claim in machine.properties if claim.name not in names and not claim.is_generated}
     verdict = replace(
         verdict,
-        properties=tuple(as_selected(result) for result in verdict.properties if result.name not in others),
+        properties=tuple(result for result in verdict.properties if result.name not in others),
         left_out=tuple(result for result in verdict.properties if result.name in others),
         selected=tuple(names),
     )

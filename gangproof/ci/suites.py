@@ -57,6 +57,8 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     )
     cases = []
     for result in verdict.properties:
+        if result.name in verdict.excused_goals:  # the report must agree with the exit status
+            continue
         part = verdict.scope_of(result)
         cases.append(_property(part.machine if part else machine, result))
     return Suite(" ".join(words), (*cases, whole))

@@ -144,7 +144,9 @@ def headline(verdict: Verdict) -> str:
 
 def holding_text(verdict: Verdict) -> str:
     """Return what a verdict of HOLDS is about."""
-    return ", ".join(dict.fromkeys(verdict.selected)) or "every property"
+    if verdict.selected:
+        return ", ".join(dict.fromkeys(verdict.selected))
+    return f"every property except {', '.join(verdict.excused_goals)}" if verdict.excused_goals else "every property"
 
 
 def reason_of(verdict: Verdict) -> str:
@@ -164,7 +166,7 @@ def _why_unknown(verdict: Verdict) -> str:
 
 
 def _why_vacuous(verdict: Verdict) -> str:
-    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
+    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS and p.name not in verdict.excused_goals]
     trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
     unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
     silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]

@@ -94,6 +94,7 @@ def difference(
             news.get(name),
             name in redefined,
             (name in doubtful - restated.keys()) if name in news else mapping is None and name not in generated,
+            is_excused=name in verdict.excused_goals,
         )
         for name in olds | news
     )

@@ -38,6 +38,8 @@ class PropertyChange:
     is_redefined: bool = False
     is_lost: bool = False
     """Whether the old statement matters, but was not checked in the new spec."""
+    is_excused: bool = False
+    """Whether it is one of the new verdict's ``excused_goals``."""
 
     @property
     def change(self) -> Change:
@@ -53,7 +55,7 @@ class PropertyChange:
     @property
     def outcome(self) -> Outcome:
         """HOLDS unless the property is, or may be, worse off than before."""
-        if self.new is None or self.new.outcome is Outcome.HOLDS:
+        if self.new is None or self.new.outcome is Outcome.HOLDS or self.is_excused:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
             return Outcome.HOLDS

@@ -32,7 +32,7 @@ from model.language.printing.helpers import premise_text
 from model.language.properties import DOES_NOT_APPLY
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind, Program, lower
 from model.trace import in_steps
-from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict, doubted
+from model.verdict import NOT_REACHED, Coverage, Outcome, PropertyVerdict, Verdict, doubted
 
 _SHORT_RUN = 1_000  # witness traces up to this length are built even after the time limit
 
@@ -231,7 +231,7 @@ class Exploration:
             coverage,
             warnings,
             need_not_fire=excused,
-            added=machine._added,
+            added=machine._added.difference(p.name for p in machine.properties if machine._needs_a_case(p)),
             defaults=machine.defaults,
         )
 
@@ -283,9 +283,7 @@ class Exploration:
                 return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, None, reason)
             trace, _, note = self._recovery.simple_trace(found, Event(EventKind.SOMETIMES, p.name), MAX_BEFORE_GOAL)
             return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, how, trace, note)
-        if self.search.complete and not self.program.machine._needs_a_case(p):
-            return PropertyVerdict(p.name, p.kind.value, Outcome.HOLDS, DOES_NOT_APPLY)
-        how = f"not reached in {self._all_states()}"
+        how = NOT_REACHED + self._all_states()
         return self._undecided(p.name, p.kind.value) or PropertyVerdict(p.name, p.kind.value, Outcome.VACUOUS, how)
 
     def _possible(self, p: Property) -> PropertyVerdict:

@@ -214,7 +214,6 @@ def _explored(
     """Explore the mutant for the properties ``left``; None if it is not a valid spec."""
     try:
         machine = Variation(base).apply(mutant.edit)
-        machine._added = frozenset()  # a mutant was not written for an earlier release
         machine.properties = [p for p in machine.properties if p.name in left]
         return bounds.explore(machine, state_budget)
     except SpecError:

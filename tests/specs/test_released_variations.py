@@ -3,6 +3,7 @@
 import pytest
 
 import gangproof
+from gangproof.ci.suites import of_check
 from model.language import PropertyKind
 from model.verdict import Outcome
 from specs._released import frozen_function
@@ -31,11 +32,15 @@ def test_the_premise_of_an_added_property_need_not_occur(spec):
 
 @pytest.mark.extended
 @pytest.mark.parametrize("spec", ["ray", ray_design], ids=["by_name", "imported"])
-def test_an_added_goal_that_a_variation_misses_is_vacuous_only_if_selected(spec):
+def test_an_added_goal_that_a_variation_misses_counts_only_if_selected(spec):
     goal = "a_busy_cluster_shrinks"
     new = gangproof.vary(spec, instances=2, jobs=2, kuberay=True)
     new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
     verdict = gangproof.check(new)
-    assert (verdict[goal].outcome, verdict.not_tested) == (Outcome.HOLDS, (goal,))
-    assert goal in gangproof.diff(new).reason
+    assert (verdict[goal].outcome, verdict.not_tested) == (Outcome.VACUOUS, (goal,))
+    assert gangproof.check(new.base).outcome is verdict.outcome
+    assert goal not in [case.name for case in of_check(["ray"], new, verdict).cases]
+    difference = gangproof.diff(new)
+    assert difference.outcome is Outcome.HOLDS
+    assert goal in difference.reason
     assert gangproof.check(new, only=[goal]).outcome is Outcome.VACUOUS
