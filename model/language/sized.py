@@ -40,7 +40,7 @@ def by_size(compute: Callable[[], T]) -> T:
     if not uses:
         return value
     record, use = uses[0]
-    record.set_aside.append(compute)
+    record.has_by_size = True
     # The change may happen only at a size that is never built, so the possibility ends the proof.
     for name in _changeable_names(compute):
         record.uses.append(Use(use.name, f"is used in a by_size that could change Python state ({name})", where()))

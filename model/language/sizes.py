@@ -49,8 +49,8 @@ class Record:
     told: list[Use] = field(default_factory=list)
     bounds: int = 0
     failed: bool = False
-    set_aside: list[Callable[[], object]] = field(default_factory=list)
-    """The functions of `by_size` that have used a size."""
+    has_by_size: bool = False
+    """Whether a size was used inside `by_size`."""
 
 
 SET_ASIDE: Final[ContextVar[list[tuple[Record, Use]] | None]] = ContextVar("set_aside", default=None)

@@ -16,15 +16,12 @@ import itertools
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from math import prod
-from types import CodeType
 from typing import Any, Final, TypeAlias
 
-from model.language import Machine, PropertyKind, SpecError
-from model.language.environments import Environment, is_library, names_in
+from model.language import Machine, SpecError
 from model.language.errors import definition
-from model.language.marks import BUNDLED
-from model.language.redirection import code_of
 from model.language.sizes import Record, Size, Use
+from model.prove.any_size.excuses import reads_of_excuses
 from model.prove.any_size.terms import Unreadable
 
 Build: TypeAlias = Callable[..., Machine]
@@ -40,7 +37,6 @@ MAX_COMPARED: Final = 100
 _MAX_POINTS: Final = 100
 _MAX_ELEMENTS: Final = 10_000
 _REFUSALS: Final = (ValueError, SpecError, TypeError, AttributeError)
-_EXCUSES: Final = ("must_fire", "must_apply", "omitted_goals")
 _UNKNOWN: Final = "the spec may differ at sizes that were not tried"
 
 
@@ -96,33 +92,6 @@ def _check_cost(regions: list[list[int]], compared: Mapping[str, Mapping[int, Us
         )
 
 
-def _check_excuses_unread(machine: Machine, record: Record) -> None:
-    """An excuse may depend on a size, and would pass it on. The bundled specs read excuses only to make others."""
-    declaring = (*machine._audit.scopes.values(), *machine._audit.functions.values())
-    own = [(code, values) for code, values in declaring if not is_library(str(values.get("__name__")))]
-    mentioned = tuple(
-        values.get(name)
-        for code, values in own
-        if not code.co_filename.startswith(BUNDLED)
-        for name in (*names_in(code), *code.co_freevars, *code.co_varnames)
-    )
-    codes = {code for code, _ in own} | _reached_from(mentioned)
-    excusing = {code for code in _reached_from(tuple(record.set_aside)) if "excuse" in names_in(code)}
-    has_goals = any(claim.kind is PropertyKind.SOMETIMES for claim in machine._claims())
-    for code in sorted(codes, key=lambda code: (code.co_filename, code.co_firstlineno)):
-        if code.co_filename.startswith(BUNDLED):
-            continue
-        # An excused goal leaves `properties`.
-        telling = (*_EXCUSES, "properties") if has_goals and code not in excusing else _EXCUSES
-        for name in sorted(names_in(code).intersection(telling)):
-            raise Unreadable(f"{code.co_name} reads {name}, which by_size may set: {_UNKNOWN}", definition(code))
-
-
-def _reached_from(start: object) -> set[CodeType]:
-    functions = Environment(start).functions()
-    return {code_of(function) for function in functions if not is_library(function.__globals__.get("__name__"))}
-
-
 def _called(
     build: Build,
     parameters: Mapping[str, Any],
@@ -138,8 +107,9 @@ def _called(
         machine = build(**{**parameters, **{name: Size(name, value, record) for name, value in given.items()}})
         machine.parameters = {}  # those that were given, which the loader keeps
         made = read(machine.finish())
-        if record.set_aside:
-            _check_excuses_unread(machine, record)
+        if record.has_by_size:
+            for code, name in reads_of_excuses(machine):
+                raise Unreadable(f"{code.co_name} reads {name}, which by_size may set: {_UNKNOWN}", definition(code))
     except _REFUSALS as error:
         made = str(error)
     uses = record.uses + ([] if isinstance(made, str) or refused >= 0 else record.told)

@@ -184,3 +184,38 @@ def test_a_helper_that_misses_an_excused_goal_ends_the_proof() -> None:
     proof = gangproof.prove(build, any_size=True, properties=["low"])
     assert proof.outcome is Outcome.UNKNOWN
     assert "has_goal reads properties" in proof["low"].verdict.how
+
+
+def keeps_goal(machine: Machine, is_expected: bool) -> bool:
+    machine.excuse("rises", unless=is_expected)
+    return any(claim.name == "rises" for claim in machine.properties)
+
+
+def test_a_helper_that_excuses_a_goal_may_not_report_it_either() -> None:
+    def build(jobs: int = 2, slots: int = 2) -> Machine:
+        new = Variation(spec(jobs, slots))
+
+        @new.sometimes
+        def rises() -> Expr:
+            return ~new.any_enabled()
+
+        by_size(lambda: keeps_goal(new, jobs > 40))
+        return new.drop_guard("up", "most") if keeps_goal(new, True) else new
+
+    proof = gangproof.prove(build, any_size=True, properties=["low"])
+    assert proof.outcome is Outcome.UNKNOWN
+    assert "keeps_goal reads properties" in proof["low"].verdict.how
+
+
+def test_the_properties_may_be_listed_to_excuse_them() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        m = spec(jobs, slots)
+
+        @m.sometimes
+        def rises() -> Expr:
+            return ~m.any_enabled()
+
+        m.excuse(*(claim.name for claim in m.properties), unless=by_size(lambda: jobs > 40))
+        return m
+
+    assert "jobs" in family_of(build, SIZES).sizes
