@@ -14,6 +14,8 @@ from reference.manifests.core.objects import CORE, Object, is_stored, texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.notices import PlaceOf
+from reference.manifests.volcano import GROUP_NAMES
+from reference.manifests.workloads.base import Workload
 from reference.manifests.yunikorn.labels import is_placeholder
 
 REFUSED_BINDING: Final = Effect.BLOCKS | Effect.EVICTS
@@ -100,6 +102,8 @@ class FutureRequests:
             yield from self._claims(needs_pods)
         if needs_nodes and self._cluster.system == "kueue":
             yield from self._resumption(needs_pods)
+        if self._cluster.system == "volcano":
+            yield from self._group_annotations(needs_pods)
 
     def _needs_new_pods(self) -> bool:
         if self._is_spark or any(workload.later for workload in self._workloads):
@@ -148,6 +152,8 @@ class FutureRequests:
             yield Request("DELETE", CORE, "pods", self._inherited)  # a pod is bound after its placeholder has gone
         if not self._is_waiting and any(workload.source.kind in _ENDED_BY_DELETION for workload in self._workloads):
             yield Request("DELETE", CORE, "pods", self._inherited)
+        if not self._is_waiting and any(workload.source.kind == "RayJob" for workload in self._workloads):
+            yield Request("DELETE", *_RAY_CLUSTER, self._inherited)
 
     def _group_records(self) -> Iterator[Request]:
         system = self._cluster.system
@@ -166,6 +172,13 @@ class FutureRequests:
             for owner in (workload.source for workload in self._workloads):
                 yield Request("UPDATE", *_resource_of(owner), self._labels(owner.labels().raw))
             yield from (Request("UPDATE", *child, self._inherited) for child in self._children())
+
+    def _group_annotations(self, needs_pods: bool) -> Iterator[Request]:
+        """Volcano schedules a pod that names no PodGroup only after its controller has added that annotation."""
+        is_due = any(not pod.is_bound and _lacks_group_name(pod) for pod in self._pods)
+        if is_due or not all(map(_names_its_group, self._workloads)):
+            effects = Effect.BLOCKS if is_due or needs_pods else Effect.BLOCKS_REPLACEMENT
+            yield from (Request("UPDATE", CORE, "pods", labels, effects) for labels in self._pod_labels())
 
     def _claims(self, needs_pods: bool) -> Iterator[Request]:
         if self._may_claim_devices():
@@ -212,6 +225,18 @@ class FutureRequests:
 def _exists(pod: Pod) -> bool:
     """A fix that submits a pod again removes its status and its creation time."""
     return not pod.is_template and (pod.is_bound or pod.created is not None or bool(pod.source.peek("status")))
+
+
+def _lacks_group_name(pod: Pod) -> bool:
+    return not pod.annotations.first(*GROUP_NAMES) and not (pod.workload and _names_its_group(pod.workload))
+
+
+def _names_its_group(workload: Workload) -> bool:
+    """Return whether its pods are created with the name of a Volcano PodGroup."""
+    if workload.gang and workload.gang.system in ("", "volcano"):
+        return True
+    templates = (pod_set.template for pod_set in workload.pod_sets)
+    return all(any(text_at(template, "metadata", "annotations", key) for key in GROUP_NAMES) for template in templates)
 
 
 def _has_ephemeral_volume(pods: Sequence[Pod]) -> bool:

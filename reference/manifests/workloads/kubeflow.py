@@ -65,6 +65,9 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     has_servers = any(each.count and each.name == ("worker" if obj.kind == "MPIJob" else "ps") for each in pod_sets)
     lingering, doubts = _lingering_seconds(obj), tuple(_elasticity(obj, pod_sets))
     keeps_pods = has_servers and lingering is None
+    caveats = (kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts
+    if lingering != 0 and not finished:
+        caveats += tuple(_clean_up_at_deadline(obj))
     yield Workload(
         obj,
         obj.name,
@@ -75,7 +78,7 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         finished=finished,
         keeps_pods=keeps_pods,
         lingering_seconds=lingering or 0,
-        caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts,
+        caveats=caveats,
         controller=_with_start_of_deadline(_controller(obj, pod_sets, doubts, lingering != 0), obj, pod_sets, index),
         # The remaining pods of a failed job may wait for their peers without end.
         is_open_ended=lingering is None and obj.has_condition("Failed"),
@@ -133,13 +136,18 @@ def _lingering_seconds(obj: Object) -> int | None:
     return None if ttl is None else whole_number(ttl, 0)
 
 
+def _clean_up_at_deadline(obj: Object) -> Iterator[Caveat]:
+    """Yield a caveat if the operator's release, which no input shows, decides whether the pods stay."""
+    if not _is_of_mpi_operator(obj) and at(obj.spec, "runPolicy", "activeDeadlineSeconds") is not None:
+        text = "without a cleanPodPolicy, training-operator deletes the pods at the deadline only up to release 1.9.3"
+        yield Caveat("activeDeadlineSeconds", text, effects=Effect.FREES_ROOM)
+
+
 def _controller(
     obj: Object, pod_sets: tuple[PodSet, ...], doubts: tuple[Caveat, ...], keeps_failed: bool
 ) -> Controller:
-    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
-    if _is_of_mpi_operator(obj):
-        controller = replace(controller, keeps_failed_pods=keeps_failed)
-    else:  # at a deadline, training-operator deletes the pods whatever the cleanPodPolicy
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, keeps_failed_pods=keeps_failed)
+    if not _is_of_mpi_operator(obj):
         controller = replace(controller, deletes_failed_group=keeps_failed)
     if obj.spec.get("elasticPolicy") is not None or any(each.code is CaveatCode.ELASTIC_JOB for each in doubts):
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
@@ -199,8 +207,8 @@ def _fatal_roles(obj: Object, keeps_failed: bool) -> Iterator[tuple[str, PodLoss
         if _is_of_mpi_operator(obj):
             if has_no_retry and role == "launcher":
                 yield role, failure, "backoffLimit: 0"
-        elif has_no_retry:  # training-operator then deletes all pods, whatever the cleanPodPolicy
-            yield role, PodLoss.ABORT, "backoffLimit: 0"
+        elif has_no_retry:  # up to 1.9.3 all pods are then deleted, which the unknown lifetime of kept pods covers
+            yield role, failure, "backoffLimit: 0"
         elif rule := _no_restart(obj, role, text_at(replica, "restartPolicy")):
             yield role, failure, rule
 

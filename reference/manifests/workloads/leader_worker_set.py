@@ -26,6 +26,7 @@ from reference.manifests.workloads.base import (
 )
 
 _PREFIX: Final = "leaderworkerset.sigs.k8s.io/"
+_AFTER_START: Final = _PREFIX + "experimental-recreate-group-after-start"
 
 
 def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
@@ -36,12 +37,7 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
     is_late = text_at(obj.spec, "startupPolicy") == "LeaderReady"
     topology_key = obj.annotations().raw.get(_PREFIX + "exclusive-topology")
     volcano = VolcanoGroup(obj.annotations().first(VOLCANO_QUEUE), f"the LeaderWorkerSet's annotation {VOLCANO_QUEUE}")
-    # The leader pod owns the workers and the PodGroup.
-    with_leader = (("leader", PodLoss.RESTART, "the loss of the leader"),)
-    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, by_task_group=with_leader, renews_group=True)
-    if (policy := text_at(group, "restartPolicy") or "RecreateGroupOnPodRestart").startswith("RecreateGroup"):
-        rule = f"restartPolicy: {policy}"
-        controller = replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=rule, by_task_group=())
+    controller = _controller(obj, text_at(group, "restartPolicy") or "RecreateGroupOnPodRestart")
     for i in range(obj.spec.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1)):
         name, selector = f"{obj.name}-{i}", {_PREFIX + "name": obj.name, _PREFIX + "group-index": str(i)}
         labels = {**selector, _PREFIX + "group-key": name}
@@ -58,3 +54,14 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
         )
         gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets), volcano=volcano)
         yield Workload(obj, name, pod_sets, gang, selector, controller=controller)
+
+
+def _controller(obj: Object, policy: str) -> Controller:
+    # The leader pod owns the workers and the PodGroup.
+    with_leader = (("leader", PodLoss.RESTART, "the loss of the leader"),)
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, by_task_group=with_leader, renews_group=True)
+    if not policy.startswith("RecreateGroup"):
+        return controller
+    if policy == "RecreateGroupAfterStart" or _AFTER_START in obj.annotations():
+        return replace(controller, on_pod_loss=PodLoss.UNKNOWN, loss_rule="whether all its pods have started")
+    return replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=f"restartPolicy: {policy}", by_task_group=())

@@ -688,7 +688,8 @@ def test_only_mpi_operator_keeps_the_workers_of_a_failed_job_in_their_queue(tmp_
 @pytest.mark.parametrize(
     ("policy", "expected"),
     [
-        ({"backoffLimit": 0}, "starts"),
+        ({"backoffLimit": 0}, "unknown"),  # 1.9.3 deletes them, and 1.9.4 does not (kubeflow/trainer#3420)
+        ({"backoffLimit": 0, "cleanPodPolicy": "All"}, "starts"),
         ({"ttlSecondsAfterFinished": 0}, "starts"),
         ({"ttlSecondsAfterFinished": 3600}, "unknown"),
     ],

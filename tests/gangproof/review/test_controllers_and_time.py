@@ -361,17 +361,17 @@ def test_an_evicted_pod_returns_unless_it_is_known_to_be_bare(tmp_path, stored, 
 
 
 @pytest.mark.parametrize(
-    ("policy", "timeouts"),
+    ("policy", "outlook", "timeouts"),
     [
-        ({"cleanPodPolicy": "All"}, ()),
-        ({"activeDeadlineSeconds": 600}, ("default/a",)),  # the job has not finished when its pods are deleted
-        ({"activeDeadlineSeconds": 600, "cleanPodPolicy": "All"}, ("default/a",)),
+        ({"cleanPodPolicy": "All"}, "stuck", ()),
+        ({"activeDeadlineSeconds": 600}, "unknown", ()),  # it depends on the release (kubeflow/trainer#3420)
+        ({"activeDeadlineSeconds": 600, "cleanPodPolicy": "All"}, "stuck", ("default/a",)),
     ],
 )
-def test_a_deadline_ends_a_deadlock_if_the_pods_are_removed(tmp_path, policy, timeouts):
+def test_a_deadline_ends_a_deadlock_if_the_pods_are_removed(tmp_path, policy, outlook, timeouts):
     objects = [node(4), pytorch("a", 4, 2, runPolicy=policy), pytorch("b", 4, 2)]
     found = diagnoses(review(written(tmp_path / "cluster.json", objects)))["b"]
-    assert (found.outlook.value, found.after_timeouts) == ("stuck", timeouts)
+    assert (found.outlook.value, found.after_timeouts) == (outlook, timeouts)
 
 
 @pytest.mark.parametrize("step", [1, -1])

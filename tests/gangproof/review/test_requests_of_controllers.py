@@ -63,6 +63,28 @@ def test_a_job_whose_pods_exist_has_its_service():
     assert not outlooks([machine("n1", "a", 2), *settings("volcano"), job, *others, *policy("services")], "volcano")
 
 
+def test_volcano_must_annotate_the_pods_that_name_no_group():
+    template = {"spec": TEMPLATE["spec"] | {"schedulerName": "volcano"}}
+    plain = obj("batch/v1", "Job", "g", spec={"template": template})
+    objects = [machine("n1", "a", 2), *settings("volcano"), *policy("pods", "UPDATE")]
+    assert outlooks([*objects, plain], "volcano") == [Outlook.UNKNOWN]
+    assert not outlooks([*objects, volcano_job()], "volcano")
+    assert not outlooks([*objects, *created_gang("volcano", "g", [""])], "volcano")
+
+
+def test_a_ray_job_keeps_its_room_if_its_cluster_cannot_be_deleted():
+    own, binding = policy("rayclusters", "DELETE")
+    own["spec"]["matchConstraints"]["resourceRules"][0]["apiGroups"] = ["ray.io"]
+    owner = obj("ray.io/v1", "RayJob", "r", spec={"shutdownAfterJobFinishes": True, "rayClusterSpec": RAY["spec"]})
+    owner["spec"]["submissionMode"] = "HTTPMode"
+    head = obj("v1", "Pod", "head", spec=TEMPLATE["spec"] | {"nodeName": "n1"}, status={"phase": "Running"})
+    head["metadata"]["labels"] = {"ray.io/node-type": "head", "ray.io/group": "headgroup"}
+    head["metadata"]["ownerReferences"] = [{"kind": "RayJob", "name": "r", "controller": True}]
+    objects = [machine("n1", "a", 2), owner, head, *created_gang("kubernetes", "next", ["", ""])]
+    assert outlooks(objects, "kubernetes") == [Outlook.WAIT]
+    assert outlooks([*objects, own, binding], "kubernetes") == [Outlook.UNKNOWN]
+
+
 def test_a_victim_stays_if_its_status_cannot_be_updated():
     urgent = created_gang("kubernetes", "urgent", [""])
     for manifest in urgent:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from gangproof.api.snapshot.redact import redact
 from gangproof.review import review
 from reference.cluster.controller import PodLoss
 from reference.manifests import load
@@ -231,6 +232,13 @@ def ignoring_disruptions():
     return {**owner, "spec": {**owner["spec"], "backoffLimit": 0, "podFailurePolicy": on_disruption("Ignore")}}
 
 
+def leader_and_worker(policy, *annotations):
+    group = {"size": 2, "restartPolicy": policy, "workerTemplate": job("g", 1)["spec"]["template"]}
+    metadata = {"name": "g", "annotations": {f"leaderworkerset.sigs.k8s.io/{key}": "true" for key in annotations}}
+    kind = {"apiVersion": "leaderworkerset.x-k8s.io/v1", "kind": "LeaderWorkerSet"}
+    return redact({**kind, "metadata": metadata, "spec": {"leaderWorkerTemplate": group}})
+
+
 RESTART, ABORT, REPLACE = PodLoss.RESTART, PodLoss.ABORT, PodLoss.REPLACE
 RUNS = {"jobDeploymentStatus": "Running", "jobStatus": "RUNNING"}
 RETRY = {"restartPolicy": {"type": "OnFailure", "onFailureRetries": 1}}
@@ -253,6 +261,10 @@ RETRY = {"restartPolicy": {"type": "OnFailure", "onFailureRetries": 1}}
         (spark("a", **RETRY), "driver", [RESTART, ABORT]),
         (spark("a", status={"executionAttempts": 2}, **RETRY), "driver", [ABORT, ABORT]),
         (ignoring_disruptions(), "w", [ABORT, ABORT]),
+        (leader_and_worker("RecreateGroupOnPodRestart"), "worker", [RESTART, RESTART]),
+        (leader_and_worker("RecreateGroupAfterStart"), "leader", [RESTART, RESTART]),
+        (leader_and_worker("RecreateGroupAfterStart"), "worker", [PodLoss.UNKNOWN] * 2),
+        (leader_and_worker("", "experimental-recreate-group-after-start"), "worker", [PodLoss.UNKNOWN] * 2),
     ],
 )
 def test_the_reaction_to_an_eviction_before_and_after_a_restart(tmp_path, objects, group, reactions):

@@ -118,6 +118,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
     **each_of("kai.scheduler/topology pod-group-name", NAME),
     **_under("alpha.jobset.sigs.k8s.io", "exclusive-topology", KEY),
     **_under("leaderworkerset.sigs.k8s.io", "exclusive-topology", KEY),
+    **_under("leaderworkerset.sigs.k8s.io", "experimental-recreate-group-after-start", PRESENCE),
     **_under("batch.kubernetes.io", "job-completion-index", VALUE),
 }
 
