@@ -80,8 +80,12 @@ class Fuzzed(Viewed):
 
     @property
     def outcome(self) -> str:
-        """``violated``, ``unknown`` if the time limit was reached, or ``passed``."""
-        return "violated" if self.failure else "unknown" if self.is_cut_short else "passed"
+        """``violated``, ``unknown`` if the time limit was reached, ``vacuous`` if no pod was placed, or ``passed``."""
+        if self.failure:
+            return "violated"
+        if self.is_cut_short:
+            return "unknown"
+        return "passed" if self.has_placed else "vacuous"
 
     @property
     def cluster(self) -> Cluster | None:

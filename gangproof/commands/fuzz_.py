@@ -40,7 +40,11 @@ _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 )
 @click.option("--spec", metavar="SPEC", help="A name from `gangproof list`, or FILE.py:FUNCTION.")
 @click.option("--driver", metavar="DRIVER", help="FILE.py:CLASS, exec:COMMAND or `reference`, to test against SPEC.")
-@click.option("--inputs", type=Count(), help="Number of inputs for the driver, in all runs.  [default: 30000]")
+@click.option(
+    "--inputs",
+    type=Count(),
+    help="Number of inputs for the driver, in all runs. Further scopes add half as many.  [default: 30000]",
+)
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
 @click.option("--replay", metavar="FILE", help="Send the inputs of a saved failure to the driver.")
 @click.option("--time-limit", type=Seconds(), help="Stop after this many seconds.")
@@ -64,7 +68,7 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
     With --spec and --driver, the spec must allow each step that the scheduler takes. NAME=VALUE sets a parameter of the
     spec. See docs/designers/drivers.md, and `gangproof example own-driver`.
 
-    Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 a driver reported nothing to compare.
+    Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 the scheduler did too little to test.
     """
     has_policy = options["policy"] is not None
     if not has_policy and not (options["spec"] and options["driver"]):

@@ -43,7 +43,7 @@ def headline(result: Fuzzed) -> str:
     if result.is_cut_short:
         return f"UNKNOWN: the time limit was reached after {clusters} without a violation."
     if not result.has_placed:
-        return f"PASSED, but only because {result.policy} placed no pod in any of {clusters}{seed}."
+        return f"VACUOUS: {result.policy} placed no pod in any of {clusters}{seed}, so no rule was tested."
     if result.exhaustive:
         return f"PASSED: {result.policy} keeps the rules in all {clusters} with {DESCRIPTION}."
     return f"PASSED: {result.policy} keeps the rules in {counted(result.clusters, 'random cluster')}{histories}{seed}."

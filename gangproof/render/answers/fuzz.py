@@ -74,8 +74,8 @@ _PACKING = View(
 )
 FUZZ = View(
     "FuzzAnswer",
-    """A policy on generated clusters and histories. outcome is passed, violated or unknown. untested are the rules of
-    no cluster. accepted and needless_evictions count clusters and histories.""",
+    """A policy on generated clusters and histories. outcome is passed, violated, unknown, or vacuous if it placed no
+    pod. untested are the rules of no cluster. accepted and needless_evictions count clusters and histories.""",
     "policy outcome seed exhaustive clusters declared_partial file seconds histories calls evicting_calls trace_file",
     accepted=_accepted,
     needless_evictions=_needless_evictions,

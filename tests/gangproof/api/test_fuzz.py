@@ -239,3 +239,9 @@ def test_a_correct_policy_passes(policy):
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_planted_bug_is_found(bug):
     assert gangproof.fuzz(BUGS[bug]).failure
+
+
+def test_a_policy_that_does_nothing_does_not_pass():
+    result = gangproof.fuzz(lambda cluster: {}, clusters=10)
+    assert not result
+    assert gangproof.to_json(result)["outcome"] == "vacuous"
