@@ -26,6 +26,7 @@ from reference.manifests.kueue.release import (
     running_release,
 )
 from reference.manifests.quantity import QuantityError, base_name, kubernetes_amount, parse_quantity
+from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, embedded_yaml, value_field
 
 if TYPE_CHECKING:
@@ -34,6 +35,8 @@ if TYPE_CHECKING:
 CONFIGURATION_GROUP: Final = "config.kueue.x-k8s.io"
 _NEED_PODS: Final = frozenset({"deployment", "statefulset", "leaderworkerset"})
 """Enabling these also enables Kueue's pod integration."""
+VOLCANO_JOB: Final = "Volcano's Job"
+"""Kueue has no integration of its own for it."""
 _PRECISION: Final = 10**9
 
 
@@ -114,9 +117,16 @@ def installed_configuration(collection: Contents) -> Configuration:
     )
 
 
+def integration_of(group: str, kind: str) -> str:
+    """Return the name of the integration that Kueue needs for a kind. Volcano's Job is not that of Kubernetes."""
+    return VOLCANO_JOB if group == "batch.volcano.sh" else RUN_KINDS.get(kind, kind)
+
+
 def _kinds(integrations: Field) -> frozenset[str]:
     kinds = {each.string().rpartition("/")[2].lower() for each in integrations.list_of("frameworks")} or {"job"}
-    kinds |= {each.string().partition(".")[0].lower() for each in integrations.list_of("externalFrameworks")}
+    for framework in integrations.list_of("externalFrameworks"):
+        kind, _, version_and_group = framework.string().partition(".")
+        kinds.add(integration_of(version_and_group.partition(".")[2], kind).lower())
     return frozenset(kinds | {"pod"} if kinds & _NEED_PODS else kinds)
 
 

@@ -13,8 +13,7 @@ from reference.manifests.core.neighbours import NAMESPACE_NAME
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.kueue import GROUP
-from reference.manifests.kueue.configuration import Configuration
-from reference.manifests.workloads.cron import RUN_KINDS
+from reference.manifests.kueue.configuration import VOLCANO_JOB, Configuration, integration_of
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
 WORKLOAD: Final = "kueue.x-k8s.io/workload"
@@ -63,7 +62,7 @@ class Management:
             return Unit.JOB if job else Unit.POD
         if not (self._defaulted or self._config.manages_unlabelled or _names_queue(pod)):
             return None
-        if job is not None and self._is_enabled(job.source.kind):
+        if job is not None and self._is_enabled(integration_of(job.source.group, job.source.kind)):
             if QUEUE_NAME in job.labels:
                 is_checked = self._config.gates["ManagedJobsNamespaceSelectorAlwaysRespected"]
                 return Unit.JOB if not is_checked or self._selects(pod.namespace) else None
@@ -89,11 +88,11 @@ class Management:
         if label is None or not pod.is_active:
             return
         name = f"{job.source.kind} {job.full_name}" if job else f"pod {pod.full_name}"
-        kind = job.source.kind if job and QUEUE_NAME in job.source.labels() else "Pod"
+        kind = integration_of(job.source.group, job.source.kind) if job and QUEUE_NAME in job.source.labels() else "Pod"
         if self._is_enabled(kind):
             cause = f"namespace {pod.namespace} does not match its managedJobsNamespaceSelector"
         else:
-            cause = f"its integrations.frameworks do not include {RUN_KINDS.get(kind, kind)}"
+            cause = f"its integrations.frameworks do not include {kind}"
         notices.finding(label, f"{name} names a queue, but Kueue ignores it: {cause}", f"ignored: {cause}")
         if job is None or not pod.is_template or not pod.is_waiting:
             return
@@ -108,7 +107,9 @@ class Management:
             pod.hold = Reason(f"{name} is suspended, and Kueue does not resume it: {cause}", ReasonCode.SUSPENDED)
 
     def _is_enabled(self, kind: str) -> bool:
-        return self._config.kinds is None or RUN_KINDS.get(kind, kind).lower() in self._config.kinds
+        if self._config.kinds is None:
+            return kind != VOLCANO_JOB
+        return kind.lower() in self._config.kinds
 
     def _needs_no_label(self, pod: Pod, exists: bool) -> bool:
         """The webhooks give new objects the label of the LocalQueue ``default``, so one that exists has missed it."""
