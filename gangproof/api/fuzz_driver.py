@@ -134,7 +134,7 @@ def fuzz_driver(
     """Send generated inputs to a scheduler, and check that a spec allows each step that it takes.
 
     ``driver`` is a class, ``FILE.py:NAME``, ``exec:COMMAND``, or ``reference`` for the reference scheduler of a
-    bundled spec, which is tested in several scopes unless you give a parameter.
+    bundled spec, which gets half as many inputs again in further scopes, unless you give a parameter.
     The default is 30,000 ``inputs``. ``ignore`` names properties that the spec itself violates.
     ``output`` receives the shortest failing run, and ``replay`` repeats one at least 30 times.
     """

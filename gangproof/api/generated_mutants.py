@@ -93,7 +93,10 @@ def try_generated_mutants(
             progress(len(judged), len(jury.mutations))
     can_catch = {name for judge in jury.judges for name in judge.catchers}
     have_caught = {name for mutant in judged for name in mutant.caught_by}
-    results = [result for judge in jury.judges for result in judge.verdict.properties]
+    verdicts = [judge.verdict for judge in jury.judges]
+    results = [
+        result for verdict in verdicts for result in verdict.properties if result.name not in verdict.excused_goals
+    ]
     failing = [result.name for result in results if result.outcome in (Outcome.VIOLATED, Outcome.VACUOUS)]
     declared = [claim.name for scoped in machines.values() for claim in scoped.properties if not claim.is_generated]
     return MutationReport(

@@ -43,7 +43,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     """Return a case for each property, and one for the exploration. ``words`` are SPEC and its parameters."""
     from gangproof.render.verdict import headline
 
-    rest = replace(verdict, properties=())
+    rest = replace(verdict, properties=tuple(verdict[name] for name in verdict.excused_goals))
     idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
     idle += [Place(at.file, at.line) for at in verdict.never_entered or ()]
     whole = Case(
@@ -57,10 +57,11 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     )
     cases = []
     for result in verdict.properties:
-        if result.name in verdict.excused_goals:  # the report must agree with the exit status
-            continue
         part = verdict.scope_of(result)
-        cases.append(_property(part.machine if part else machine, result))
+        case = _property(part.machine if part else machine, result)
+        if result.name in verdict.excused_goals:  # the report must agree with the exit status
+            case = replace(case, status=Status.PASSED, message=f"{result.name} is not tested: {result.how}")
+        cases.append(case)
     return Suite(" ".join(words), (*cases, whole))
 
 

@@ -81,13 +81,8 @@ def cause(failure: Failure) -> str:
 
 def notes(result: FuzzedDriver) -> Iterator[str]:
     """Yield the limits of the answer."""
-    if result.scopes and result:
-        yield (
-            f"With {counted(len(result.scopes), 'further set')} of parameters, which --json lists, the spec allows the "
-            "steps and states too. No property was checked there."
-        )
-    elif result.scopes:
-        yield f"The test ended with the parameters {result.scopes[-1]}."
+    if result.scopes and not result:
+        yield f"The default parameters passed. This answer is for {result.scopes[-1]}."
     if failure := result.failure:
         if not result.runs:
             yield "The driver failed before its first reply. Check that it and its scheduler are installed."
@@ -124,6 +119,11 @@ def notes(result: FuzzedDriver) -> Iterator[str]:
         yield f"Unobserved: {', '.join(result.unobserved)}."
     if result and has_own_actions and not result.has_urgent:
         yield "The driver names no urgent actions, so a scheduler that sometimes stops too early would also pass."
+    if result.scopes and result:
+        yield (
+            "The counts above are for the default parameters. The scheduler also follows the spec with "
+            f"{counted(len(result.scopes), 'further set')}, which --json lists. No property was checked there."
+        )
 
 
 def driver_text(result: FuzzedDriver) -> str:

@@ -64,7 +64,9 @@ class PropertyChange:
     @property
     def description(self) -> str:
         """The change in a few words."""
-        if self.change is not Change.UNCHANGED or self.new is None:
+        if self.is_excused:
+            words = ["not tested"]
+        elif self.change is not Change.UNCHANGED or self.new is None:
             words = [self.change.value]
         else:
             words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
@@ -163,7 +165,7 @@ class Difference(Displayed):
     @property
     def became_vacuous(self) -> tuple[str, ...]:
         """The properties that are no longer exercised, and the goals that are no longer reached."""
-        return self._names(Change.VACUOUS)
+        return tuple(name for name in self._names(Change.VACUOUS) if name not in self.new.excused_goals)
 
     @property
     def disappeared(self) -> tuple[str, ...]:

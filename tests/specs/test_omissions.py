@@ -173,6 +173,10 @@ def test_every_scope_passes(spec):
 
 @pytest.mark.slow
 def test_the_runs_of_ray_are_whole():
-    result = gangproof.fuzz_driver("ray", "reference")
-    assert result, result
-    assert result.outgrown < result.runs / 20
+    first, further = scopes_of(Instance.parse("ray", []), {})
+    results = [gangproof.fuzz_driver(first, "reference", inputs=15_000)]
+    for scope in further:
+        properties = [claim.name for claim in scope.machine.properties]
+        results.append(gangproof.fuzz_driver(scope, "reference", inputs=2500, ignore=properties))
+    assert all(results), results
+    assert sum(result.outgrown for result in results) < sum(result.runs for result in results) / 20

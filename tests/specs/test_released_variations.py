@@ -4,6 +4,7 @@ import pytest
 
 import gangproof
 from gangproof.ci.suites import of_check
+from gangproof.testing import assert_holds
 from model.language import PropertyKind
 from model.verdict import Outcome
 from specs._released import frozen_function
@@ -38,9 +39,11 @@ def test_an_added_goal_that_a_variation_misses_counts_only_if_selected(spec):
     new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
     verdict = gangproof.check(new)
     assert (verdict[goal].outcome, verdict.not_tested) == (Outcome.VACUOUS, (goal,))
-    assert gangproof.check(new.base).outcome is verdict.outcome
-    assert goal not in [case.name for case in of_check(["ray"], new, verdict).cases]
+    assert verdict.outcome is assert_holds(new).outcome is Outcome.HOLDS
+    with pytest.raises(AssertionError, match=goal):
+        assert_holds(new, only=[goal])
+    assert {case.status.name for case in of_check(["ray"], new, verdict).cases} == {"PASSED"}
     difference = gangproof.diff(new)
-    assert difference.outcome is Outcome.HOLDS
+    assert (difference.outcome, difference.became_vacuous) == (Outcome.HOLDS, ())
     assert goal in difference.reason
     assert gangproof.check(new, only=[goal]).outcome is Outcome.VACUOUS

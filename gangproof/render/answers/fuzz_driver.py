@@ -30,7 +30,8 @@ FUZZ_DRIVER = View(
     the scheduler, and covered those of each action. outgrown counts the runs that needed more elements than the spec
     has, and replays how often a saved run was sent. untaken has the reason for each action that was never taken.
     If the scheduler kept stopping short of a goal, missed_goal is its property and missed_action a step toward it.
-    scopes has the further parameters with which a reference scheduler was tested. The counts leave them out.""",
+    scopes has the further parameters with which a reference scheduler was tested. The counts are always those of
+    parameters.""",
     "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds"
     " outgrown replays untaken missed_goal missed_action scopes",
     failure=At("failure", _FAILURE),
