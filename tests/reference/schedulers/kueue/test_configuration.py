@@ -107,6 +107,14 @@ def test_a_job_without_its_integration_runs_without_quota():
     assert sum(pods(run(*Q, job("j", 6, QUEUED), integrations={"frameworks": ["ray.io/rayjob"]})).values()) == 6
 
 
+@pytest.mark.parametrize(("external", "placed"), [([], 6), (["Job.v1alpha1.batch.volcano.sh"], 0)])
+def test_the_integration_of_jobs_does_not_cover_those_of_volcano(external, placed):
+    task = {"name": "w", "replicas": 6, "template": {"spec": pod_spec({"cpu": 1})}}
+    volcano = job("j", 6) | {"apiVersion": "batch.volcano.sh/v1alpha1", "spec": {"tasks": [task]}}
+    integrations = {"frameworks": ["batch/job"], "externalFrameworks": external}
+    assert sum(pods(run(*Q, volcano, integrations=integrations)).values()) == placed
+
+
 @pytest.mark.parametrize(("frameworks", "placed"), [(["batch/job", "pod"], 4), (["batch/job"], 6)])
 def test_a_label_on_the_template_queues_single_pods(frameworks, placed):
     labelled = job("j", 6, {})
