@@ -55,9 +55,14 @@ def with_frozen_variations(function: Callable[..., Machine]) -> Callable[..., Ma
     return cast("Callable[..., Machine]", restored(held(function), counterparts)) if counterparts else function
 
 
+def builds_third_release() -> bool:
+    """Return whether a spec that has no frozen copy for version 0.3.0 must be built as it was then."""
+    return _RELEASE.get() is Release.THIRD
+
+
 def mark_as_later(machine: Machine, *names: str) -> None:
     """Name the properties that version 0.3.0 lacked, in a spec that has no frozen copy for that version."""
-    if _RELEASE.get() is Release.THIRD:
+    if builds_third_release():
         machine.properties[:] = [claim for claim in machine.properties if claim.name not in names]
     else:
         excuse_added(machine, names)

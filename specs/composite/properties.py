@@ -278,7 +278,7 @@ def declare_decision(m: Machine, t: Tree, changes: int) -> None:
         # A backoff ends in activeQ. A root that has pods on racks has had its quorum.
         backs_off = (after(t.queue) == Queue.BACKOFF) & all_(pods_of(t, c) == 0 for c in Child)
         enters = (t.queue == Queue.OUTSIDE) & ((after(t.queue) == Queue.ACTIVE) | backs_off)
-        is_at_rest = ~m.any_enabled(but=[_action(m, "create_pod"), _action(m, "finish")])
+        is_at_rest = ~m.any_enabled(but=[_action(m, "create_pod"), _action(m, "finish")], toward=[t.queue])
         is_kept_out = (t.queue == Queue.OUTSIDE) & ~t.done & is_ready & is_at_rest
         returns = ((t.queue == Queue.OUTSIDE) | decided()) & among(after(t.queue), Queue.ACTIVE, Queue.BACKOFF)
         returns_for_nothing = returns & ~after(has_pending_pod(t))

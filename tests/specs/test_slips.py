@@ -296,6 +296,12 @@ def the_quorum_needs_all_children(new, s):
     new.replace_helper("has_quorum", lambda: ~any_(s.seen[c] < s.min_count for c in s.Child))
 
 
+@slip(composite, "spare_child", "quorum_comes_first")
+def a_heartbeat_brings_no_quorum(new, s):
+    add_heartbeat(new)
+    new.replace_helper("has_quorum", lambda: ~any_(s.seen[c] < s.min_count for c in s.Child))
+
+
 @slip(composite, "scores", "the_root_is_in_one_block")
 def later_pods_take_any_block(new, s):
     new.replace_helper("holds_placed", lambda b: s.number[b] >= 0)
@@ -321,6 +327,22 @@ def test_a_slip_violates_its_property(spec, scope, violated, change):
     sizes = {"default": {}} | {declared.name: declared.parameters for declared in spec().scopes}
     new = Variation(spec(**sizes[scope]))
     change(new, new.state)
+    assert explore(new)[violated].outcome is Outcome.VIOLATED
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("spec", "removed", "violated"),
+    [
+        ("yunikorn", "allocate_placeholder", "no_starving_gangs"),
+        (yunikorn_current, "allocate_placeholder", "no_starving_gangs"),
+        ("autoscaled_gang", "allocate", "waiting_applications_are_not_stuck"),
+        (kubernetes, "decide_unschedulable", "failure_tries_preemption"),
+    ],
+)
+def test_a_heartbeat_does_not_hide_that_nothing_else_can_happen(spec, removed, violated):
+    new = gangproof.vary(spec).remove(removed)
+    add_heartbeat(new)
     assert explore(new)[violated].outcome is Outcome.VIOLATED
 
 
