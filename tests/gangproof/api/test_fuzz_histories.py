@@ -84,7 +84,7 @@ def test_the_state_of_one_trial_does_not_fail_another():
         assert cluster.queues == queues[0]
         return {}
 
-    assert gangproof.fuzz(expects_one_cluster, clusters=10)
+    assert gangproof.fuzz(expects_one_cluster, clusters=10).outcome == "vacuous"
 
 
 @pytest.mark.extended

@@ -69,7 +69,7 @@ def f(cluster):
     assert cluster.queues == QUEUES[0]
     return pickle.loads(pickle.dumps(Plan()))
 """)
-    assert gangproof.fuzz(mine, clusters=6)
+    assert gangproof.fuzz(mine, clusters=6).outcome == "vacuous"
     assert Path("loads").read_text() == "x"
 
 
@@ -132,7 +132,7 @@ def test_fuzz_shares_a_mutable_option_with_a_file(monkeypatch):
     monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
     seen = []
     mine = policy("def f(cluster, seen):\n    seen.append(cluster)\n    return {}")
-    assert gangproof.fuzz(mine, options={"seen": seen}, clusters=3)
+    assert gangproof.fuzz(mine, options={"seen": seen}, clusters=3).outcome == "vacuous"
     assert len(seen) >= 3
 
 
@@ -169,7 +169,7 @@ def f(cluster):
     weights()
     return {}
 """)
-    assert gangproof.fuzz(mine, clusters=10)
+    assert gangproof.fuzz(mine, clusters=10).outcome == "vacuous"
     assert len(Path("loads").read_text()) <= 3
 
 
