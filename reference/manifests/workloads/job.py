@@ -39,6 +39,8 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     finished = obj.has_condition("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")
     succeeded = 0 if finished else whole_number(obj.status.get("succeeded"), 0)
     request, caveats = _pod_group(obj, spec)
+    if text_at(spec, "template", "spec", "restartPolicy") == "Always":
+        caveats += (Caveat("restartPolicy", "the API server refuses a Job whose pods have restartPolicy: Always"),)
     ended = succeeded + (0 if finished else _failed_indexes(obj.status))
     pods = PodSet("main", parallel_pods(spec, ended), pod_template(spec, job_labels(obj.name)))
     pods = replace(pods, runs_in_waves=later_pods(spec) > 0)
