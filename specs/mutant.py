@@ -45,7 +45,9 @@ class Mutant:
 
     def make(self) -> Machine:
         """Build the spec with the fault."""
-        return mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
+        machine = mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
+        machine._added -= {self.violated, *self.consequences}  # its author knows these properties
+        return machine
 
     @property
     def lines(self) -> int:
