@@ -23,11 +23,11 @@ Bars = Sequence[tuple[str, Sequence[tuple[str, Fraction]]]]
 def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[Path]:
     """Write ``gap.svg``, ``utilisation.svg`` and ``nodes.svg`` into an existing ``folder``."""
     placements = {p.name: p.placement for p in comparison.policies if not p.own_optimum}
-    placements["optimal"] = comparison.solution.placement
+    placements["optimal"] = comparison.shown_solution.placement
     gaps = [(p.name, [("gap", p.gap)]) for p in comparison.policies]
-    gaps.append(("optimal", [("gap", comparison.solution.gap)]))
+    gaps.append(("optimal", [("gap", comparison.shown_solution.gap)]))
     allocations = {p.name: p.metrics.allocation for p in comparison.policies if p.metrics is not None}
-    allocations["optimal"] = comparison.solution_metrics.allocation
+    allocations["optimal"] = comparison.shown_metrics.allocation
     types = sorted({t for shares in allocations.values() for t in shares if t != PODS})
     used = [(name, [(t, shares[t]) for t in types]) for name, shares in allocations.items()]
     plots = {

@@ -27,7 +27,7 @@ from gangproof.errors import UsageError
 from gangproof.files import make_directory
 from gangproof.systems import default_policy, profile_of, run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement, Reason
-from reference.cluster.features import RULES, Feature, reduce_with_caveats
+from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
@@ -36,7 +36,7 @@ from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compaction import compaction as fewest_nodes
-from solver_placement.comparison.compare import Comparison, Contender, PolicyResult, Studies
+from solver_placement.comparison.compare import Comparison, Contender, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.scarce_resource import checked_resource
@@ -81,15 +81,6 @@ class Compared:
     """By policy, the replay of the running pods, if they strand a gang."""
 
     @property
-    def plain_comparison(self) -> Comparison:
-        """The comparison with the optimum of the objectives alone, which need not keep the pods of a policy."""
-        found = replace(self.comparison, policies=tuple(map(_against_plain_optimum, self.comparison.policies)))
-        if not (found.policies and (plain := found.policies[0].plain_optimum)):
-            return found
-        best = replace(plain.solution, placement=with_gangs_on_hold(self.cluster, plain.solution.placement))
-        return replace(found, solution=best, solution_metrics=plain.metrics)
-
-    @property
     def unplaceable(self) -> dict[str, str]:
         """The gangs that presolve has shown not to fit beside the running pods even alone, with the cause."""
         pending = self.comparison.solution.placement.pending
@@ -97,13 +88,6 @@ class Compared:
         admitted = {name for each in self.comparison.policies if not each.refusals for name in each.placement.admitted}
         names = (app.name for app in self.cluster.applications if app.weight > 0 and app.name not in admitted)
         return {name: str(pending[name]) for name in names if name in pending and not is_left_out(pending[name])}
-
-
-def _against_plain_optimum(result: PolicyResult) -> PolicyResult:
-    if (plain := result.plain_optimum) is None:
-        return result
-    own_optimum = plain.solution if result.own_optimum else None
-    return replace(result, optimal_idle=plain.idle, objective_gaps=plain.objective_gaps, own_optimum=own_optimum)
 
 
 def compare_policies(
@@ -258,6 +242,8 @@ class ComparisonReport(Compared, AboutCluster):
     warnings: tuple[str, ...]
     has_several_objectives: bool = False
     """Whether the caller named more than one objective."""
+    same_pods_compaction: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    """Like ``compaction``, but no elastic gang may shrink."""
 
     @property
     def policy_names(self) -> list[str]:
@@ -340,11 +326,9 @@ def compare(
         found = replace(found, comparison=replace(found.comparison, witness_note=note))
     for row, own in zip(rows, inputs, strict=True):
         found = replace(found, caveats=(*found.caveats, *unread_settings(own.cluster, own.other_systems, row.policy)))
-    nodes = {
-        label: fewest_nodes(found.clusters[label], run, trials=compaction)
-        for label, run in found.policies.items()
-        if compaction
-    }
+    for_gangs = _compaction(found, compaction, same_pods=False)
+    is_elastic = compaction and any(Feature.ELASTIC in features(own) for own in found.clusters.values())
+    for_pods = _compaction(found, compaction, same_pods=True) if is_elastic else for_gangs
     if plots is not None:
         from gangproof.plots import write_plots
 
@@ -355,10 +339,20 @@ def compare(
     return ComparisonReport(
         **fields_of(found),
         snapshot=snapshot,
-        compaction=nodes,
+        compaction=for_gangs,
+        same_pods_compaction=for_pods,
         warnings=warnings,
         has_several_objectives=len(named) > 1,
     )
+
+
+def _compaction(found: Compared, trials: int | None, *, same_pods: bool) -> dict[str, tuple[int, ...]]:
+    if not trials:
+        return {}
+    return {
+        label: fewest_nodes(found.clusters[label], policy, trials=trials, same_pods=same_pods)
+        for label, policy in found.policies.items()
+    }
 
 
 def _configured(row: Row, cluster: Cluster) -> Row:
@@ -389,7 +383,7 @@ def _with_settings(
 
 def _has_only_a_gap_in_nodes(comparison: Comparison) -> bool:
     results = comparison.policies
-    return not any(each.gap for each in results) and any(own.gap for each in results for own in each.objective_gaps)
+    return not any(each.gap for each in results) and any(own.gap for each in results for own in each.shown_gaps)
 
 
 def _refuse_for_ray(**arguments: object) -> None:

@@ -59,10 +59,10 @@ def _what(phase: Phase) -> str:
 def extra_nodes_text(result: PolicyResult) -> str:
     """Say that fewer nodes would do for the same pods, if that is the only gap."""
     # The objective counts a node with running pods as newly used, so its optimum may keep more nodes busy.
-    own, best = result.busy_nodes
-    if result.gap or own <= best or not any(objective.gap for objective in result.objective_gaps):
+    own, best = (result.same_pods or result).busy_nodes
+    if result.gap or own <= best or not any(objective.gap for objective in result.shown_gaps):
         return ""
-    nodes = result.objective_gaps[-1]
+    nodes = result.shown_gaps[-1]
     if not nodes.bound or (own, best) != (nodes.value, nodes.best):
         return f"{result.name} keeps {counted(own, 'node')} busy, where {best:,} would do."
     text = f"{result.name} uses {counted(own, 'node')}, where {best:,} would do for the same pods"

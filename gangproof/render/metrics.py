@@ -15,8 +15,8 @@ from solver_placement.comparison.compare import Comparison
 def metrics_text(comparison: Comparison, system: str = "") -> str:
     """Return the allocation, fairness, and idle and fragmented GPUs of each placement."""
     rows = [(p.name, p.metrics) for p in comparison.policies if p.metrics is not None]
-    rows.append(("optimal", comparison.solution_metrics))
-    names = comparison.solution_metrics.allocation
+    rows.append(("optimal", comparison.shown_metrics))
+    names = comparison.shown_metrics.allocation
     types = [t for t in names if t != PODS and any(metrics.allocation[t] for _, metrics in rows)]
     parts = []
     # Three resources fit one table.

@@ -218,7 +218,7 @@ _REVIEW = View(
     actions=each(_actions, _ACTION),
     not_checked=each("not_checked", _NOT_CHECKED),
     greedy=At("placed", _GREEDY),
-    optimal=At("placed.plain_solution", _BEST),
+    optimal=At("placed.solution", _BEST),
     findings=each("subject.findings", FINDING),
     outlooks=each(_diagnoses, _OUTLOOK),
 )

@@ -254,7 +254,7 @@ def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result
 
 def _waiting(cluster: Cluster, placed: Placed, budget: Budget, diagnoses: Mapping[str, Diagnosis]) -> Iterator[Waiting]:
     holds, left = cluster.on_hold(), {app.name for app in placed.cluster.applications}
-    greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.solution.placement.pending}
+    greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.shown_solution.placement.pending}
     pending = greedy.keys() | optimal.keys() | diagnoses.keys()
     gangs = [each.definition for name, each in cluster.gangs().items() if name in pending]
     gangs.sort(key=lambda app: (app.name not in greedy, app.submitted, app.name))

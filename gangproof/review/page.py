@@ -42,7 +42,7 @@ ROWS = 60
 
 def render(review: Review, changed: Changes | None = None) -> str:
     """Return the page of ``review``. With ``changed``, the page begins with the differences from BEFORE."""
-    placed, best = review.placed, review.placed.solution
+    placed, best = review.placed, review.placed.shown_solution
     earlier = [changed.before.placed] if changed else []
     colours = gang_colours(*(each.cluster for each in (placed, *earlier)))
     greedy, *before = ((each.cluster, each.greedy) for each in (placed, *earlier))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
@@ -18,6 +18,7 @@ from gangproof.render.text import percent
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError, sample
 from reference.framework import PolicyRun, policy_names
+from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external
 from solver_placement import Solution, Witness
 from solver_placement.answer import gap
@@ -115,13 +116,15 @@ class Placed:
 
     def idle_json(self) -> GapJson:
         """Return the JSON members that explain the gap."""
-        result = self.compared.plain_comparison.policies[0] if self.compared else self.result
-        return gap_json(result) if result else {}
+        return gap_json(self.result) if self.result else {}
 
     @property
-    def plain_solution(self) -> Solution:
-        """The optimum of the objectives alone, which need not keep the scheduler's pods."""
-        return self.compared.plain_comparison.solution if self.compared else self.solution
+    def shown_solution(self) -> Solution:
+        """The optimum to show. Unlike ``solution``, it does not save nodes by starting fewer pods."""
+        if not (self.result and self.result.same_pods):
+            return self.solution
+        best = self.result.same_pods.solution
+        return replace(best, placement=with_gangs_on_hold(self.cluster, best.placement))
 
     @property
     def gap(self) -> Fraction:

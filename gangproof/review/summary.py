@@ -59,7 +59,7 @@ def answers(review: Review) -> Iterator[Answer]:
         yield Answer(check.title, check.outcome.name, more, check.outcome, f"check-{number}")
     for each in review.not_checked:
         yield Answer(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
-    placed, best = review.placed, review.placed.solution
+    placed, best = review.placed, review.placed.shown_solution
     gangs, on_hold = counted(len(placed.cluster.applications), "gang"), len(placed.cluster.on_hold())
     where = f" in {phase}" if (phase := _open_phase(placed)) else ""
     is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
@@ -159,7 +159,7 @@ def placement_summary(review: Review) -> str:
 
 
 def _admission_summary(review: Review) -> str:
-    placed, best = review.placed, review.placed.solution
+    placed, best = review.placed, review.placed.shown_solution
     if placed.refusals:
         return "A placement failed validation."
     if not placed.cluster.applications:

@@ -1,4 +1,4 @@
-"""Cell compaction: the fewest nodes on which a policy still admits the same gangs, with as many pods.
+"""Cell compaction: the fewest nodes on which a policy still admits the same gangs.
 
 For several random node orders, bisection finds the shortest sufficient prefix ("Large-scale cluster management at
 Google with Borg", EuroSys 2015). Nodes with running pods come first and always stay.
@@ -15,8 +15,8 @@ from solver_placement.comparison.shrink import on_nodes
 from solver_placement.comparison.witness import Policy
 
 
-def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0) -> tuple[int, ...]:
-    """Return the sorted node counts of ``trials`` random orders.
+def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0, same_pods: bool = False) -> tuple[int, ...]:
+    """Return the sorted node counts of ``trials`` random orders. With ``same_pods``, no elastic gang may shrink.
 
     Bisection assumes that more nodes never hurt, which a greedy policy may violate.
     """
@@ -28,7 +28,7 @@ def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0) 
 
     def enough(count: int, order: list[str]) -> bool:
         part = policy(on_nodes(workload, set(order[:count])))
-        return set(part.admitted) >= admitted and keeps_pods(whole, part)
+        return set(part.admitted) >= admitted and (not same_pods or keeps_pods(whole, part))
 
     found = []
     for _ in range(trials):

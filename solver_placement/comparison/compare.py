@@ -73,13 +73,13 @@ class Studies:
 
 
 @dataclass(frozen=True, slots=True)
-class PlainOptimum:
-    """The optimum of the objectives alone, which may save nodes by starting fewer pods. The JSON's keys refer to it."""
+class SamePodsOptimum:
+    """The best placement that keeps every pod of a policy. Text shows it in place of one that starts fewer pods."""
 
     solution: Solution
     metrics: PlacementMetrics
-    idle: Resources
     objective_gaps: tuple[ObjectiveGap, ...]
+    busy_nodes: tuple[int, int]
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,8 +116,13 @@ class PolicyResult:
     """The nodes with running or new pods, under the policy and under the best placement."""
     stranding: Stranding | None = field(default=None, kw_only=True)
     """Set if gangs wait only because of where the running pods are."""
-    plain_optimum: PlainOptimum | None = field(default=None, kw_only=True, repr=False)
-    """Set if the other fields refer to another optimum, which keeps the policy's pods."""
+    same_pods: SamePodsOptimum | None = field(default=None, kw_only=True, repr=False)
+    """Set if the optimum can be better only in nodes, and leaves out pods that the policy starts."""
+
+    @property
+    def shown_gaps(self) -> tuple[ObjectiveGap, ...]:
+        """The ``objective_gaps`` to show. Running more pods than the optimum is no loss in nodes."""
+        return (self.same_pods or self).objective_gaps
 
     @property
     def worst_gap(self) -> Fraction:
@@ -157,6 +162,26 @@ class Comparison:
     def smallest_case(self) -> Witness | None:
         """The witness to show."""
         return self.packing_witness or self.witness
+
+    @property
+    def shown_solution(self) -> Solution:
+        """The first policy's optimum to show."""
+        return self._same_pods.solution if self._same_pods else self.solution
+
+    @property
+    def shown_metrics(self) -> PlacementMetrics:
+        """The metrics of ``shown_solution``."""
+        return self._same_pods.metrics if self._same_pods else self.solution_metrics
+
+    @property
+    def _same_pods(self) -> SamePodsOptimum | None:
+        return self.policies[0].same_pods if self.policies else None
+
+    def shown_beside(self, result: PolicyResult) -> Solution:
+        """Return the optimum to show beside a policy. Policies with the same rules share that of the first."""
+        if result.own_optimum is None:
+            return self.shown_solution
+        return result.same_pods.solution if result.same_pods else result.own_optimum
 
     @property
     def refused(self) -> bool:
@@ -199,19 +224,14 @@ def compare(
     deadline -= studies.spare_seconds
     results: list[PolicyResult] = []
     for name, yardstick in yardsticks.items():
-        best = plain = optima.of(yardstick, seconds)
-        has_own_optimum = results and not is_same_question(cluster, known[name].cluster)
-        if not runs[name].refusals:
-            left = max(_share(deadline) - time.monotonic(), 0.0)
-            best = with_same_pods(yardstick, best, min(left, studies.tie_break_limit or left))
-        if not results:
-            solution = best
+        best = optima.of(yardstick, seconds)
         result = _result(name, runs[name], yardstick, best)
-        if best is not plain:
-            result = replace(result, plain_optimum=_plain_optimum(yardstick, plain))
-        if has_own_optimum:
+        if results and not is_same_question(cluster, known[name].cluster):
             result = replace(result, own_optimum=best)
         if not result.refusals:
+            left = max(_share(deadline) - time.monotonic(), 0.0)
+            same_pods = _same_pods_optimum(yardstick, best, min(left, studies.tie_break_limit or left))
+            result = replace(result, same_pods=same_pods)
             share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
             now = time.monotonic()
             least = time_limit / 3 / len(yardsticks)  # a slow policy or optimum must not leave the losses without time
@@ -327,10 +347,17 @@ def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Polic
     return replace(result, busy_nodes=(_busy_nodes(cluster, run.placement), _busy_nodes(cluster, best.placement)))
 
 
-def _plain_optimum(yardstick: Yardstick, best: Solution) -> PlainOptimum:
-    cluster, placement = yardstick.cluster, best.placement
-    gaps = yardstick.objective_gaps(best)
-    return PlainOptimum(best, measure(cluster, placement), idle_resources(cluster, placement), gaps)
+def _same_pods_optimum(yardstick: Yardstick, best: Solution, seconds: float) -> SamePodsOptimum | None:
+    solution = with_same_pods(yardstick, best, seconds)
+    if solution is best:
+        return None
+    cluster = yardstick.cluster
+    return SamePodsOptimum(
+        solution,
+        metrics=measure(cluster, solution.placement),
+        objective_gaps=yardstick.objective_gaps(solution),
+        busy_nodes=(_busy_nodes(cluster, yardstick.placement), _busy_nodes(cluster, solution.placement)),
+    )
 
 
 def _busy_nodes(cluster: Cluster, placement: Placement) -> int:

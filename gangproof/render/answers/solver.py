@@ -89,6 +89,7 @@ STRANDED = View(
 class _Policy(NamedTuple):
     result: PolicyResult
     compaction: Sequence[int]
+    same_pods_compaction: Sequence[int]
     settings: SettingTrials
     stranded: Stranded | None
 
@@ -98,10 +99,11 @@ def _policies(report: ComparisonReport) -> list[_Policy]:
         _Policy(
             result,
             report.compaction.get(result.name, ()),
+            report.same_pods_compaction.get(result.name, ()),
             report.settings.get(result.name, SettingTrials()),
             stranded(report, result),
         )
-        for result in report.plain_comparison.policies
+        for result in report.comparison.policies
     ]
 
 
@@ -140,7 +142,9 @@ _POLICY = View(
     "Policy",
     """The placement of one policy. gap refers to gap_phase, the first objective in which the policy is below the bound.
     idle is the free CPU and GPU in thousandths, and idle_gap its excess over the best placement. compaction lists the
-    nodes that suffice in each random order. Only objective_gaps covers a final objective nodes.
+    nodes that suffice in each random order, and same_pods_compaction those on which no elastic gang shrinks.
+    Only objective_gaps covers a final objective nodes. In same_pods_gaps, the optimum may not save nodes by leaving
+    out pods of a policy that has no other gap.
     worst_gap is the largest gap in tie_runs outcomes of random ties. doubts has the gangs whose start is unknown.
     The costs of regrets and unexplained add up to the distance from the bound.
     packing_loss is what could start beside the policy's gangs, in the units of idle. passed_over would have fitted at
@@ -149,10 +153,11 @@ _POLICY = View(
     own_optimum is set if the policy's configuration gives it other quotas or rules than the first policy.""",
     "result.name result.gap",
     At("result", gap_json),
-    "result.seconds result.refusals result.metrics result.objective_gaps compaction",
+    "result.seconds result.refusals result.metrics result.objective_gaps compaction same_pods_compaction",
     At("result.placement", PLACEMENT),
     objective="result.objective.weight",
     nodes_used="result.objective.nodes",
+    same_pods_gaps="result.shown_gaps",
     regrets=each("result.regrets.found", _REGRET),
     packing_decisions=each(_decisions, _DECISION),
     stranded=At("stranded", STRANDED),
@@ -189,7 +194,7 @@ COMPARE = View(
     "objectives comparison.witness_note warnings release owners dropped_rules unplaceable",
     At(_compared_snapshot, SNAPSHOT),
     policies=each(_policies, _POLICY),
-    optimal=At("plain_comparison", _OPTIMUM),
+    optimal=At("comparison", _OPTIMUM),
     witness=At("comparison.witness", _WITNESS),
     packing_witness=At("comparison.packing_witness", _WITNESS),
     after_moves=At("comparison.moves", _AFTER_MOVES),

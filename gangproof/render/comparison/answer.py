@@ -98,7 +98,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
         pair for pair in zip(standing.policy, standing.best, strict=True) if pair[0].value != pair[1].value
     )
     optimum = "the optimum" if standing.proven else "a better placement"
-    optimal = (result.own_optimum or subject.compared.comparison.solution).placement
+    optimal = subject.compared.comparison.shown_beside(result).placement
     gained = [gang for gang in optimal.admitted if gang in result.placement.pending]
     if own.counts_weight:
         gain = amount_in_phase(best.value - own.value, own.name, subject.cluster)

@@ -115,7 +115,7 @@ def _witness_parts(report: ComparisonReport, witness: Witness) -> Iterator[str]:
 
 def placements_text(report: ComparisonReport, result: PolicyResult) -> str:
     """Return the new pods on each node under a policy, with better packing if that is not optimal, and at best."""
-    best = (result.own_optimum or report.comparison.solution).placement
+    best = report.comparison.shown_beside(result).placement
     placements = {result.name: result.placement}
     if (losses := result.losses) and losses.repacked and losses.repacked.admitted != best.admitted:
         placements[repacked_name(result)] = losses.repacked

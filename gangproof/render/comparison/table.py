@@ -67,7 +67,7 @@ def optima(report: ComparisonReport) -> Iterator[tuple[str, PolicyResult, Soluti
     """Yield the name of each optimum, and the first policy that is measured against it."""
     first, *others = report.comparison.policies
     for result in (first, *(other for other in others if other.own_optimum)):
-        best = result.own_optimum or report.comparison.solution
+        best = report.comparison.shown_beside(result)
         name = "optimal" if all(phase.proven for phase in result.standing.best or best.phases) else "best found"
         name += f" for {result.name}" * (result is not first)
         yield name + " without moves" * bool(result.stranding and "moves" not in report.objectives), result, best
@@ -77,7 +77,7 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool) -> str:
     phases = result.standing.policy
     if counts_nodes and not result.gap:
         phases += tuple(
-            Phase(last.name, "minimise", last.value, last.bound) for last in result.objective_gaps[len(phases) :]
+            Phase(last.name, "minimise", last.value, last.bound) for last in result.shown_gaps[len(phases) :]
         )
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
     notes += ["in doubt"] if result.doubts else []
@@ -134,6 +134,6 @@ def objective_table(report: ComparisonReport) -> Rows:
     rows = [
         [result.name, own.name, own.value, own.best, own.bound, "-" if own.gap is None else percent(own.gap)]
         for result in report.comparison.policies
-        for own in result.objective_gaps
+        for own in result.shown_gaps
     ]
     return Rows(["policy", "objective", "value", "best", "bound", "gap"], rows)

@@ -244,12 +244,22 @@ def test_filling_busy_nodes_is_no_loss_in_nodes():
 def test_the_fewest_nodes_keep_the_pods_that_the_policy_starts(cluster, nodes):
     report = gp.compare(cluster, "volcano", witness=False, compaction=1)
     (result,) = report.comparison.policies
-    best = report.comparison.solution
-    assert (result.objective_gaps[-1].best, result.objective_gaps[-1].bound, best.objective.nodes) == (nodes,) * 3
+    best = report.comparison.shown_solution
+    assert (result.shown_gaps[-1].best, result.shown_gaps[-1].bound, best.objective.nodes) == (nodes,) * 3
     assert best.placement.admitted == result.placement.admitted
     assert sum(cell.count for cell in best.placement.assignments) == sum(c.count for c in result.placement.assignments)
     assert not validate(cluster, best.placement)
-    assert report.compaction["volcano"] == (nodes,)
+    assert report.same_pods_compaction["volcano"] == (nodes,)
+
+
+def test_the_released_measures_let_an_elastic_gang_shrink():
+    report = gp.compare(cluster_of(4, gang("elastic", 2, 8, most=4)), "volcano", witness=False, compaction=1)
+    (result,) = report.comparison.policies
+    assert (report.comparison.solution.objective.nodes, result.objective_gaps[-1].best) == (2, 2)
+    (row,) = gp.to_json(report)["policies"]
+    assert (row["compaction"], row["objective_gaps"][-1]["best"]) == ([2], 2)
+    assert (row["same_pods_compaction"], row["same_pods_gaps"][-1]["best"]) == ([4], 4)
+    assert "node" not in gap_text(result)
 
 
 def test_the_json_keeps_the_optimum_of_the_objectives_alone():
