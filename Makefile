@@ -2,7 +2,7 @@
 #   demo             Verify YuniKorn's design, test its reference scheduler, and compare it with the optimum
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about three minutes
+#   test             Run the quick tests, in about four minutes
 #   test-changed     Also run the costlier tests of the folders that differ from BASE, which is HEAD by default
 #   test-release     Run every test, in about two hours; after an interruption, go on with the parts that have not passed
 #   test-costs       Measure the tests of SUITES again, or those in ONLY, and rewrite tests/costs.csv

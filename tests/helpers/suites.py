@@ -20,7 +20,7 @@ SUITES = ("quick", "extended", "costly", "slow", *KINDS_OF_SLOW, *EXTERNAL)
 ADDED_BY_A_CHANGE = ("extended", "costly", "verdicts")
 IN_TURNS = ("costly", "verdicts", "samples", "slow")
 
-# CPU seconds. The first two make `make test` take about three minutes on two cores.
+# CPU seconds. The first two make `make test` take about four minutes on two cores.
 QUICK_CASE = 0.2
 QUICK_FUNCTION = 2.0
 EXTENDED_CASE = 1.0
