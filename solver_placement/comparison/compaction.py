@@ -15,7 +15,9 @@ from solver_placement.comparison.shrink import on_nodes
 from solver_placement.comparison.witness import Policy
 
 
-def compaction(cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0, same_pods: bool = False) -> tuple[int, ...]:
+def compaction(
+    cluster: Cluster, policy: Policy, *, trials: int, seed: int = 0, same_pods: bool = False
+) -> tuple[int, ...]:
     """Return the sorted node counts of ``trials`` random orders. With ``same_pods``, no elastic gang may shrink.
 
     Bisection assumes that more nodes never hurt, which a greedy policy may violate.
