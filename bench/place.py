@@ -124,11 +124,11 @@ def main() -> int:
     if chosen.one:
         print(json.dumps(one(chosen.case[0], seeds[0], chosen.data, chosen.to_the_end, chosen.one)))
         return 0
-    # Compile the kernels in a separate process, because children inherit this one's peak memory.
-    subprocess.run([sys.executable, "-c", "import solver_placement.methods.phase"], cwd=HERE.parent, check=True)
     rows: list[Json] = []
     failed = False
     for name in chosen.case or CASES:
+        # Some kernels compile on their first use, so the first run does not count.
+        child(name, seeds[0], chosen.data, to_the_end=False, engine="gangproof")
         runs = [child(name, seed, chosen.data, chosen.to_the_end, "gangproof") for seed in seeds]
         worst = max(
             runs, key=lambda row: (bool(missed(row, chosen.to_the_end)), row["gap"] * chosen.to_the_end, row["seconds"])
