@@ -397,6 +397,8 @@ class WorkloadReader:
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
         held: dict[str, Field] | None = {} if is_running else None
         header, parts, implied = self._pod_sets.gang(name, queue, priority, pod_sets, held, others=pods)
+        if is_running and is_job and first.annotation(MIN_PARALLELISM):
+            parts = [replace(part, least=part.size) for part in parts]  # its parallelism is the admitted size
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
         implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)

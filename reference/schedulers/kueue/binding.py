@@ -66,6 +66,13 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str], kept: Kept 
     return replace(result, placement=replace(placed, pending={**placed.pending, **refused}))
 
 
+def is_below_admission(workload: WorkloadState, placed: int) -> bool:
+    """Return whether Kueue has just chosen the size of a Workload with a ``minCount``, and fewer pods are placed."""
+    spec = workload.spec
+    is_chosen = not spec.admission and any(pod_set.min_count < pod_set.count for pod_set in spec.pod_sets)
+    return is_chosen and placed < sum(assignment.count for assignment in workload.admission)
+
+
 def _over_maximum(app: Application, workload: WorkloadState) -> Reason | None:
     """Kueue checks quota only at admission, but another system's maximum also limits the rest of a started gang."""
     for name in sorted({name for group in app.task_groups for name, amount in group.pod_resource.items() if amount}):
@@ -100,6 +107,7 @@ class _Pods:
     def __init__(self, cluster: Cluster, run: Admission) -> None:
         self._run, self._bound = run, cluster.pods_by_gang()
         self._labels = {node.name: node.labels for node in cluster.nodes}
+        self._has_workloads = cluster.settings.kueue is not None  # another system's elastic gangs stay elastic
         self._origins: dict[tuple[str, str], str] = {}
 
     def of(self, app: Application, workload: WorkloadState) -> Application:
@@ -159,6 +167,13 @@ class _Pods:
                 return {}
         return parts
 
+    def _has_minimum(self, app: Application, counts: Counter[str]) -> bool:
+        """``minCount`` limits only the admission. Pods that need each other then need all that were admitted."""
+        needs_all = app.is_gang and self._has_workloads
+        if needs_all and is_below_admission(self._run.workloads[app.name], counts.total()):
+            return False
+        return is_whole(app, counts)
+
     def merged(self, placed: Placement, gangs: Mapping[str, Application]) -> Placement:
         cells = Counter[tuple[str, str, str]]()
         counts = {name: Counter[str]() for name in (*placed.admitted, *placed.pending) if name in gangs}
@@ -172,7 +187,7 @@ class _Pods:
         for name in counts.keys() & self._run.workloads.keys():
             if preemptor := next((lost[pod.name] for pod in self._bound.get(name, ()) if pod.name in lost), None):
                 pending[name] = Reason(f"{preemptor} preempts its pods", ReasonCode.PREEMPTED, preemptor=preemptor)
-            elif counts[name] and is_whole(gangs[name], counts[name]):
+            elif counts[name] and self._has_minimum(gangs[name], counts[name]):
                 pending.pop(name, None)
             else:
                 pending.setdefault(name, Reason("too few of its pods are admitted", ReasonCode.QUOTA))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import bisect
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
@@ -33,7 +34,7 @@ from reference.framework.reasons import reworded
 from reference.framework.result import Obstacles
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
-from reference.schedulers.kueue.binding import bind
+from reference.schedulers.kueue.binding import bind, is_below_admission
 from reference.schedulers.kueue.reasons import why_backing_off, why_evicted, why_looping, why_no_quota
 from reference.schedulers.kueue.state import State, WorkloadState
 from reference.schedulers.limits import refuse_too_many_pods
@@ -185,6 +186,10 @@ def _blocking(cluster: Cluster, run: Admission, placed: Placement) -> list[Workl
     if not (run.state.settings.pods_ready and run.state.settings.pods_ready.block_admission):
         return []
     unready = _unready(cluster, placed.pending)
+    pods = Counter[str]()
+    for cell in placed.assignments:
+        pods[cell.application] += cell.count
+    unready.update(name for name in pods.keys() & run.workloads if is_below_admission(run.workloads[name], pods[name]))
     return [each for each in run.state.holders() if each.name in unready]
 
 

@@ -1,0 +1,66 @@
+"""Kueue shrinks a Job to its quota. From then on, the admitted size counts, and not the minimum."""
+
+from __future__ import annotations
+
+import pytest
+
+import gangproof
+from bench.peers.kueue.clusters import config_map
+from gangproof.review.terminal import review_text
+from tests.gangproof.review.test_controllers_and_time import job, running
+from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks, queued
+from tests.helpers.gangproof.lost_pod_objects import kueue_queues
+from tests.helpers.gangproof.review_objects import node, written
+
+POD_CPUS = 16
+"""The quota of 99 CPUs admits six such pods."""
+
+
+def shrinking_job(mode, pods=8):
+    owner = queued(job("j", pods, POD_CPUS, completionMode=mode))
+    owner["metadata"]["annotations"] = {"kueue.x-k8s.io/job-min-parallelism": "3"}
+    return owner
+
+
+def cluster(folder, room, *objects):
+    return written(folder / "c.json", [node(room * POD_CPUS + 1), kueue_queues(), *objects])
+
+
+@pytest.mark.parametrize(
+    ("mode", "room", "outlook"),
+    [
+        ("NonIndexed", 6, None),
+        ("NonIndexed", 4, None),
+        ("NonIndexed", 2, "wait"),
+        ("Indexed", 6, None),
+        ("Indexed", 4, "never"),
+        ("Indexed", 2, "never"),
+    ],
+)
+def test_the_placement_agrees_with_the_outlook(tmp_path, mode, room, outlook):
+    path = cluster(tmp_path, room, shrinking_job(mode))
+    placement = gangproof.schedule(path).placement
+    assert [quota.count for quota in placement.flavors] == [6]
+    assert placement.admitted == (() if outlook else ("default/j",))
+    assert outlooks(path).get("j") == outlook
+
+
+@pytest.mark.parametrize(("mode", "outlook"), [("NonIndexed", "wait"), ("Indexed", "never")])
+def test_a_started_job_without_its_workload_has_its_admitted_size(tmp_path, mode, outlook):
+    assert outlooks(cluster(tmp_path, 4, running(shrinking_job(mode, pods=6), 4))) == {"j": outlook}
+
+
+@pytest.mark.parametrize("mode", ["NonIndexed", "Indexed"])
+@pytest.mark.parametrize("room", [4, 6])
+def test_it_blocks_admission_until_all_admitted_pods_run(tmp_path, mode, room):
+    blocking = config_map(waitForPodsReady={"timeout": "5m", "blockAdmission": True})
+    path = cluster(tmp_path, room, blocking, shrinking_job(mode), queued(job("next", 1)))
+    assert ("default/next" in gangproof.schedule(path).placement.admitted) == (room == 6)
+
+
+@pytest.mark.extended
+def test_a_review_says_that_kueue_admits_a_job_which_runs_pod_by_pod(tmp_path):
+    reviewed = gangproof.review_cluster(cluster(tmp_path, 2, shrinking_job("NonIndexed")))
+    text = " ".join(review_text(reviewed.review).split())
+    assert "no problem found" in text
+    assert "That leaves out default/j, which Kueue admits" in text
