@@ -13,6 +13,8 @@ from reference.cluster import (
     Effect,
     GangState,
     GangStatus,
+    Queue,
+    QueueTree,
     Reason,
     ReasonCode,
     RunningPod,
@@ -23,6 +25,7 @@ from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, R
 from reference.cluster.edits import with_foreign, without_foreign
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.resources import dominant_share
+from reference.cluster.settings.kueue import UNMANAGED
 from reference.cluster.status import Lifetime
 from reference.dynamics.admission import Admission
 from reference.dynamics.events import Event, Step
@@ -303,6 +306,8 @@ class Controllers:
             )
 
     def _after_reactions(self, state: State, loss: _Loss, victims: Collection[str]) -> State:
+        if any(not pod.queue and _is_replaced(pod) for _, pod in loss.loose.values()):
+            state = _with_unmanaged_queue(state)
         returning = (loss.loose[name] for name in sorted(loss.loose) if loss.loose[name][0] not in loss.aborted)
         recreated = filter(None, [self.recreated(state, name, pod, loss.restarts[name]) for name, pod in returning])
         after = state.with_gangs([*loss.changed, *recreated]).without_workloads(loss.aborted)
@@ -406,7 +411,7 @@ class Controllers:
 
     def recreated(self, state: State, workload: str, pod: RunningPod, restarts: int = 0) -> Gang | None:
         """Return a gang of one for the replacement of a pod that was in no gang."""
-        queue = pod.queue or next((each.name for each in state.base.queues.leaves()), "")
+        queue = pod.queue or _queue_of_foreign_pods(state)
         controller = pod.controller or Controller()
         if not _is_replaced(pod) or not state.base.queues.find(queue):
             return None
@@ -431,6 +436,21 @@ class Controllers:
         if self._admission.charge_like(pod.name, name, "pod"):
             return refreshed(replace(gang, waiting={}, uncreated={"pod": 1}), self._labels)
         return gang
+
+
+def _with_unmanaged_queue(state: State) -> State:
+    """A pod that Kueue does not manage returns without quota and with its own priority, so it joins no ClusterQueue."""
+    queues = state.base.queues
+    if state.base.settings.kueue is None or queues.find(UNMANAGED):
+        return state
+    root = replace(queues.root, children=(*queues.root.children, Queue(UNMANAGED)))
+    return replace(state, base=replace(state.base, queues=QueueTree(root)))
+
+
+def _queue_of_foreign_pods(state: State) -> str:
+    if state.base.settings.kueue and state.base.queues.find(UNMANAGED):
+        return UNMANAGED
+    return next((queue.name for queue in state.base.queues.leaves()), "")
 
 
 def _with_controllers(state: State, workload: str, names: Collection[str]) -> list[tuple[RunningPod, Controller]]:

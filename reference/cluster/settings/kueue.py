@@ -8,6 +8,9 @@ from dataclasses import dataclass
 from reference.cluster.node import ANYWHERE, Constraints, Taint, Toleration
 from reference.cluster.resources import NOTHING, Resources
 
+UNMANAGED = "root.unmanaged"
+"""The queue, without limits, of the gangs that Kueue does not manage."""
+
 
 @dataclass(frozen=True, slots=True)
 class ResourceFlavor:

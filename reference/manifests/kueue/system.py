@@ -12,6 +12,7 @@ from reference.cluster import (
 )
 from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import Flavors
+from reference.cluster.settings.kueue import UNMANAGED as UNMANAGED
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.assembly.topologies import read_topologies
@@ -25,7 +26,6 @@ from reference.manifests.kueue.management import Management
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
 
-UNMANAGED: Final = "root.unmanaged"
 _KINDS: Final = (
     "Cohort",
     "ClusterQueue",
