@@ -41,6 +41,7 @@ from reference.framework import PolicyRun
 COVERED_RACES: Final = frozenset(
     {
         "delayed evictions",
+        "freed room",
         "outdated phases",
         "random victims",
         "reservations",

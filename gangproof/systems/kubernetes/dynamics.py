@@ -22,7 +22,7 @@ class KubernetesScheduler(Scheduler):
 
     interleaves = draws_nodes = True
     counts_succeeded_pods = False
-    races = frozenset({"retries", "terminating pods", "tied nodes"})
+    races = frozenset({"freed room", "retries", "terminating pods", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """A group that has failed is tried again when its back-off ends, so any waiting gang can get freed room."""

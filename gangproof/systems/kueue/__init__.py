@@ -11,4 +11,5 @@ PROFILE = Profile(
     scheduler="gangproof.systems.kueue.dynamics:KueueScheduler",
     counting="gangproof.systems.kueue.suspects:KueueCounting",
     releases="gangproof.systems.kueue.releases:RELEASES",
+    decision_caveats="gangproof.systems.kubernetes.freed_room:race_caveats",
 )

@@ -60,7 +60,7 @@ class KueueScheduler(Scheduler):
     interleaves = draws_nodes = True
     reclaims_by_pod = True
     charges_failed_jobs = False  # its Workload is finished
-    races = frozenset({"sleeping workloads", "waking queues", "tied nodes"})
+    races = frozenset({"freed room", "sleeping workloads", "waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""

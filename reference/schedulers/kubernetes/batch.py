@@ -149,6 +149,8 @@ class _Run:
         self.lost_to: dict[str, str] = {}
         self.pod_groups: dict[str, str] = {}
         """The PodGroup of each bound pod that counts towards a minCount."""
+        self._backing_off: dict[str, _Gang] = {}
+        """The gangs that have missed the room which a lesser preemptor has freed."""
         self.statuses = cluster.gangs()
         bound, orders = cluster.pods_by_gang(), {each.gang: each.pods for each in settings.waiting}
         gangs = [self._gang(app, bound.get(app.name, ()), orders.get(app.name, ())) for app in cluster.applications]
@@ -217,6 +219,7 @@ class _Run:
                 if any(waiting for _, waiting in gang.roots) and gang.tried_at != self._progress(gang):
                     self._try(gang)
                     gang.tried_at = self._progress(gang)
+                    self._end_backoffs()
 
     def _progress(self, gang: _Gang) -> tuple[int, int]:
         return len(self.evictions), self.bindings if gang.depends_on_arrivals else 0
@@ -313,7 +316,30 @@ class _Run:
             if not (
                 gang.app.can_preempt and (profile.groups_preempt if gang.roots[0][0].root else profile.pods_preempt)
             ):
-                self._try(gang)
+                self._offer_room(gang)
+
+    def _offer_room(self, gang: _Gang) -> None:
+        """The gang has failed before, so its backoff may outlast that of the preemptor. By default it does not."""
+        ties = self.scheduler.ties
+        if ties and self._has_room_for_a_pod(gang) and ties.choose((False, True)):
+            self._backing_off[gang.app.name] = gang
+        else:
+            self._backing_off.pop(gang.app.name, None)
+            self._try(gang)
+
+    def _end_backoffs(self) -> None:
+        """Offer what is left after a gang's turn to those that it has passed."""
+        for gang in list(self._backing_off.values()):
+            self._offer_room(gang)
+
+    def _has_room_for_a_pod(self, gang: _Gang) -> bool:
+        """Without any, the time of its next attempt changes nothing, and a search needs no choice."""
+        pods = {group.name: (pod, group) for _, waiting in gang.roots for pod, group in waiting}
+        return any(
+            info.has_room(pod.spec) and info.node.admits(group.constraints)
+            for pod, group in pods.values()
+            for info in self.scheduler.cache.infos.values()
+        )
 
     def _evict(self, name: str, preemptor: str) -> None:
         victim = self.bound[name]
