@@ -7,27 +7,27 @@ siblings. Later releases do all this if the root has a capability, so we give it
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Sequence
 from dataclasses import replace
+from functools import lru_cache
 
 from gangproof.systems.releases import Prediction
+from gangproof.systems.volcano.misfits import MAY_STAY, may_never_get_pods, possible_misfits
 from reference.cluster import (
     Application,
     Cluster,
-    Node,
+    GangState,
     Placement,
     QueueTree,
     Reason,
     ReasonCode,
     Resources,
-    TaskGroup,
     total,
 )
 from reference.cluster.status import Lifetime
 
 _BEHIND_OTHERS = (ReasonCode.QUOTA_HELD, ReasonCode.OVERCOMMIT)
 _NOT_ENQUEUED = (ReasonCode.QUOTA, *_BEHIND_OTHERS)
-_MAY_STAY = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 
 
 def blocked_by_the_root(now: Prediction) -> list[Application]:
@@ -36,8 +36,7 @@ def blocked_by_the_root(now: Prediction) -> list[Application]:
         return []
     limited = now.of_variant(with_limited_root)
     size = _size(now.cluster)
-    blocked = {*(limited.pending.keys() - now.placement.pending.keys()), *_behind_misfits(now, size)}
-    blocked.update(_kept_out_later(now, size))
+    blocked = {*(limited.pending.keys() - now.placement.pending.keys()), *_kept_out_later(now)}
     for app in now.pending():
         # The guarantees of other queues can make the limit too small for a gang that the nodes could hold.
         is_too_large = _code(limited, app.name) is ReasonCode.QUOTA
@@ -57,7 +56,7 @@ def helped_by_the_root(now: Prediction) -> list[Application]:
     if limited.pending.keys() - pending.keys():  # its nodes stay free, now or for a later gang
         return now.pending()
     kept_out = {name for name in pending if _is_refused_by_the_root(now, name)}
-    kept_out.update(_kept_out_later(now, _size(now.cluster)))
+    kept_out.update(name for name in _kept_out_later(now) if not _is_enqueued(limited, name))
     gangs = now.cluster.gangs()
     # In the model, a service may start later and then keep its nodes.
     services = {name for name in kept_out if gangs[name].lifetime is Lifetime.SERVICE}
@@ -126,47 +125,46 @@ def _fits_its_queues(cluster: Cluster, app: Application) -> bool:
     return all(minimum.fits_in_limit(queue.maximum) for queue in cluster.queues.path(app.queue))
 
 
-def _behind_misfits(now: Prediction, size: Resources) -> Iterator[str]:
-    """A job whose pods fit no node is enqueued like any other, and then keeps its part of the root for ever."""
-    cluster = now.cluster
-    waiting = [app for app in now.pending() if _may_be_enqueued(cluster, size, app)]
-    misfits = {app.name: minimum_of(app) for app in waiting if not _has_nodes(cluster, app)}
-    reserved = total(misfits.values())
-    gangs = cluster.gangs()
-    for app in waiting:
-        if app.name not in misfits and not gangs[app.name].holds_quota:
-            asked = minimum_of(app).without_pods()
-            if any(amount + reserved.amount(name) > size.amount(name) for name, amount in asked.items() if amount):
-                yield app.name
+@lru_cache(maxsize=1)  # both differences ask about the same prediction in turn
+def _kept_out_later(now: Prediction) -> frozenset[str]:
+    """Return the jobs that the root may still refuse when the batch work has ended.
 
-
-def _kept_out_later(now: Prediction, size: Resources) -> Iterator[str]:
-    """Yield the jobs that the root may still refuse when the batch work has ended.
-
-    The second run does not show that for a job that its queue or the overcommit plugin refuses first.
+    The second run does not show that for a job that its queue or the overcommit plugin refuses first, or that a
+    misfit overtakes in another order.
     """
     cluster, limited = now.cluster, now.of_variant(with_limited_root)
-    gangs = cluster.gangs()
-
-    def may_keep_its_part(app: Application) -> bool:
+    gangs, size = cluster.gangs(), _size(cluster)
+    jobs = [app for app in cluster.applications if _may_be_enqueued(cluster, size, app)]
+    misfits = _misfits(now, jobs)
+    holders = dict(misfits)
+    for app in jobs:
         waits_for_nodes = app.name in limited.pending and _is_enqueued(limited, app.name)
-        return waits_for_nodes or gangs[app.name].lifetime in _MAY_STAY or not _has_nodes(cluster, app)
+        if waits_for_nodes or gangs[app.name].lifetime in MAY_STAY:
+            holders[app.name] = minimum_of(app)
+    services = total(pod.resources for pod in cluster.running if pod.queue and pod.lifetime in MAY_STAY)
+    kept, kept_by_misfits = services + total(holders.values()), services + total(misfits.values())
 
-    within_limits = (app for app in cluster.applications if _may_be_enqueued(cluster, size, app))
-    holders = {app.name: minimum_of(app) for app in within_limits if may_keep_its_part(app)}
-    services = total(pod.resources for pod in cluster.running if pod.queue and pod.lifetime in _MAY_STAY)
-    kept = services + total(holders.values())
-    for app in now.pending():
-        # A job's minResources can exceed the cluster although its pods fit, and then only the root refuses it.
-        can_start = app.placeholder_ask.without_pods().fits_in(size) and _fits_its_queues(cluster, app)
-        if can_start and not _is_enqueued(limited, app.name):
-            claimed = kept if app.name in holders else kept + minimum_of(app)
-            if any(claimed.amount(name) > size.amount(name) for name in minimum_of(app).without_pods()):
-                yield app.name
+    def may_be_refused(app: Application) -> bool:
+        minimum = minimum_of(app).without_pods()
+        if not _is_enqueued(limited, app.name):
+            claimed = kept if app.name in holders else kept + minimum
+        elif misfits.keys() - {app.name} and not gangs[app.name].holds_quota:
+            claimed = kept_by_misfits if app.name in misfits else kept_by_misfits + minimum
+        else:
+            return False
+        return any(claimed.amount(name) > size.amount(name) for name, amount in minimum.items() if amount)
+
+    # A job's minResources can exceed the cluster although its pods fit, and then only the root refuses it.
+    fitting = (app for app in now.pending() if app.placeholder_ask.without_pods().fits_in(size))
+    return frozenset(app.name for app in fitting if _fits_its_queues(cluster, app) and may_be_refused(app))
 
 
-def _has_nodes(cluster: Cluster, app: Application) -> bool:
-    def fits(group: TaskGroup, node: Node) -> bool:
-        return node.counted(group.pod_resource).fits_in(node.capacity) and node.admits(group.constraints)
-
-    return all(any(fits(group, node) for node in cluster.nodes) for group in app.task_groups if group.min_member)
+def _misfits(now: Prediction, jobs: Sequence[Application]) -> dict[str, Resources]:
+    """Return the part of the root that each job keeps if it is enqueued and never starts."""
+    cluster, limited = now.cluster, now.of_variant(with_limited_root)
+    gangs, size = cluster.gangs(), _size(cluster)
+    waiting = [app for app in jobs if app.name in limited.pending and gangs[app.name].state is GangState.WAITING]
+    names = possible_misfits(with_limited_root(cluster), waiting)
+    found = (gang.definition for gang in gangs.values() if gang.name in names or may_never_get_pods(gang))
+    queues = {queue.name for queue in cluster.queues}
+    return {app.name: minimum_of(app) for app in found if app.queue in queues and _may_be_enqueued(cluster, size, app)}
