@@ -106,6 +106,8 @@ class Outlooks:
         answer = self._answer(name, is_waiting) if not starts or name in self._racing_gangs else None
         is_delayed = name in self._overtaken and self._analysis.cluster.taken_at
         if answer and (not starts or answer.outlook is not Outlook.WAIT or is_delayed):
+            if answer.outlook is Outlook.UNKNOWN and self._may_need_more(name):
+                return self._diagnosis(name, self._partial_start(name), answer)
             is_likely = starts and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
             return replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
         if doubt := self._support.against_starting_now(name) or self._starts_without_its_pods(name):
@@ -127,6 +129,17 @@ class Outlooks:
     def _starts_now(self, name: str) -> bool:
         gang = self._present.gangs.get(name)
         return starts_in(self._model, self._present, name) and (gang is None or gang.was_admitted)
+
+    def _may_need_more(self, name: str) -> bool:
+        """Return whether it gets its minimum now, but not all the pods that its work may need."""
+        gang = self._present.gangs.get(name)
+        return gang is not None and self._starts_now(name) and not (gang.has_started or gang.awaits_stage)
+
+    def _partial_start(self, name: str) -> Reason:
+        gang = self._present.gangs[name]
+        size = len(gang.pods) + sum(gang.waiting.values()) + sum(gang.uncreated.values())
+        text = f"{name} gets {len(gang.pods)} of its {size} pods, and may need the others ({self._cause(name)})"
+        return Reason(text, ReasonCode.UNSUPPORTED)
 
     def _examine(self, waiting: Sequence[str], starting: Collection[str]) -> set[str]:
         """Prove or search what becomes of the gangs. Return those that start now only in the likeliest run."""
@@ -164,6 +177,7 @@ class Outlooks:
         analysis, present = self._analysis, self._present
         unfinished = (present.gangs[name] for name in names if name in present.gangs)
         staged = {g.name for g in unfinished if g.uncreated and self._model.workloads[g.workload].has_stages}
+        staged.update(filter(self._may_need_more, names))
         names = [name for name in names if not analysis.is_uncontended(name)]
         if names and not self._knows_every_opening():
             staged.update(names)

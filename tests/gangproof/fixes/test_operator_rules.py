@@ -494,8 +494,11 @@ def test_a_new_job_races_the_pod_group_of_a_cluster_that_is_being_suspended(tmp_
 def test_an_operator_updates_the_pod_group_of_a_job_without_pods(tmp_path, policy, expected):
     owner = stored(training())
     patch = obj("kubeflow.org/v1", "PyTorchJob", "w", spec={"runPolicy": {"schedulingPolicy": policy}})
-    objects = [node(1), *STOCK, owner, pod_group("w", 2, owner, "Pending")]
-    assert outlook(answer(tmp_path, objects, patch, gangs=["w"])) == expected
+    objects = [*STOCK, owner, pod_group("w", 2, owner, "Pending")]
+    one_free_cpu = [node(2), obj("v1", "Pod", "batch", spec=pod_spec(nodeName="n1", restartPolicy="Never"))]
+    assert outlook(answer(tmp_path, [*one_free_cpu, *objects], patch, gangs=["w"])) == expected
+    # The job is not elastic, so it may be useless if its second pod never fits.
+    assert outlook(answer(tmp_path, [node(1), *objects], patch, gangs=["w"])) == "unknown"
 
 
 def test_volcano_updates_the_pod_group_of_its_job(tmp_path):
