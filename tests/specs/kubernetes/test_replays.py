@@ -74,7 +74,7 @@ SLOW = [
     (ALL, {**TWO, **SEED}, 2597, {"another_node": 152, "gate_at_once": 14, "one_instant": 16}),
     (ALL, {**TWO, "ranked": False}, 921, {"another_node": 22, "gate_at_once": 10, "older_first": 34}),
     (ALL, GIVEN_UP, 1761, {"gate_at_once": 20, "one_instant": 10}),
-    (ALL, THREE, 2989, {"another_node": 167, "gate_at_once": 21, "one_instant": 38, "another_victim": 2}),
+    (ALL, THREE, 3005, {"another_node": 167, "gate_at_once": 21, "one_instant": 38, "another_victim": 2}),
     (ALL, MEMORY, 1215, {"another_node": 134, "gate_at_once": 5, "one_instant": 4}),
 ]
 
