@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections import Counter
 from dataclasses import replace
 from random import Random
@@ -43,9 +42,9 @@ def test_many_clusters(system: str, count: int) -> None:
         print(question.value, dict(Counter(each.value for each in verdicts)))
         if count >= 200:  # some questions are rarely violated
             assert {Verdict.HOLDS, Verdict.VIOLATED} <= set(verdicts)
-    assert sum(bool(each.unchecked) for each in compared) <= math.ceil(count / 100)
+    assert sum(bool(each.unchecked) for each in compared) <= count // 100
     assert min(holding, broken) >= count // 10
-    assert unknown <= math.ceil(count / 50)
+    assert unknown <= count // 50
 
 
 @pytest.mark.slow
@@ -58,7 +57,7 @@ def test_clusters_of_a_family(system: str, family: str, count: int) -> None:
     assert {verdict for each in found for verdict in each.verdicts.values()} >= {Verdict.HOLDS, Verdict.VIOLATED}
     if count >= 40:  # deadlocks are rare in some families
         assert {each.verdicts.get(Question.DEADLOCK) for each in found} >= {Verdict.HOLDS, Verdict.VIOLATED}
-    assert sum(bool(each.unchecked) for each in found) <= math.ceil(count / 20)
+    assert sum(bool(each.unchecked) for each in found) <= count // 20
 
 
 @pytest.mark.parametrize("seed", [26, 50, 53])
