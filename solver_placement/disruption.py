@@ -17,9 +17,10 @@ from typing import Final
 
 from reference.cluster import Cluster, DisruptionBudget, RunningPod, total
 from reference.cluster.budgets import guarding_budgets
+from reference.manifests.core.constraints import on_node
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution, Status
-from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.movers import NO_QUEUE, movable
 
 MAX_BRANCHES: Final = 16
 
@@ -33,6 +34,18 @@ class _Budget:
 def may_move(pod: RunningPod) -> bool:
     """Return whether a pod outside the queues could be evicted and return on another node."""
     return not (pod.is_pinned or pod.is_terminating)
+
+
+def was_placed(pod: RunningPod) -> bool:
+    """Return whether a pod that stays could have been given another node, even if it cannot move now."""
+    belongs_to_node = pod.is_pinned and pod.constraints.affinity_terms == on_node(pod.node)
+    return not (belongs_to_node or pod.is_terminating)
+
+
+def fixed_pods(cluster: Cluster) -> list[RunningPod]:
+    """Return the placed pods that the solver never moves. That is caution, and no proof that they cannot move."""
+    moving = {pod.name for pod in movable(_lifted(cluster, ())).values()}
+    return [pod for pod in (*cluster.running, *cluster.foreign) if was_placed(pod) and pod.name not in moving]
 
 
 def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], time_limit: float) -> Solution:

@@ -13,7 +13,7 @@ from reference.cluster.edits import without_pods
 from reference.cluster.status import required_pods
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.scarce_resource import amount_of
-from solver_placement.disruption import may_move
+from solver_placement.disruption import was_placed
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,28 +68,28 @@ class IdleRoom:
 
     def own_pods(self, gang: Application) -> tuple[RunningPod, ...]:
         """Return the pods that a partial gang already has, and that ``emptied`` lacks."""
-        return tuple(self._movable_by_gang.get(gang.name, ()))
+        return tuple(self._placed_by_gang.get(gang.name, ()))
 
     @functools.cached_property
-    def _movable_by_gang(self) -> dict[str, list[RunningPod]]:
+    def _placed_by_gang(self) -> dict[str, list[RunningPod]]:
         pods: dict[str, list[RunningPod]] = {}
-        for pod in filter(may_move, self._repacking.cluster.running):
+        for pod in filter(was_placed, self._repacking.cluster.running):
             pods.setdefault(pod.application, []).append(pod)
         return pods
 
     @functools.cached_property
-    def movable(self) -> dict[str, list[RunningPod]]:
+    def placed(self) -> dict[str, list[RunningPod]]:
         """By node, the running pods that do not belong to it."""
         cluster = self._repacking.cluster
         pods: dict[str, list[RunningPod]] = {}
-        for pod in filter(may_move, (*cluster.running, *cluster.foreign)):
+        for pod in filter(was_placed, (*cluster.running, *cluster.foreign)):
             pods.setdefault(pod.node, []).append(pod)
         return pods
 
     @functools.cached_property
     def emptied(self) -> Cluster:
         """The cluster without those pods."""
-        return without_pods(self._repacking.cluster, {pod.name for pods in self.movable.values() for pod in pods})
+        return without_pods(self._repacking.cluster, {pod.name for pods in self.placed.values() for pod in pods})
 
     @functools.cached_property
     def _free_when_emptied(self) -> Mapping[str, Resources]:
@@ -113,7 +113,8 @@ class IdleRoom:
         return Shortage(group.min_member, size, self._places(group, started), sum(map(bool, idle)), other)
 
     def _short_groups(self, gang: Application, started: int) -> Iterator[TaskGroup]:
-        return (group for group in required_groups(gang) if self._places(group, started) < group.min_member)
+        groups = joint_groups((group, group.min_member) for group in required_groups(gang))
+        return (group for group in groups if self._places(group, started) < group.min_member)
 
     def _count_places(self, group: TaskGroup, started: int) -> int:
         return self._sum_places(group, self.free(started))
@@ -164,6 +165,14 @@ def required_groups(gang: Application) -> list[TaskGroup]:
     for _ in gang.composites:  # what is below an optional composite is optional too
         optional |= {child for group in gang.composites if group.name in optional for child in group.children}
     return [group for group in gang.task_groups if group.min_member and group.name not in optional]
+
+
+def joint_groups(pods: Iterable[tuple[TaskGroup, int]]) -> list[TaskGroup]:
+    """Return one task group for all pods that compete for the same places."""
+    counts = Counter[tuple[Resources, Constraints]]()
+    for group, count in pods:
+        counts[group.min_resource, group.constraints] += count
+    return [TaskGroup("", count, request, constraints) for (request, constraints), count in counts.items()]
 
 
 def least_pods(gang: Application) -> Iterator[tuple[TaskGroup, int]]:

@@ -6,21 +6,22 @@ from __future__ import annotations
 import itertools
 import math
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Final, NamedTuple
 
-from reference.cluster import Application, Cluster, Constraints, Move, Placement, Resources, RunningPod, TaskGroup
+from reference.cluster import Application, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
 from reference.cluster.status import required_pods
 from reference.validate import validate
 from solver_placement.answer import Solution
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
-from solver_placement.comparison.idle_room import IdleRoom, least_pods, places, required_groups
+from solver_placement.comparison.idle_room import IdleRoom, joint_groups, least_pods, places, required_groups
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.scarce_resource import amount_of, needed_by
 from solver_placement.comparison.turns import Turn
+from solver_placement.disruption import fixed_pods
 from solver_placement.solve import solve
 
 _MAX_PODS: Final = 100
@@ -37,6 +38,7 @@ class MovePlan:
 
     No fewer pods than ``fewest`` would do. Without gangs, ``is_impossible`` says whether no moves can help.
     The policy starts the ``relocated`` gangs, but the plan gives them other nodes.
+    The search does not move the ``fixed`` pods, the largest first. The bounds hold even if those can move.
     """
 
     gangs: tuple[str, ...] = ()
@@ -46,6 +48,7 @@ class MovePlan:
     is_impossible: bool = False
     placement: Placement | None = field(default=None, repr=False)
     relocated: tuple[str, ...] = ()
+    fixed: tuple[str, ...] = ()
 
 
 def plan_moves(
@@ -53,11 +56,15 @@ def plan_moves(
 ) -> MovePlan:
     """Make room at ``turn`` for as many of ``gangs`` as possible, the earlier ones first."""
     search = _MoveSearch(repacking, idle, turn, resource, allowance)
-    if sum(map(len, idle.movable.values())) <= _MAX_PODS:
-        return search.on_all_nodes(gangs)
-    pods = itertools.accumulate(required_pods(repacking.gangs[gang]) for gang in gangs[:_MAX_GANGS])
-    count = sum(total <= _MAX_WAITING_PODS for total in pods)
-    return search.on_some_nodes(gangs[: max(count, 1)])
+    if sum(map(len, search.movable.values())) <= _MAX_PODS:
+        plan = search.on_all_nodes(gangs)
+    else:
+        pods = itertools.accumulate(required_pods(repacking.gangs[gang]) for gang in gangs[:_MAX_GANGS])
+        count = sum(total <= _MAX_WAITING_PODS for total in pods)
+        plan = search.on_some_nodes(gangs[: max(count, 1)])
+    moved = {move.pod for move in plan.moves}  # a rule of a gang that was not asked about fixes no pod
+    fixed = sorted(search.fixed, key=lambda pod: (-amount_of(resource, pod.resources), pod.name))
+    return replace(plan, fixed=tuple(pod.name for pod in fixed if pod.name not in moved))
 
 
 class _Opening(NamedTuple):
@@ -75,6 +82,9 @@ class _MoveSearch:
         self._turn = turn
         self._resource = resource
         self._allowance = allowance
+        self.fixed = fixed_pods(repacking.cluster)
+        names = {pod.name for pod in self.fixed}
+        self.movable = {node: [pod for pod in pods if pod.name not in names] for node, pods in idle.placed.items()}
 
     def on_all_nodes(self, gangs: Sequence[str]) -> MovePlan:
         """Any running pod may move, and the gangs that the policy starts may take other nodes."""
@@ -85,9 +95,11 @@ class _MoveSearch:
         admission, moves = best.phases
         kept = 2 ** len(asked) * (len(cluster.applications) - len(asked))
         if admission.value <= kept or not best.placement.moves:
-            return MovePlan(is_impossible=admission.bound <= kept and len(asked) == len(gangs))
+            is_complete = len(asked) == len(gangs) and not self.fixed
+            return MovePlan(is_impossible=is_complete and admission.bound <= kept)
         placement = _with_policys_nodes(cluster, best.placement, start) if start else best.placement
-        return self._plan(placement, asked, moves.bound if admission.proven else 1)
+        is_proved = admission.proven and not self.fixed
+        return self._plan(placement, asked, moves.bound if is_proved else self._counted_bound(placement, asked))
 
     def on_some_nodes(self, asked: Sequence[str]) -> MovePlan:
         """Only the pods on a few nodes may move, and the policy's new pods stay where it puts them."""
@@ -98,7 +110,7 @@ class _MoveSearch:
             return MovePlan()
         waiting = tuple(gang for gang in cluster.applications if gang.name in asked)
         nodes = self._promising_nodes(waiting)
-        movable = {pod.name for node in nodes for pod in self._idle.movable.get(node, ())}
+        movable = {pod.name for node in nodes for pod in self.movable.get(node, ())}
         cluster = settled(cluster, start, asked[0])
         cluster = replace(
             cluster,
@@ -116,9 +128,13 @@ class _MoveSearch:
             moves=best.placement.moves,
             flavors=(*start.flavors, *best.placement.flavors),
         )
-        required = (group for gang in waiting if gang.name in whole.admitted for group in required_groups(gang))
-        groups = _joint_groups((group, group.min_member) for group in required)
-        return self._plan(whole, asked, max([1, *map(self._fewest_moves, groups)]))
+        return self._plan(whole, asked, self._counted_bound(whole, asked))
+
+    def _counted_bound(self, answer: Placement, asked: Sequence[str]) -> int:
+        """Return a lower bound on the moves for the gangs that ``answer`` adds, whichever pods may move."""
+        added = (self._repacking.gangs[gang] for gang in asked if gang in answer.admitted)
+        groups = joint_groups((group, group.min_member) for gang in added for group in required_groups(gang))
+        return max([1, *map(self._fewest_moves, groups)])
 
     def _question(self, asked: Sequence[str]) -> tuple[Cluster, Placement | None]:
         """The other pending gangs keep their pods, and all keep the quota that Kueue has given them."""
@@ -152,24 +168,24 @@ class _MoveSearch:
         """Return the nodes that are cheapest to open for the gangs, and those with the most room for what moves."""
         free = self._idle.free(self._turn.started)
         chosen = set[str]()
-        groups = _joint_groups(pods for gang in gangs for pods in least_pods(gang))
+        groups = joint_groups(pods for gang in gangs for pods in least_pods(gang))
         for group in groups:
             room = {node.name: places(group, node, free[node.name]) for node in self._idle.nodes(group.constraints)}
             openings = [_Opening(Fraction(0), count, node) for node, count in room.items() if count]
             lacking = 2 * group.min_member  # twice as many places, so that the solver has a choice
-            for opening in (*openings, *self._openings(group, free)):
+            for opening in (*openings, *self._openings(group, free, self.movable)):
                 if lacking > 0:
                     chosen.add(opening.node)
                     lacking -= opening.places
         usable = {node.name for group in groups for node in self._idle.nodes(group.constraints)}
         idle = {node: amount_of(self._resource, free[node]) for node in sorted(usable - chosen)}
-        pods = sum(len(self._idle.movable.get(node, ())) for node in chosen)
+        pods = sum(len(self.movable.get(node, ())) for node in chosen)
         lacking = 2 * sum(needed_by(gang, self._resource) for gang in gangs)
         for node in sorted(filter(idle.get, idle), key=lambda node: -idle[node]):
             if pods >= _MAX_PODS and lacking <= 0:
                 break
             chosen.add(node)
-            pods += len(self._idle.movable.get(node, ())) or 1
+            pods += len(self.movable.get(node, ())) or 1
             lacking -= idle[node]
         return chosen
 
@@ -179,17 +195,19 @@ class _MoveSearch:
         lacking = group.min_member
         lacking -= sum(places(group, node, free[node.name]) for node in self._idle.nodes(group.constraints))
         moves = Fraction(0)
-        for opening in self._openings(group, free):
+        for opening in self._openings(group, free, self._idle.placed):
             moves += opening.cost * min(opening.places, max(lacking, 0))
             lacking -= opening.places
         return math.ceil(moves)
 
-    def _openings(self, group: TaskGroup, free: Mapping[str, Resources]) -> list[_Opening]:
+    def _openings(
+        self, group: TaskGroup, free: Mapping[str, Resources], leaving: Mapping[str, Sequence[RunningPod]]
+    ) -> list[_Opening]:
         """Return the nodes that can gain places, the cheapest first. Of equal ones, the emptiest comes first."""
         found = []
         for node in self._idle.nodes(group.constraints):
             now = places(group, node, free[node.name])
-            freed = _most_freed(self._idle.movable.get(node.name, ()))
+            freed = _most_freed(leaving.get(node.name, ()))
             gains = [places(group, node, free[node.name] + amounts) - now for amounts in freed]
             if any(gains):
                 cost = min(Fraction(moves, gain) for moves, gain in enumerate(gains, 1) if gain)
@@ -214,14 +232,6 @@ def _pods_by_node(placement: Placement) -> Counter[tuple[str, str, str]]:
     for cell in placement.assignments:
         pods[cell.application, cell.task_group, cell.node] += cell.count
     return pods
-
-
-def _joint_groups(pods: Iterable[tuple[TaskGroup, int]]) -> list[TaskGroup]:
-    """Return one task group for all pods that compete for the same places."""
-    counts = Counter[tuple[Resources, Constraints]]()
-    for group, count in pods:
-        counts[group.min_resource, group.constraints] += count
-    return [TaskGroup("", count, request, constraints) for (request, constraints), count in counts.items()]
 
 
 def _most_freed(pods: Sequence[RunningPod]) -> Iterator[Resources]:

@@ -28,7 +28,7 @@ from reference.cluster import (
 from reference.cluster.edits import without_pods
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from solver_placement.disruption import may_move
+from solver_placement.disruption import was_placed
 
 _QUEUE: Final = "root.replay"
 _WITH_KUBE_SCHEDULER: Final = ("kubernetes", "kueue", "coscheduling")
@@ -122,7 +122,7 @@ def _own_pods(snapshot: Cluster) -> Iterator[RunningPod]:
         may_return = pod.node in nodes and nodes[pod.node].admits(pod.constraints)
         has_request = not pod.resources.without_pods().is_zero()
         is_own = pod.name not in of_others and pod.application not in assigned
-        if is_own and may_move(pod) and may_return and has_request:
+        if is_own and was_placed(pod) and may_return and has_request:
             yield pod
 
 

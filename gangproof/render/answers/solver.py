@@ -76,11 +76,13 @@ STRANDED = View(
     """Each of gangs waits although idle, an amount of resource on its nodes, would be enough. After moves, there is
     room for gangs_after_moves, which need value. No fewer moves than fewest_moves would do, and none if
     moves_cannot_help. later_gangs do not count, because they start after the turn of the first gang.
-    The policy starts the gangs in relocated, but the moves make room only if those take other nodes.""",
+    The policy starts the gangs in relocated, but the moves make room only if those take other nodes.
+    The search does not move fixed_pods, because of their volumes, rules or nodes.""",
     "stranding.resource stranding.idle stranding.gangs stranding.later_gangs stranding.plan.value replay",
     gangs_after_moves="stranding.plan.gangs",
     moves=each("stranding.plan.moves", MOVE),
     relocated="stranding.plan.relocated",
+    fixed_pods="stranding.plan.fixed",
     fewest_moves="stranding.plan.fewest",
     moves_cannot_help="stranding.plan.is_impossible",
 )

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from gangproof.render.comparison.finding import Change, Finding, Subject
 from gangproof.render.comparison.settings import replay_change
 from gangproof.render.losses import amount_text, resource_noun
 from gangproof.render.text import counted
+from reference.cluster import Cluster, RunningPod
 from reference.cluster.amounts import resource_name
+from reference.cluster.controller import RESTARTS, PodLoss
 from reference.errors import series
 from solver_placement.comparison.moves import MovePlan
 from solver_placement.comparison.stranding import Stranding
@@ -57,6 +60,9 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         return "No move of running pods makes room within the disruption budgets."
     if plan.is_impossible:
         return "No move of running pods makes room, so some must end first."
+    if not plan.gangs and plan.fixed:
+        limit = " within the disruption budgets" if subject.cluster.disruption_budgets else ""
+        return f"No moves that make room were found{limit}. {_fixed_text(subject, plan)}"
     if not plan.gangs:
         return "No moves that make room were found; to search further, use `--objective admission,moves`."
     count = len(plan.moves)
@@ -78,7 +84,15 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         text += f": {series(f'{move.pod} to {move.target}' for move in plan.moves)}."
     if plan.relocated:
         text += f" Also, {subject.names(plan.relocated)} must start on other nodes than the policy chooses."
+    if plan.fixed and plan.fewest < count:
+        text += f" {_fixed_text(subject, plan)}"
     return " ".join([text, *harms])
+
+
+def _fixed_text(subject: Subject, plan: MovePlan) -> str:
+    return (
+        f"The search does not move {subject.names(plan.fixed)}, which a volume or a placement rule may keep in place."
+    )
 
 
 def _harms(subject: Subject, plan: MovePlan) -> Iterator[str]:
@@ -92,3 +106,18 @@ def _harms(subject: Subject, plan: MovePlan) -> Iterator[str]:
     statuses = cluster.gangs()
     if interrupted := [name for name in sorted(owners & statuses.keys()) if statuses[name].minimum > 1]:
         yield f"The moves interrupt {subject.names(interrupted)}."
+    if fragile := list(_fragile_pods(cluster, moved)):
+        yield f"Evicting {subject.names(fragile)} may fail {'their jobs' if fragile[1:] else 'its job'}."
+
+
+def _fragile_pods(cluster: Cluster, moved: Sequence[RunningPod]) -> Iterator[str]:
+    """Yield the pods whose controller may give up instead of creating them again."""
+    gangs = cluster.gangs()
+    losses = Counter(pod.application or pod.controller for pod in moved)
+    for pod in moved:
+        controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
+        if controller and not pod.is_bare:
+            lost = losses[pod.application or pod.controller]
+            reaction, _ = (controller.on_drain or controller).reaction([pod.task_group], lost)
+            if reaction not in (PodLoss.REPLACE, *RESTARTS):
+                yield pod.name

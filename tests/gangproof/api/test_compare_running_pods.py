@@ -11,9 +11,11 @@ import gangproof as gp
 from gangproof.render.comparison import comparison_text
 from gangproof.review.terminal import review_text
 from reference.cluster import Constraints, GangStyle, Limit, RunningPod, TopologyConstraint, User
+from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.edits import with_foreign
 from reference.cluster.neighbours import InterPodConstraints, PodAffinityTerm
 from reference.manifests import to_native
+from reference.manifests.core.constraints import on_node
 from reference.validate import validate
 
 pytestmark = pytest.mark.extended
@@ -44,16 +46,20 @@ def snapshot(layout, *gangs, maximum=None):
     return gp.Cluster(nodes, queues, tuple(replace(app, submitted=rank) for rank, app in enumerate(gangs)), running)
 
 
+def as_daemon(pod):
+    return replace(pod, is_pinned=True, constraints=Constraints(affinity_terms=on_node(pod.node)))
+
+
 def pod_manifest(name, cpus, **spec):
     containers = [{"name": "main", "resources": {"requests": {"cpu": cpus}}}]
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {"containers": containers, **spec}}
 
 
-def two_used_nodes(folder, *objects, scheduler="default-scheduler"):
+def two_used_nodes(folder, *objects, scheduler="default-scheduler", **spec):
     """Write manifests with two nodes of 8 CPUs, and a pod of 1 CPU on each."""
     status = {"allocatable": {"cpu": 8, "memory": "8Gi", "pods": 110}}
     nodes = [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": node}, "status": status} for node in "ab"]
-    pods = [pod_manifest(f"on-{node}", 1, nodeName=node, schedulerName=scheduler) for node in "ab"]
+    pods = [pod_manifest(f"on-{node}", 1, nodeName=node, schedulerName=scheduler, **spec) for node in "ab"]
     file = folder / "cluster.json"
     file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [*nodes, *pods, *objects]}))
     return file
@@ -135,7 +141,7 @@ def test_the_moves_agree_with_enumeration(is_large, monkeypatch):
             id="no rack is large enough",
         ),
         pytest.param(snapshot([[], [], [8]], gang("a", 2, 5), gang("train", 1, 6)), id="new pods are in the way"),
-        pytest.param(replace(SPREAD, running=tuple(replace(p, is_pinned=True) for p in SPREAD.running)), id="pinned"),
+        pytest.param(replace(SPREAD, running=tuple(map(as_daemon, SPREAD.running))), id="daemons"),
     ],
 )
 def test_running_pods_are_not_blamed_for_another_cause(cluster):
@@ -198,6 +204,47 @@ def test_a_plan_says_that_it_needs_other_nodes_for_the_gangs_that_start():
     assert (
         stranded(snapshot([[1], [1], [6, 1]], gang("train", 1, 8), gang("late", 1, 1)), "best-fit")["relocated"] == []
     )
+
+
+LOOSE_SPREAD = {"maxSkew": 3, "topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {}}
+
+
+@pytest.mark.parametrize(
+    "spec",
+    [
+        {"volumes": [{"name": "time", "hostPath": {"path": "/etc/localtime"}}]},
+        {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "absent"}}]},
+        {"topologySpreadConstraints": [LOOSE_SPREAD]},
+    ],
+)
+def test_pods_that_the_solver_does_not_move_still_strand_a_gang(tmp_path, spec):
+    report = compared(two_used_nodes(tmp_path, pod_manifest("large", 8, schedulerName="default-scheduler"), **spec))
+    found = gp.to_json(report)["policies"][0]["stranded"]
+    assert (found["gangs"], found["fixed_pods"]) == (["default/large"], ["default/on-a", "default/on-b"])
+    assert (found["moves"], found["moves_cannot_help"]) == ([], False)
+    assert "on-a" in comparison_text(report)
+
+
+@pytest.mark.parametrize(("pinned", "moves"), [("p0", 3), ("p1", 1)])
+def test_the_fewest_moves_allow_for_pods_that_the_solver_does_not_move(pinned, moves):
+    cluster = snapshot([[1], [1, 1, 1]], gang("train", 1, 8))
+    running = tuple(replace(pod, is_pinned=pod.name == pinned) for pod in cluster.running)
+    found = stranded(replace(cluster, running=running))
+    assert (len(found["moves"]), found["fewest_moves"], found["fixed_pods"]) == (moves, 1, [pinned])
+
+
+def test_equal_pods_of_several_task_groups_are_counted_together():
+    groups = (gp.TaskGroup("master", 1, gpus(8)), gp.TaskGroup("worker", 1, gpus(8)))
+    cluster = snapshot([[], [1], [1]], replace(gang("train", 2, 8), task_groups=groups))
+    shortage = compared(cluster).comparison.policies[0].stranding.shortage
+    assert (shortage.pods, shortage.places) == (2, 1)
+
+
+@pytest.mark.parametrize(("backoff_limit", "may_fail"), [(0, True), (6, False)])
+def test_a_move_that_may_fail_a_job_is_named(backoff_limit, may_fail):
+    controller = Controller(on_pod_loss=PodLoss.ABORT, tolerated_losses=backoff_limit)
+    jobs = replace(SPREAD, running=tuple(replace(pod, controller=controller) for pod in SPREAD.running))
+    assert ("fail" in comparison_text(compared(jobs))) == may_fail
 
 
 def test_a_pod_that_would_not_return_is_named():
