@@ -86,6 +86,18 @@ class PropertyVerdict(Displayed):
         printer.text(str(self))
 
 
+def changes_text(changes: Sequence[str]) -> list[str]:
+    """Return the lines that list the changes in force, if there are any."""
+    if not changes:
+        return []
+    return [
+        "",
+        "Changes in force. If no cell shows one of them any more, run the cell that",
+        "creates the machine again, and the cells below it.",
+        *(f"  {change}" for change in changes),
+    ]
+
+
 def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     """Turn HOLDS into UNKNOWN if the spec has ``slips``, since it may then not say what its author meant.
 
@@ -340,9 +352,8 @@ class Verdict(Displayed):
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]
-        printer.text(
-            "\n".join([f"{self.spec}: {self.outcome.name}, {self.coverage.distinct_states:,} states", *others])
-        )
+        headline = f"{self.spec}: {self.outcome.name}, {self.coverage.distinct_states:,} states"
+        printer.text("\n".join([headline, *others, *changes_text(self.changes)]))
 
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""

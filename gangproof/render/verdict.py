@@ -10,7 +10,16 @@ from gangproof.render.coverage import unseen_text, vacuity_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
-from model.verdict import AS_WRITTEN, CHECKS_NOTHING, OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, assignment
+from model.verdict import (
+    AS_WRITTEN,
+    CHECKS_NOTHING,
+    OUT_OF_DATE,
+    Outcome,
+    PropertyVerdict,
+    Verdict,
+    assignment,
+    changes_text,
+)
 from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
@@ -54,7 +63,7 @@ def summary_text(verdict: Verdict) -> str:
     others = [result for result in verdict.properties if result.outcome is not Outcome.HOLDS]
     if others and not verdict.what_to_run:
         parts += ["", properties_text(others)]
-    return "\n".join([*parts, *_cautions(verdict), *warnings_text(verdict.warnings)])
+    return "\n".join([*parts, *_cautions(verdict), *changes_text(verdict.changes), *warnings_text(verdict.warnings)])
 
 
 def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:

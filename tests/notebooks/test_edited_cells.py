@@ -10,6 +10,7 @@ import re
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
 from hypothesis import strategies as st
+from IPython.lib.pretty import pretty
 
 from gangproof import Outcome, UserError
 from tests.helpers.notebooks.shell import IMPORTS, kernel
@@ -364,5 +365,7 @@ def test_without_cell_ids_the_view_lists_the_changes_in_force():
         assert [change.partition(":")[0] for change in result.changes] == ["In[13]", "In[14]"]
         for view in (result, notebook.run("check", "gangproof.diff(new)")):
             assert all(change in view._repr_html_() for change in result.changes)
+        for text in (str(result), pretty(result)):
+            assert all(part in text for part in ("Changes in force", *result.changes))
         function = "lambda: gangproof.vary(m).add_guard('take', has_turn)"
         assert notebook.run("check", f"gangproof.check({function})").changes == ()
