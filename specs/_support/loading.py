@@ -33,6 +33,7 @@ from specs._support.forwarding import (
 )
 from specs._support.legacy import LEGACY, has_legacy, rebuild, with_frozen_variations
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
+from specs._support.unread import warn_of_unread
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
 
 if TYPE_CHECKING:
@@ -224,6 +225,7 @@ def _finished(spec: str, function: Callable[..., Machine], values: Mapping[str, 
     """Record in ``machine`` that ``function`` has returned it for ``values``."""
     used = {**forwarded_values(function, machine), **values}
     note_call(machine, function, values)
+    warn_of_unread(function, values)
     written = inspect.unwrap(function)
     machine.note_spec(written)
     if machine.rebuild and inspect.isfunction(written) and not written.__code__.co_filename.startswith(BUNDLED):

@@ -1,0 +1,59 @@
+"""Warns of a parameter that is given to a spec function, which never reads it.
+
+The answer names the value, but is not about it. The warning goes to stderr, because not every result has a place for
+one. It is no Python warning, which would fail the tests of a working spec under ``-W error``.
+"""
+
+from __future__ import annotations
+
+import dis
+import functools
+import inspect
+import sys
+from collections.abc import Callable, Mapping
+from types import CodeType
+from typing import Final
+
+from model.language.python.errors import definition
+from model.language.python.marks import BUNDLED
+from specs._support.editions import EDITION
+from specs._support.legacy import LEGACY
+
+_READ_ANY_NAME: Final = frozenset({"locals", "vars", "eval", "exec", "f_locals"})
+_OWN_DECORATORS: Final = ("model.language.", "specs._support.")
+
+
+def warn_of_unread(function: Callable[..., object], values: Mapping[str, object]) -> None:
+    """Warn of each of ``values`` that ``function`` declares and never reads."""
+    written = inspect.unwrap(function, stop=_may_read_arguments)
+    if not values or not inspect.isfunction(written) or written.__code__.co_filename.startswith(BUNDLED):
+        return
+    for name in _unread_parameters(written.__code__):
+        if name in values and name not in (EDITION, LEGACY):  # our decorators read these two
+            _print_once(
+                f"warning: {definition(written.__code__)}: {written.__name__} never reads its parameter {name}, so "
+                f"its value has no effect. Use it, or pass it on, as in vary(SPEC, {name}={name})"
+            )
+
+
+def _may_read_arguments(wrapper: Callable[..., object]) -> bool:
+    """A user's decorator may use a value that the function below it ignores."""
+    return not getattr(wrapper, "__globals__", {}).get("__name__", "").startswith(_OWN_DECORATORS)
+
+
+def _unread_parameters(code: CodeType) -> list[str]:
+    if not _READ_ANY_NAME.isdisjoint(code.co_names):
+        return []
+    mentioned = set(code.co_cellvars)  # by inner functions
+    for instruction in dis.get_instructions(code):
+        if instruction.opcode in dis.haslocal:
+            names = instruction.argval  # since Python 3.13, one instruction may load two
+            mentioned.update(names if isinstance(names, tuple) else [names])
+    declared = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+    return [name for name in declared if name not in mentioned]
+
+
+@functools.cache
+def _print_once(text: str) -> None:
+    """A proof or a sweep builds the spec many times."""
+    sys.stderr.write(f"{text}\n")
