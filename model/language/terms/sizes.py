@@ -174,9 +174,13 @@ class Opaque(_Recorded):
     __slots__ = ()
 
 
+def _naming_float(what: str, *operands: object) -> str:
+    return what + "".join(f" with the float {operand}" for operand in operands if type(operand) is float)
+
+
 def _recorded(name: str, what: str) -> Callable[..., Any]:
     def use(self: _Recorded, *others: Any) -> Any:
-        self._used(what)
+        self._used(_naming_float(what, *others))
         plain = (other._value if isinstance(other, _Recorded) else other for other in others)
         return getattr(operator, name)(self._value, *plain)
 
@@ -185,7 +189,7 @@ def _recorded(name: str, what: str) -> Callable[..., Any]:
 
 def _reflected(name: str, what: str) -> Callable[..., Any]:
     def use(self: _Recorded, other: Any) -> Any:
-        self._used(what)
+        self._used(_naming_float(what, other))
         return getattr(operator, name)(other, self._value)
 
     return use

@@ -17,7 +17,8 @@ from model.prove.any_size.uses import Build, check_excuses, is_deliberate
 _MAX_PATHS: Final = 100
 _MAX_BRANCHES: Final = 40
 ADVICE: Final = (
-    "An open parameter may be used in expressions, compared, computed with, and given to m.sort, m.constant or init. "
+    "An open parameter may be used in expressions, in comparisons and in integer arithmetic (+, -, *, and // or % "
+    "by a positive number), and given to m.sort, m.constant or init. "
     "Compute a variable's range, a constant or an excuse inside by_size, as in by_size(lambda: range(size + 1))"
 )
 

@@ -66,6 +66,10 @@ class Points:
             yield from self.beyond(threshold)
         for threshold in _LADDER:
             yield from self._near(threshold)
+        # Above, unequal elements have ample room. Here the larger one alone reaches a limit such as a quota.
+        for name in self._tuples:
+            for limit in (2, 4):
+                yield from self._with_tuple(dict.fromkeys(self._values, limit), name, (1, limit))
 
     def beyond(self, threshold: int) -> Iterator[Point]:
         """Points at which all values, or some sizes, just exceed ``threshold``."""

@@ -446,3 +446,33 @@ def test_induction_alone_proves_no_generated_fault(seed: int, monkeypatch: pytes
 @pytest.mark.parametrize("seed", range(6))
 def test_no_proof_of_a_generated_spec_contradicts_the_explorer(seed: int) -> None:
     assert not open_specs.judge(seed).contradictions
+
+
+@pytest.mark.parametrize("limit", [lambda quota: int(quota * 1.1), lambda quota: int(1.1 * quota)])
+def test_a_refusal_names_the_float(limit: Callable[[Any], Any]) -> None:
+    with pytest.raises(Unreadable, match=r"quota is used in arithmetic with the float 1\.1 at .* integer arithmetic"):
+        family(with_limit(limit))
+
+
+def test_a_fault_that_needs_unequal_sizes_and_a_full_quota_is_found() -> None:
+    def assumes_equal_sizes(jobs: int = 2, size: int | tuple[int, ...] = 2, quota: int = 3) -> Machine:
+        m = Machine("pool")
+        m.sort(Job, jobs)
+        need = m.constant("need", Job, size)
+        running = m.variable("running", Job, bool, init=False)
+        held = m.variable("held", Job, by_size(lambda: range(2 * quota + 1)), init=0)
+
+        @m.action
+        def admit(j: Job) -> None:
+            require(~running[j], (count_(running[k] for k in Job) + 1) * need[j] <= quota)
+            running[j] = True
+            held[j] = need[j]
+
+        @m.always
+        def within_quota() -> Any:
+            return sum_(held[j] for j in Job) <= quota
+
+        return m
+
+    proof = gangproof.prove(assumes_equal_sizes, any_values=["size", "quota"], properties=["within_quota"])
+    assert proof.outcome is Outcome.VIOLATED
