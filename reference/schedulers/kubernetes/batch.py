@@ -217,9 +217,15 @@ class _Run:
             before = self.bindings, len(self.evictions)
             for gang in gangs:
                 if any(waiting for _, waiting in gang.roots) and gang.tried_at != self._progress(gang):
-                    self._try(gang)
-                    gang.tried_at = self._progress(gang)
-                    self._end_backoffs()
+                    self._take_turn(gang)
+
+    def _take_turn(self, gang: _Gang) -> None:
+        before = self.bindings, len(self.evictions)
+        self._try(gang)
+        gang.tried_at = self._progress(gang)
+        # No nomination of this turn holds against a gang that backs off, so only pods can change what it finds.
+        if before != (self.bindings, len(self.evictions)):
+            self._end_backoffs()
 
     def _progress(self, gang: _Gang) -> tuple[int, int]:
         return len(self.evictions), self.bindings if gang.depends_on_arrivals else 0
