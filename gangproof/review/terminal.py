@@ -144,7 +144,7 @@ def _admitted_without_room(review: Review) -> Iterator[str]:
     placement = review.placed.greedy
     running = {cell.application for cell in placement.partial} & {quota.application for quota in placement.flavors}
     if names := [gang.gang for gang in review.diagnoses if gang.is_one_by_one and gang.gang in running]:
-        yield _wrapped(f"That leaves out {series(names, 3)}, which Kueue admits, but with nodes for only some pods.")
+        yield _wrapped(f"That leaves out {series(names, 3)}, which Kueue admits: only some of the pods find a node.")
 
 
 def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
