@@ -65,8 +65,8 @@ def comparison(report: ComparisonReport) -> Iterator[Block]:
         yield Details("The best placement in any order", list(_picture_of_optima(report)))
     else:
         yield from _picture_of_optima(report)
-    if report.same_pods_compaction:
-        yield Preformatted(compaction_text(report.same_pods_compaction))
+    if report.compaction:
+        yield Preformatted(compaction_text(report.same_pods_compaction or report.compaction))
     yield from _notes(report, " ".join(said))
     yield from _details(report)
 

@@ -25,8 +25,8 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False, 
     """Return the answers, the table and the notes. ``verbose`` shortens nothing, and adds the details."""
     with showing_owners(result.display_names):
         parts = [_screen(result, caveats=None), *details(result)] if verbose else [_fitted(result)]
-        if result.same_pods_compaction:
-            parts.append(compaction_text(result.same_pods_compaction))
+        if result.compaction:
+            parts.append(compaction_text(result.same_pods_compaction or result.compaction))
         if with_placements:
             parts += [placements_text(result, policy) for policy in result.comparison.policies]
         return "\n\n".join(parts)
