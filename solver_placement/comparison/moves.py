@@ -36,19 +36,24 @@ _MAX_WAITING_PODS: Final = 32
 class MovePlan:
     """After ``moves``, there is room for ``gangs``, which need ``value`` of the resource.
 
-    No fewer pods than ``fewest`` would do. Without gangs, ``is_impossible`` says whether no moves can help.
+    No fewer pods than ``fewest`` would do. Without gangs, ``is_exhausted`` says whether the search was complete.
     The policy starts the ``relocated`` gangs, but the plan gives them other nodes.
-    The search does not move the ``fixed`` pods, the largest first. The bounds hold even if those can move.
+    The search does not move the ``fixed`` pods, the largest first. ``fewest`` holds even if those can move.
     """
 
     gangs: tuple[str, ...] = ()
     value: int = 0
     moves: tuple[Move, ...] = ()
     fewest: int = 0
-    is_impossible: bool = False
+    is_exhausted: bool = False
     placement: Placement | None = field(default=None, repr=False)
     relocated: tuple[str, ...] = ()
     fixed: tuple[str, ...] = ()
+
+    @property
+    def is_impossible(self) -> bool:
+        """Whether no moves can help."""
+        return self.is_exhausted and not self.fixed
 
 
 def plan_moves(
@@ -87,7 +92,7 @@ class _MoveSearch:
         self.movable = {node: [pod for pod in pods if pod.name not in names] for node, pods in idle.placed.items()}
 
     def on_all_nodes(self, gangs: Sequence[str]) -> MovePlan:
-        """Any running pod may move, and the gangs that the policy starts may take other nodes."""
+        """The pods of any node may move, and the gangs that the policy starts may take other nodes."""
         asked = gangs[:_MAX_GANGS]
         cluster, start = self._question(asked)
         if (best := self._solve(cluster, start)) is None:
@@ -95,8 +100,7 @@ class _MoveSearch:
         admission, moves = best.phases
         kept = 2 ** len(asked) * (len(cluster.applications) - len(asked))
         if admission.value <= kept or not best.placement.moves:
-            is_complete = len(asked) == len(gangs) and not self.fixed
-            return MovePlan(is_impossible=is_complete and admission.bound <= kept)
+            return MovePlan(is_exhausted=admission.bound <= kept and len(asked) == len(gangs))
         placement = _with_policys_nodes(cluster, best.placement, start) if start else best.placement
         is_proved = admission.proven and not self.fixed
         return self._plan(placement, asked, moves.bound if is_proved else self._counted_bound(placement, asked))

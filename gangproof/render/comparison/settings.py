@@ -11,6 +11,7 @@ from gangproof.render.comparison.finding import Change, Subject, verb
 from gangproof.render.losses import amount_text
 from gangproof.render.text import counted
 from reference.errors import series
+from solver_placement.disruption import was_placed
 
 _REPLAY = "a replay of the running pods"
 
@@ -21,6 +22,8 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
         opening = "With ties broken by name, that" if _rests_on_names(setting) else "That"
         effect = f"{opening} starts {subject.names(setting.started)} in {_REPLAY}"
         sentences = [f"For new pods, {setting.text}.", f"{effect}, but moves none of them."]
+        if any(pod.is_pinned and was_placed(pod) for pod in (*subject.cluster.running, *subject.cluster.foreign)):
+            sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Change(" ".join(sentences), _option(setting.policy))
     if replay.tried:

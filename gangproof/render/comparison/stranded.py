@@ -60,7 +60,7 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         return "No move of running pods makes room within the disruption budgets."
     if plan.is_impossible:
         return "No move of running pods makes room, so some must end first."
-    if not plan.gangs and plan.fixed:
+    if plan.is_exhausted:
         limit = " within the disruption budgets" if subject.cluster.disruption_budgets else ""
         return f"No moves that make room were found{limit}. {_fixed_text(subject, plan)}"
     if not plan.gangs:
@@ -90,9 +90,7 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
 
 
 def _fixed_text(subject: Subject, plan: MovePlan) -> str:
-    return (
-        f"The search does not move {subject.names(plan.fixed)}, which a volume or a placement rule may keep in place."
-    )
+    return f"The search does not move {subject.names(plan.fixed)}, because of volumes, placement rules or node states."
 
 
 def _harms(subject: Subject, plan: MovePlan) -> Iterator[str]:
