@@ -18,7 +18,7 @@ from tests.helpers.samples import example_count
 pytestmark = pytest.mark.slow
 
 CHECK = "exec $GP check yunikorn queues=two_leaves apps=3 --json"
-SAVING = f"{CHECK} --checkpoint=saved --checkpoint-every=0.1"
+SAVING = f"{CHECK} --checkpoint=saved --checkpoint-every=0.02"
 KILLS = example_count(20, full=100)
 
 
@@ -40,14 +40,15 @@ def test_a_check_is_killed_again_and_again(tmp_path: Path) -> None:
         time.sleep(0.005)
     finish(process)
     chance, seen, sizes = Random(os.environ.get("GANGPROOF_DRILL_SEED", "0")), Counter[str](), set()
-    while seen["kills"] < KILLS:
+    # The search is short, so the first kills may all meet the same checkpoint.
+    while seen["kills"] < (KILLS if len(sizes) > 1 else 5 * KILLS):
         saved.unlink()
         for attempt in range(11):
             before = set(tmp_path.glob("*.part"))
             process = start(tmp_path, SAVING + " --resume=saved" * saved.exists())
             # Mostly early, so that the search is met at every stage; the last time anywhere up to the answer.
             moment = chance.uniform(0.8 * first, last if attempt == 9 else first + (last - first) / 5)
-            while attempt < 10 and seen["kills"] < KILLS and process.poll() is None:
+            while attempt < 10 and process.poll() is None:
                 if cpu_seconds(process) > moment:
                     process.kill()
                     break
