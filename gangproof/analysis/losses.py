@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from reference.cluster import Caveat, Cluster, Effect, Eviction, Reason, RunningPod
+from reference.cluster import Caveat, Cluster, Effect, Eviction, GangStatus, Reason, RunningPod
 from reference.cluster.controller import PodLoss
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
@@ -99,13 +99,21 @@ def _owner(state: State, pod: RunningPod) -> str:
     return pod.application if pod.application in state.gangs else pod.name
 
 
+def reaction_to_move(pod: RunningPod, gangs: Mapping[str, GangStatus], moved_pods: int = 1) -> PodLoss | None:
+    """Return what the pod's controller does if it loses this many pods to moves, or None if none is known."""
+    controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
+    if controller is None:
+        return None
+    reaction, _ = (controller.on_drain or controller).reaction([pod.task_group], moved_pods)
+    return reaction
+
+
 def with_fragile_pods_pinned(cluster: Cluster) -> Cluster:
     """Pin the pods whose controller does more than replace them."""
     gangs = cluster.gangs()
 
     def pinned(pod: RunningPod) -> RunningPod:
-        controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
-        reaction = (controller.on_drain or controller).reaction([pod.task_group], 1)[0] if controller else None
+        reaction = reaction_to_move(pod, gangs)
         return pod if reaction in (None, PodLoss.REPLACE, PodLoss.RESTART_POD) else replace(pod, is_pinned=True)
 
     return replace(cluster, running=tuple(map(pinned, cluster.running)), foreign=tuple(map(pinned, cluster.foreign)))

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.losses import reaction_to_move
 from gangproof.render.comparison.finding import Change, Finding, Subject
 from gangproof.render.comparison.settings import replay_change
 from gangproof.render.losses import amount_text, resource_noun
@@ -113,9 +114,6 @@ def _fragile_pods(cluster: Cluster, moved: Sequence[RunningPod]) -> Iterator[str
     gangs = cluster.gangs()
     losses = Counter(pod.application or pod.controller for pod in moved)
     for pod in moved:
-        controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
-        if controller and not pod.is_bare:
-            lost = losses[pod.application or pod.controller]
-            reaction, _ = (controller.on_drain or controller).reaction([pod.task_group], lost)
-            if reaction not in (PodLoss.REPLACE, *RESTARTS):
-                yield pod.name
+        reaction = reaction_to_move(pod, gangs, losses[pod.application or pod.controller])
+        if not pod.is_bare and reaction not in (None, PodLoss.REPLACE, *RESTARTS):
+            yield pod.name
