@@ -6,7 +6,6 @@ one. It is no Python warning, which would fail the tests of a working spec under
 
 from __future__ import annotations
 
-import dis
 import functools
 import inspect
 import sys
@@ -14,6 +13,7 @@ from collections.abc import Callable, Mapping
 from types import CodeType
 from typing import Final
 
+from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
 from model.language.python.marks import BUNDLED
 from specs._support.editions import EDITION
@@ -45,10 +45,9 @@ def _unread_parameters(code: CodeType) -> list[str]:
     if not _READ_ANY_NAME.isdisjoint(code.co_names):
         return []
     mentioned = set(code.co_cellvars)  # by inner functions
-    for instruction in dis.get_instructions(code):
-        if instruction.opcode in dis.haslocal:
-            names = instruction.argval  # since Python 3.13, one instruction may load two
-            mentioned.update(names if isinstance(names, tuple) else [names])
+    for instruction in instructions(code):
+        if instruction.opname in ("LOAD_LOCAL", "STORE_LOCAL", "DELETE_LOCAL"):
+            mentioned.add(instruction.argval)
     declared = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
     return [name for name in declared if name not in mentioned]
 
