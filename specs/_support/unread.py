@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping
 from types import CodeType
 from typing import Final
 
+from gangproof._cells import CellRun, current_notebook
 from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
 from model.language.python.marks import BUNDLED
@@ -32,7 +33,8 @@ def warn_of_unread(function: Callable[..., object], values: Mapping[str, object]
         if name in values and name not in (EDITION, LEGACY):  # our decorators read these two
             _print_once(
                 f"warning: {definition(written.__code__)}: {written.__name__} never reads its parameter {name}, so "
-                f"its value has no effect. Use it, or pass it on, as in vary(SPEC, {name}={name})"
+                f"its value has no effect. Use it, or pass it on, as in vary(SPEC, {name}={name})",
+                _running_cell(),
             )
 
 
@@ -52,7 +54,12 @@ def _unread_parameters(code: CodeType) -> list[str]:
     return [name for name in declared if name not in mentioned]
 
 
+def _running_cell() -> CellRun | None:
+    notebook = current_notebook()
+    return None if notebook is None else notebook.running
+
+
 @functools.cache
-def _print_once(text: str) -> None:
-    """A proof or a sweep builds the spec many times."""
+def _print_once(text: str, cell_run: CellRun | None) -> None:
+    """A proof or a sweep builds the spec many times. A cell that runs again has lost its output, and warns again."""
     sys.stderr.write(f"{text}\n")

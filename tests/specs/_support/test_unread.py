@@ -4,6 +4,7 @@ import pytest
 
 from gangproof.cli import run
 from specs._support.loading import load_spec
+from tests.helpers.notebooks.shell import IMPORTS, kernel
 
 SPECS = """
 import functools
@@ -47,3 +48,12 @@ def test_a_parameter_that_is_read_or_not_given_gets_no_warning(file, capsys, cal
     name, *assignments = call.split()
     load_spec(f"{file}:{name}", assignments)
     assert capsys.readouterr().err == ""
+
+
+@pytest.mark.parametrize("sends_ids", [True, False])
+def test_a_cell_warns_once_in_each_of_its_runs(capsys, sends_ids):
+    with kernel(sends_ids=sends_ids) as notebook:
+        notebook.run_all({"imports": IMPORTS, "specs": SPECS})
+        for _ in range(2):
+            notebook.run("check", "[gangproof.machine(forgets, quota=quota) for quota in (4, 5)]")
+            assert capsys.readouterr().err.count("forgets never reads its parameter quota") == 1
