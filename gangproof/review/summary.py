@@ -155,7 +155,8 @@ def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
     loss = "" if review.placed.finding.lost else review.placed.loss_clause
     opening = f"{loss[0].upper()}{loss[1:]}." if loss else ""
-    return f"{opening} {_admission_summary(review)} {review.placed.dropped_text}".strip()
+    sentences = (opening, _admission_summary(review), _admitted_without_room(review), review.placed.dropped_text)
+    return " ".join(filter(None, sentences))
 
 
 def _admission_summary(review: Review) -> str:
@@ -185,6 +186,16 @@ def _admission_summary(review: Review) -> str:
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
         better += _advantage(placed)
     return f"{better}, but ignores queue order and fair shares."
+
+
+def _admitted_without_room(review: Review) -> str:
+    """Kueue's admission is about quota, and that of a placement about nodes. A healthy Job can have only the first."""
+    placement = review.placed.greedy
+    running = {cell.application for cell in placement.partial} & {quota.application for quota in placement.flavors}
+    names = [gang.gang for gang in review.diagnoses if gang.is_one_by_one and gang.gang in running]
+    if not names:
+        return ""
+    return f"That leaves out {series(names, 3)}, which Kueue admits: only some of the pods find a node."
 
 
 def _advantage(placed: Placed) -> str:

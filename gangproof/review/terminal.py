@@ -136,15 +136,6 @@ def _outlooks(review: Review) -> Iterator[str]:
     if (finding := review.placed.finding).lost:
         yield finding_text(finding)
     yield _wrapped(placement_summary(review))
-    yield from _admitted_without_room(review)
-
-
-def _admitted_without_room(review: Review) -> Iterator[str]:
-    """Kueue's admission is about quota, and that of a placement about nodes. A healthy Job can have only the first."""
-    placement = review.placed.greedy
-    running = {cell.application for cell in placement.partial} & {quota.application for quota in placement.flavors}
-    if names := [gang.gang for gang in review.diagnoses if gang.is_one_by_one and gang.gang in running]:
-        yield _wrapped(f"That leaves out {series(names, 3)}, which Kueue admits: only some of the pods find a node.")
 
 
 def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:

@@ -6,6 +6,7 @@ import pytest
 
 import gangproof
 from bench.peers.kueue.clusters import config_map
+from gangproof.review.page import render
 from gangproof.review.terminal import review_text
 from tests.gangproof.review.test_controllers_and_time import job, running
 from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks, queued
@@ -64,3 +65,4 @@ def test_a_review_says_that_kueue_admits_a_job_which_runs_pod_by_pod(tmp_path):
     text = " ".join(review_text(reviewed.review).split())
     assert "no problem found" in text
     assert "That leaves out default/j, which Kueue admits" in text
+    assert "That leaves out default/j, which Kueue admits" in render(reviewed.review)
