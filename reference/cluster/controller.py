@@ -77,6 +77,21 @@ class Dependency:
 
 
 @dataclass(frozen=True, slots=True)
+class Prerequisite:
+    """The late pods of a Volcano Job's ``task`` wait until at most ``spare`` pods of ``earlier`` lack a node.
+
+    The names are those of roles, or in a gang those of task groups. One role can be several task groups.
+    """
+
+    task: str
+    earlier: tuple[str, ...]
+    spare: int
+    """The replicas of the earlier task beyond its own minimum."""
+    is_enough: bool = False
+    """Whether the task starts even if its other prerequisites are not met, as with ``iteration: any``."""
+
+
+@dataclass(frozen=True, slots=True)
 class Controller:
     """How the controller of a gang's workload behaves.
 
@@ -136,6 +151,8 @@ class Controller:
     """Whether those pods must also be bound."""
     admitted_seconds: int = 0
     """If not 0, the deadline that applies until then."""
+    prerequisites: tuple[Prerequisite, ...] = ()
+    """A ``late`` task group that has some waits for these, and not for all other pods."""
 
     @property
     def has_stages(self) -> bool:

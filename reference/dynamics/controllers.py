@@ -199,7 +199,7 @@ class Controllers:
             stages = Stages(state, workload.name)
             return [name for name in late if stages.unmet(gang, name)]
         is_early = any((g.name, group) not in workload.late for g in peers for group in (*g.waiting, *g.uncreated))
-        return late if is_early else []
+        return [name for name in late if _must_wait(gang, name, has_unbound_first_pods=is_early)]
 
     def is_between_stages(self, state: State) -> bool:
         """Return whether a stage has ended, and the pods of the next one have yet to be created."""
@@ -493,6 +493,16 @@ def _is_replaced(pod: RunningPod) -> bool:
 def _missing_groups(gang: Gang) -> list[TaskGroup]:
     groups = gang.definition.task_groups
     return [group for group in groups if group.name in gang.waiting or group.name in gang.uncreated]
+
+
+def _must_wait(gang: Gang, group: str, *, has_unbound_first_pods: bool) -> bool:
+    """Return whether a late task group is not due. Without prerequisites, it waits for all of the first pods."""
+    controller = gang.status.controller
+    if not (own := [each for each in controller.prerequisites if each.task == group] if controller else []):
+        return has_unbound_first_pods
+    unbound = Counter(gang.waiting) + Counter(gang.uncreated)
+    met = [each for each in own if sum(unbound[name] for name in each.earlier) <= each.spare]
+    return len(met) < len(own) and not any(each.is_enough for each in met)
 
 
 def _awaits_essential_pod(workload: Workload, bound: Iterable[RunningPod], short: Iterable[Gang]) -> bool:

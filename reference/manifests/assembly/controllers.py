@@ -6,8 +6,8 @@ import functools
 from collections.abc import Sequence
 from dataclasses import replace
 
-from reference.cluster.controller import REPLICATED_JOB, Controller, PodLoss, either
-from reference.manifests.assembly.gangs import Part
+from reference.cluster.controller import REPLICATED_JOB, Controller, PodLoss, Prerequisite, either
+from reference.manifests.assembly.gangs import Part, pod_count
 from reference.manifests.core.pods import Pod
 from reference.manifests.workloads import Workload
 
@@ -26,6 +26,8 @@ def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | 
         controller = replace(controller, jobs=_replicated_jobs(workload, parts))
     if controller.deadline_awaits:
         controller = replace(controller, deadline_awaits=_awaited_groups(controller.deadline_awaits, parts, pods))
+    if controller.prerequisites:
+        controller = replace(controller, prerequisites=_prerequisites(workload, parts))
     is_same = not (late or controller.late or controller.by_task_group)
     return controller if is_same else replace(controller, late=late, by_task_group=_loss_rules(controller, parts))
 
@@ -35,6 +37,22 @@ def _replicated_jobs(workload: Workload, parts: Sequence[Part]) -> tuple[tuple[s
     order = {job: position for position, job in enumerate(names.values())}
     jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
     return tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0])))
+
+
+def _prerequisites(workload: Workload, parts: Sequence[Part]) -> tuple[Prerequisite, ...]:
+    """Return none if the gang lacks an awaited role. Its late pods then wait for all others of the workload."""
+    sizes = {each.name: each.count for each in workload.pod_sets}
+    by_role = {role: [part for part in parts if {pod.role for pod in part.pods} == {role}] for role in sizes}
+    found: list[Prerequisite] = []
+    for each in workload.controller.prerequisites:
+        (role,) = each.earlier
+        if not (earlier := by_role[role]):
+            return ()
+        # A failed pod is not replaced, so it uses up one of the spare ones.
+        failed = sizes[role] - sum(pod_count(part.pods) for part in earlier)
+        restated = replace(each, earlier=tuple(part.name for part in earlier), spare=max(each.spare - failed, 0))
+        found += (replace(restated, task=part.name) for part in by_role[each.task])
+    return tuple(found)
 
 
 def _awaited_groups(roles: Sequence[str], parts: Sequence[Part], pods: Sequence[Pod]) -> tuple[str, ...]:

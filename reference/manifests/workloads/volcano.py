@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Effect, Resources
-from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, either
+from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Prerequisite, Reaction, either
 from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.mounts import with_shared_claim
@@ -71,7 +71,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     )
     finished = text_at(obj.status, "state", "phase") in _ENDED
     caveats = tuple(_host_port_caveats(spec, pod_sets))
-    controller = _controller(obj, pod_sets, index)
+    controller = replace(_controller(obj, pod_sets, index), prerequisites=tuple(_prerequisites(spec, pod_sets)))
     if minimum < sum(each.count for each in pod_sets) and (reason := _why_all_pods(spec, pod_sets)):
         controller, caveats = replace(controller, may_need=Needs.ALL_PODS), (*caveats, needs_more(reason))
     elif minimum > 1:  # also under a scheduler that ignores the PodGroup
@@ -235,6 +235,16 @@ def _waits_for_others(spec: Field, task: Field) -> bool:
     dependency = section(task, "dependsOn")
     waits = [each.scalar() not in optional for each in dependency.list_of("name")]
     return bool(waits) and (all(waits) if text_at(dependency, "iteration") == "any" else any(waits))
+
+
+def _prerequisites(spec: Field, pod_sets: Sequence[PodSet]) -> Iterator[Prerequisite]:
+    """The controller looks only at the tasks that ``dependsOn`` names, and only at the minimum of each."""
+    spare = {each.name: each.count - each.required for each in pod_sets if each.required}
+    for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True):
+        dependency = section(task, "dependsOn")
+        for name in (str(each.scalar()) for each in dependency.list_of("name")):
+            if pods.starts_late and name in spare:
+                yield Prerequisite(pods.name, (name,), spare[name], text_at(dependency, "iteration") == "any")
 
 
 def _task(obj: Object, task: Field, position: int) -> PodSet:
