@@ -414,7 +414,22 @@ class WorkloadReader:
             _add_deadline(pods, _count(seconds, 2**31 - 1, "seconds"))
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
+        if workload and is_job and all(pod.is_template for pod in pods):
+            self._note_min_parallelism(workload, first, status.name)
         return status.name
+
+    def _note_min_parallelism(self, job: Job, template: Pod, gang: str) -> None:
+        """Report an annotation that Kueue ignores, or one for which its webhook refuses a new Job."""
+        notices, annotations = self.builder.notices, job.source.annotations().raw
+        if (stated := template.annotation(MIN_PARALLELISM)) and not _min_parallelism(job):
+            notices.add(stated, f"Kueue reads {MIN_PARALLELISM} only in the metadata of a Job of batch/v1")
+        # A stored Job has passed the webhook, and an admission may since have lowered its parallelism to the minimum.
+        if job.source.group != "batch" or MIN_PARALLELISM not in annotations or is_stored(job.source.field):
+            return
+        size = job.pod_sets[0].count
+        if not _is_count(annotations[MIN_PARALLELISM], size - 1):  # whether or not PartialAdmission is enabled
+            text = f"Kueue refuses a Job unless {MIN_PARALLELISM} is above 0 and below its number of pods ({size})"
+            notices.caveat(job.source.field, Caveat(MIN_PARALLELISM, text, gang))
 
     def _implied_queue(self, local: str, namespace: str, *, is_labelled: bool) -> str:
         queue = self.queues.resolve(local, namespace)
@@ -429,7 +444,7 @@ class WorkloadReader:
         minimum, gates = None, self.config.gates
         if workload is not None and not workload.independent and is_job:
             parts = [replace(part, least=part.size) for part in workload_parts(pods, builder.shapes)[0]]
-            if len(parts) == 1 and gates["PartialAdmission"] and (fewest := first.annotation(MIN_PARALLELISM)):
+            if len(parts) == 1 and gates["PartialAdmission"] and (fewest := _min_parallelism(workload)):
                 size = workload.pod_sets[0].count
                 parts = [replace(parts[0], least=min(_count(fewest, size, "the parallelism"), parts[0].size))]
         else:
@@ -548,8 +563,17 @@ def _needs_all_pods(pods: Sequence[Pod]) -> bool:
     return is_indexed if job.group == "batch" else job.group != "sparkoperator.k8s.io"
 
 
+def _min_parallelism(job: Job) -> Field | None:
+    """Kueue shrinks no other kind than a Job, and does not look for the annotation in the pod template."""
+    return job.source.annotations().first(MIN_PARALLELISM) if job.source.group == "batch" else None
+
+
+def _is_count(text: str, most: int) -> bool:
+    return text.isdecimal() and len(text) < 11 and 1 <= int(text) <= most
+
+
 def _count(text: Field, most: int, what: str) -> int:
-    if not (text.string().isdecimal() and len(text.string()) < 11 and 1 <= int(text.string()) <= most):
+    if not _is_count(text.string(), most):
         raise text.error(f"1 to {most}, {what}")
     return int(text.string())
 

@@ -11,7 +11,7 @@ from gangproof.review.terminal import review_text
 from tests.gangproof.review.test_controllers_and_time import job, running
 from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks, queued
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
-from tests.helpers.gangproof.review_objects import node, written
+from tests.helpers.gangproof.review_objects import node, obj, written
 
 POD_CPUS = 16
 """The quota of 99 CPUs admits six such pods."""
@@ -66,3 +66,39 @@ def test_a_review_says_that_kueue_admits_a_job_which_runs_pod_by_pod(tmp_path):
     assert "no problem found" in text
     assert "That leaves out default/j, which Kueue admits" in text
     assert "That leaves out default/j, which Kueue admits" in render(reviewed.review)
+
+
+def with_minimum(owner, minimum):
+    owner["metadata"]["annotations"] = {"kueue.x-k8s.io/job-min-parallelism": minimum}
+    return queued(owner)
+
+
+@pytest.mark.parametrize(("minimum", "outlook"), [("3", None), ("4", "unknown"), ("", "unknown")])
+@pytest.mark.parametrize("parallelism", [4, 8])
+def test_a_new_job_is_refused_unless_its_minimum_is_below_its_pods(tmp_path, parallelism, minimum, outlook):
+    owner = with_minimum(job("j", 4, parallelism=parallelism), minimum)
+    assert outlooks(cluster(tmp_path, 1, owner)).get("j") == outlook
+
+
+@pytest.mark.parametrize("minimum", ["0", "4", "5", "few"])
+def test_the_minimum_is_validated_even_without_partial_admission(tmp_path, minimum):
+    disabled = config_map(featureGates={"PartialAdmission": False})
+    assert outlooks(cluster(tmp_path, 1, disabled, with_minimum(job("j", 4), minimum))) == {"j": "unknown"}
+
+
+def test_an_existing_job_may_have_shrunk_to_its_minimum(tmp_path):
+    owner = with_minimum(job("j", 4), "4")
+    assert outlooks(cluster(tmp_path, 1, running(owner, 2))) == {}
+    owner["metadata"]["uid"] = "1"
+    assert outlooks(cluster(tmp_path, 1, owner)) == {}
+
+
+def test_the_minimum_counts_only_in_the_metadata_of_a_job(tmp_path):
+    plain = job("j", 8, POD_CPUS)
+    in_template = job("j", 8, POD_CPUS, metadata={"annotations": {"kueue.x-k8s.io/job-min-parallelism": "3"}})
+    replicated = {"replicatedJobs": [{"name": "w", "template": {"spec": plain["spec"]}}]}
+    job_set = obj("jobset.x-k8s.io/v1alpha2", "JobSet", "j", spec=replicated)
+    for owner in (queued(in_template), with_minimum(job_set, "3")):
+        assert outlooks(cluster(tmp_path, 8, owner)) == {"j": "never"}
+    cron = obj("batch/v1", "CronJob", "j", spec={"schedule": "@daily", "jobTemplate": with_minimum(plain, "3")})
+    assert outlooks(cluster(tmp_path, 8, cron)) == {}
