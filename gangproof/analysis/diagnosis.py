@@ -8,10 +8,11 @@ orders in which the work can then finish. No new gang arrives.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.outlook_results import BLOCKED, Answer, Diagnosis, Outlook, Prospects
-from reference.cluster import Cluster
+from reference.cluster import Cluster, Reason, ReasonCode
 from reference.framework import PolicyRun
 
 if TYPE_CHECKING:
@@ -41,6 +42,15 @@ def prospects(
     from gangproof.analysis.verification.analysis import Analysis
 
     return Outlooks(analysis or Analysis(cluster, policy, options, run), time_limit).prospects(gangs)
+
+
+def with_doubt_about_now(analysis: Analysis, found: Diagnosis) -> Diagnosis:
+    """A gang that waits in the model may start at once because of something that is not modelled."""
+    doubt = analysis.support.against_waiting_now(found.gang, found.reason)
+    if not doubt or found.reason.code is ReasonCode.UNSUPPORTED:
+        return found
+    reason = Reason(f"{doubt}. In the model: {found.reason}", ReasonCode.UNSUPPORTED)
+    return replace(found, reason=reason, outlook=Outlook.WAIT if found.outlook is Outlook.WAIT else Outlook.UNKNOWN)
 
 
 def diagnose(

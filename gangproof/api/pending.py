@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from gangproof._progress import shows_progress
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects, with_doubt_about_now
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
@@ -139,7 +139,7 @@ def why_pending(
     deadline = clock() + time_limit
     analysis = Analysis(cluster, chosen, options)
     one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
-    pending = one.pending
+    pending = tuple(with_doubt_about_now(analysis, each) for each in one.pending)
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
     if pending and pending[0].reason.code is ReasonCode.UNSUPPORTED:
         return PendingReport(chosen, pending, (), _undecided(name), caveats)

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects, with_doubt_about_now
 from gangproof.analysis.losses import losses, uncertain_losses, with_fragile_pods_pinned
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.verification.analysis import Analysis
@@ -32,7 +32,7 @@ def answers_now(
     pending = {
         each.gang: _overtaking(forecast, each, pods_return=pods_return) if is_changed else each for each in now.pending
     }
-    pending = {name: _with_doubt(analysis, each) for name, each in pending.items()}
+    pending = {name: with_doubt_about_now(analysis, each) for name, each in pending.items()}
     pending |= {name: race for name in now.placement.admitted if is_changed and (race := _raced(forecast, name))}
     bound = {pod.name for pod in cluster.running}
     new = (p for g in analysis.present().gangs.values() for p in g.pods if not (p.is_placeholder or p.name in bound))
@@ -73,15 +73,6 @@ def _overtaking(after: Forecast, found: Diagnosis, *, pods_return: bool) -> Diag
     else:
         return found
     return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
-
-
-def _with_doubt(analysis: Analysis, found: Diagnosis) -> Diagnosis:
-    """A gang that waits in the model may start at once because of something that is not modelled."""
-    doubt = analysis.support.against_waiting_now(found.gang, found.reason)
-    if not doubt or found.reason.code is ReasonCode.UNSUPPORTED:
-        return found
-    reason = Reason(f"{doubt}. In the model: {found.reason}", ReasonCode.UNSUPPORTED)
-    return replace(found, reason=reason, outlook=Outlook.WAIT if found.outlook is Outlook.WAIT else Outlook.UNKNOWN)
 
 
 def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement, placed: int) -> GangAnswer:
