@@ -139,6 +139,14 @@ class Pod:
         return any(each.starts_late and each.name == self.role for each in pod_sets)
 
     @property
+    def named_node(self) -> str:
+        """The ``nodeName`` in its template. Each new pod goes straight to that node's kubelet, past the scheduler."""
+        if self.is_template and not self.has_predecessor:
+            return text_at(self.spec, "nodeName")
+        own = (each for each in self.workload.pod_sets if each.name == self.role) if self.workload else ()
+        return next((text_at(each.template, "spec", "nodeName") for each in own), "")
+
+    @property
     def is_bound(self) -> bool:
         """Whether it holds resources of a node."""
         return self.state is _BOUND

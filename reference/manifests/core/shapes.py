@@ -116,7 +116,7 @@ class Shapes:
         shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
         if pod.default_spread:
             shape.neighbours = self._with_peers(shape.neighbours, pod.default_spread)
-        if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
+        if (node := pod.named_node) and (pod.is_template or pod.node == node):
             return replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
         return shape
 

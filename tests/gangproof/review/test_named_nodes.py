@@ -1,0 +1,57 @@
+"""A pod whose template has a ``nodeName`` goes to that node's kubelet, and no scheduler sees it."""
+
+from __future__ import annotations
+
+import pytest
+
+import gangproof
+from solver_placement.explain import Status
+from tests.gangproof.review.test_controllers_and_time import job, owned, running, service
+from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks
+from tests.helpers.gangproof.review_objects import node, obj, pod, written
+
+ON_N1 = {"nodeName": "n1"}
+
+
+def test_it_starts_if_it_fits_at_once(tmp_path):
+    path = written(tmp_path / "c.json", [node(8), job("direct", 1, 8, pod=ON_N1)])
+    assert gangproof.explain_pending(path, "direct").explanation.status is Status.FITS
+
+
+@pytest.mark.parametrize(("template", "outlook"), [({}, "wait"), (ON_N1, "unknown")])
+def test_it_does_not_wait_for_room(tmp_path, template, outlook):
+    objects = [node(8), running(job("busy", 1), 1), job("direct", 1, 8, pod=template)]
+    assert outlooks(written(tmp_path / "c.json", objects)) == {"direct": outlook}
+
+
+@pytest.mark.parametrize(("template", "status"), [({}, Status.BLOCKED), (ON_N1, Status.UNKNOWN)])
+def test_a_cordon_does_not_block_it(tmp_path, template, status):
+    cordoned = node(8) | {"spec": {"unschedulable": True}}
+    path = written(tmp_path / "c.json", [cordoned, job("direct", 1, pod=template)])
+    assert gangproof.explain_pending(path, "direct").explanation.status is status
+
+
+def test_it_may_take_the_room_of_an_older_gang(tmp_path):
+    path = written(tmp_path / "c.json", [node(8), job("older", 1, 8), job("direct", 1, pod=ON_N1)])
+    assert outlooks(path)["older"] == "unknown"
+
+
+def deployment_on(name, *, is_named):
+    """Return a node of 8 CPUs, and a Deployment whose one pod runs there."""
+    owner = service(f"on-{name}", 1, "")
+    template = owner["spec"]["template"]
+    if is_named:
+        template["spec"]["nodeName"] = name
+    replica = owned(owner, f"on-{name}-0", template["metadata"]["labels"], template["spec"] | {"nodeName": name})
+    replica["spec"]["nodeName"] = name
+    return [obj("v1", "Node", name, status=node(8)["status"]), owner, replica]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("is_named", "moves"), [(False, 1), (True, 0)])
+def test_a_running_one_cannot_be_moved(tmp_path, is_named, moves):
+    large = pod("large", containers=[{"name": "c", "resources": {"requests": {"cpu": "8"}}}])
+    objects = [deployment_on("a", is_named=is_named), deployment_on("b", is_named=is_named), large]
+    report = gangproof.compare(written(tmp_path / "c.json", objects), "kubernetes", time_limit=3600)
+    found = gangproof.to_json(report)["policies"][0]["stranded"]
+    assert (len(found["moves"]), found["moves_cannot_help"]) == (moves, is_named)
