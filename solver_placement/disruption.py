@@ -44,7 +44,7 @@ def was_placed(pod: RunningPod) -> bool:
 
 def fixed_pods(cluster: Cluster) -> list[RunningPod]:
     """Return the placed pods that the solver never moves. That is caution, and no proof that they cannot move."""
-    moving = {pod.name for pod in movable(_lifted(cluster, ())).values()}
+    moving = {pod.name for pod in movable(_lifted(cluster, refused_pods(cluster))).values()}
     return [pod for pod in (*cluster.running, *cluster.foreign) if was_placed(pod) and pod.name not in moving]
 
 
@@ -54,6 +54,7 @@ def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], ti
     # The API server refuses to evict a pod that has two budgets.
     always = {name for name, count in Counter(pod for each in budgets for pod in each.pods).items() if count > 1}
     always.update(*(each.pods for each in budgets if not each.allowed))
+    always |= refused_pods(cluster)
     share = 2 if any(0 < each.allowed < len(each.pods) for each in budgets) else 1
 
     def attempt(pinned: Collection[str]) -> Solution:
@@ -85,6 +86,16 @@ def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], ti
     answered = replace(best.cluster, nodes=nodes, running=cluster.running, foreign=cluster.foreign)
     refusals = tuple(validate(answered, best.placement))
     return replace(best, cluster=answered, refusals=refusals, seconds=time.monotonic() - began)
+
+
+def refused_pods(cluster: Cluster) -> set[str]:
+    """Return the pods that could move, but whose replacements a ResourceQuota refuses."""
+    names, groups = set[str](), set[tuple[str, str]]()
+    for quota in cluster.resource_quotas:
+        names.update(name for name, usage in quota.pods if quota.refuses_replacement(usage))
+        groups.update((each.gang, each.task_group) for each in quota.charges if quota.refuses_replacement(each.amounts))
+    candidates = filter(may_move, (*cluster.running, *cluster.foreign))
+    return {pod.name for pod in candidates if pod.name in names or (pod.application, pod.task_group) in groups}
 
 
 def _budgets(cluster: Cluster) -> list[_Budget]:

@@ -210,9 +210,9 @@ def solve(
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
     refuse(cluster, KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES, "the solver")
     if "moves" in objectives:
-        from solver_placement.disruption import may_move, with_moves
+        from solver_placement.disruption import may_move, refused_pods, with_moves
 
-        if cluster.disruption_budgets or any(map(may_move, cluster.foreign)):
+        if cluster.disruption_budgets or any(map(may_move, cluster.foreign)) or refused_pods(cluster):
             same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=tuple(starts))
             same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch)
             same = partial(same, max_launches=max_launches, tie_break_limit=tie_break_limit)

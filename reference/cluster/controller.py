@@ -212,6 +212,10 @@ class ResourceQuota:
     pods: tuple[tuple[str, Resources], ...] = ()
     """The usage of each bound pod that is in no task group."""
 
+    def refuses_replacement(self, usage: Resources) -> bool:
+        """Return whether a pod with this usage could not be created again, as after the quota was lowered."""
+        return any(amount and self.used.amount(key) > self.hard.amount(key) for key, amount in usage.items())
+
 
 if not TYPE_CHECKING:
     __getattr__ = moved_names(__name__)

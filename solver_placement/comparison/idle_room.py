@@ -21,6 +21,7 @@ class Shortage:
     """A gang needs ``pods`` equal pods, each with ``size`` of the resource. The nodes have ``places`` for them.
 
     What is idle of the resource is on ``nodes`` nodes. ``lacking`` names another resource, if that is the limit.
+    On some of the nodes, the limit is instead one of ``also_lacking``.
     """
 
     pods: int
@@ -28,6 +29,7 @@ class Shortage:
     places: int
     nodes: int
     lacking: str = ""
+    also_lacking: tuple[str, ...] = ()
 
 
 class IdleRoom:
@@ -109,8 +111,8 @@ class IdleRoom:
                 request = node.counted(group.pod_resource)
                 most = {name: free[node.name].amount(name) // amount for name, amount in request.items() if amount}
                 lacking[min(most, key=most.__getitem__)] += 1
-        other = next((name for name, _ in lacking.most_common() if not amount_of(resource, {name: 1})), "")
-        return Shortage(group.min_member, size, self._places(group, started), sum(map(bool, idle)), other)
+        first, *rest = [name for name, _ in lacking.most_common() if not amount_of(resource, {name: 1})] or [""]
+        return Shortage(group.min_member, size, self._places(group, started), sum(map(bool, idle)), first, tuple(rest))
 
     def _short_groups(self, gang: Application, started: int) -> Iterator[TaskGroup]:
         groups = joint_groups((group, group.min_member) for group in required_groups(gang))

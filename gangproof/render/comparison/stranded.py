@@ -51,7 +51,8 @@ def _shortage_text(subject: Subject, stranding: Stranding) -> str:
     nodes = f"The {counted(shortage.nodes, 'node')} with idle {resource_noun(stranding.resource)}"
     room = f"only {shortage.places:,}" if shortage.places else "none"
     if shortage.lacking:
-        room += f", for lack of {resource_name(shortage.lacking, subject.cluster.system)}"
+        names = (resource_name(name, subject.cluster.system) for name in (shortage.lacking, *shortage.also_lacking))
+        room += f", for lack of {' or '.join(names)}"
     return f"{gang} needs {pods}. {nodes} {'has' if shortage.nodes == 1 else 'have'} room for {room}."
 
 
@@ -91,7 +92,8 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
 
 
 def _fixed_text(subject: Subject, plan: MovePlan) -> str:
-    return f"The search does not move {subject.names(plan.fixed)}, because of volumes, placement rules or node states."
+    causes = "volumes, placement rules, node states or ResourceQuotas"
+    return f"The search does not move {subject.names(plan.fixed)}, because of {causes}."
 
 
 def _harms(subject: Subject, plan: MovePlan) -> Iterator[str]:

@@ -11,7 +11,7 @@ import gangproof as gp
 from gangproof.render.comparison import comparison_text
 from gangproof.review.terminal import review_text
 from reference.cluster import Constraints, GangStyle, Limit, RunningPod, TopologyConstraint, User
-from reference.cluster.controller import Controller, PodLoss
+from reference.cluster.controller import Charge, Controller, PodLoss, ResourceQuota
 from reference.cluster.edits import with_foreign
 from reference.cluster.neighbours import InterPodConstraints, PodAffinityTerm
 from reference.manifests import to_native
@@ -231,6 +231,38 @@ def test_the_fewest_moves_allow_for_pods_that_the_solver_does_not_move(pinned, m
     running = tuple(replace(pod, is_pinned=pod.name == pinned) for pod in cluster.running)
     found = stranded(replace(cluster, running=running))
     assert (len(found["moves"]), found["fewest_moves"], found["fixed_pods"]) == (moves, 1, [pinned])
+
+
+@pytest.mark.parametrize("scheduler", ["default-scheduler", "other"])
+@pytest.mark.parametrize(("key", "hard", "moves"), [("cpu", 2, 1), ("cpu", 1, 0), ("requests.nvidia.com/gpu", 1, 1)])
+def test_a_pod_is_not_moved_if_a_quota_refuses_its_replacement(tmp_path, scheduler, key, hard, moves):
+    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "lowered"}}
+    quota |= {"spec": {"hard": {key: hard}}, "status": {"used": {key: 2}}}
+    large = pod_manifest("large", 8, schedulerName="default-scheduler")
+    large["metadata"]["namespace"] = "ml"
+    found = stranded(two_used_nodes(tmp_path, large, quota, scheduler=scheduler))
+    assert (len(found["moves"]), len(found["fixed_pods"])) == (moves, 0 if moves else 2)
+
+
+def test_a_pod_of_a_gang_is_not_moved_if_a_quota_refuses_its_replacement():
+    cluster = snapshot([[1], [1, 1, 1]], gang("train", 1, 8))
+    charge = Charge("job0", "", gp.Resources(pods=1))
+    quota = ResourceQuota("lowered", gp.Resources(pods=1), gp.Resources(pods=2), (charge,))
+    found = stranded(replace(cluster, resource_quotas=(quota,)))
+    assert (len(found["moves"]), found["fixed_pods"]) == (3, ["p0"])
+
+
+def test_each_resource_that_limits_a_node_is_named():
+    cluster = snapshot([[1], [1], [1]], gang("train", 1, 7))
+    hogs = ({"vcore": 32_000}, {"memory": 2**38}, {"vcore": 32_000})
+    running = (
+        replace(pod, resources=pod.resources + gp.Resources(more))
+        for pod, more in zip(cluster.running, hogs, strict=True)
+    )
+    report = compared(replace(cluster, running=tuple(running)))
+    shortage = report.comparison.policies[0].stranding.shortage
+    assert (shortage.lacking, shortage.also_lacking) == ("vcore", ("memory",))
+    assert "or memory" in " ".join(comparison_text(report).split())
 
 
 def test_equal_pods_of_several_task_groups_are_counted_together():
