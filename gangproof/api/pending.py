@@ -66,7 +66,9 @@ class PendingReport(Viewed):
     def is_decided(self) -> bool:
         """Whether no part of the answer is unknown."""
         is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
-        return not (is_open or self.has_unread_work) and (self.explanation is None or self.explanation.in_time)
+        found = self.explanation
+        is_explained = found is None or (found.in_time and found.status is not Status.UNKNOWN)
+        return is_explained and not (is_open or self.has_unread_work)
 
 
 @with_checked_limits

@@ -28,7 +28,8 @@ def test_it_does_not_wait_for_room(tmp_path, template, outlook):
 def test_a_cordon_does_not_block_it(tmp_path, template, status):
     cordoned = node(8) | {"spec": {"unschedulable": True}}
     path = written(tmp_path / "c.json", [cordoned, job("direct", 1, pod=template)])
-    assert gangproof.explain_pending(path, "direct").explanation.status is status
+    report = gangproof.explain_pending(path, "direct")
+    assert (report.explanation.status, report.is_decided) == (status, status is Status.BLOCKED)
 
 
 def test_it_may_take_the_room_of_an_older_gang(tmp_path):
