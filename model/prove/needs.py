@@ -10,7 +10,7 @@ from gangproof._aliases import renamed_attribute
 from model.language import Machine
 from model.limits import MAX_ATOMS, MAX_K
 from model.proof import Claimed, Method
-from model.prove.any_size.wording import atoms_in
+from model.prove.any_size.printing import atoms_in
 from model.verdict import Outcome
 
 T = TypeVar("T", bound=Hashable)

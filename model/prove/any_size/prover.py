@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 import functools
 import itertools
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 import numpy as np
@@ -14,7 +14,7 @@ import numpy as np
 from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.export.columns import Column
-from model.language import Action, Expr, Machine, PropertyKind, Quantified, SpecError
+from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
 from model.language.machine.relinking import inlined
 from model.language.python.errors import standing_at
 from model.language.terms.partial import with_definedness
@@ -22,31 +22,36 @@ from model.language.terms.properties import BUILT_IN, Property
 from model.language.terms.sizes import Opaque, Size
 from model.language.terms.variables import Parameter
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
-from model.prove.any_size.abstraction import is_simple, with_simple_guards
-from model.prove.any_size.candidates import (
+from model.prove.any_size.family.forms import Point
+from model.prove.any_size.family.open_family import open_family
+from model.prove.any_size.family.sizes import Build, Family, built, family_of, format_values, resized, sorts_sized_by
+from model.prove.any_size.logic.abstraction import with_simple_guards
+from model.prove.any_size.logic.effects import (
+    Goal,
+    parts_of,
+    range_goals,
+    start_of,
+    staying,
+    step_of,
+    write_goals,
+)
+from model.prove.any_size.logic.invariant import Candidate, Keeping
+from model.prove.any_size.logic.obligations import Obligations
+from model.prove.any_size.logic.patterns import Patterns
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import Sums
+from model.prove.any_size.logic.terms import Unreadable, all_of, either, freshened
+from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.printing import atoms_in, claim_text
+from model.prove.any_size.search.attempts import attempts
+from model.prove.any_size.search.candidates import (
     Samples,
-    Vocabulary,
-    candidates,
-    lasting_guards,
-    ordered_sums,
-    related_by,
     variables_in,
 )
-from model.prove.any_size.counterexamples import Finder, Found
-from model.prove.any_size.effects import Goal, Step, parts_of, range_goals, start_of, staying, step_of, write_goals
-from model.prove.any_size.failures import Failure
-from model.prove.any_size.family import Build, Family, built, family_of, format_values, resized, sorts_sized_by
-from model.prove.any_size.forms import Point
-from model.prove.any_size.invariant import Candidate, Keeping
-from model.prove.any_size.obligations import Obligations
-from model.prove.any_size.open_family import open_family
-from model.prove.any_size.patterns import Patterns
-from model.prove.any_size.points import Points, fixed_range_ends, thresholds_in
-from model.prove.any_size.sums import Sums
-from model.prove.any_size.support import Support
-from model.prove.any_size.terms import Unreadable, all_of, either, freshened, name_of
-from model.prove.any_size.wording import atoms_in, claim_text
-from model.prove.any_size.words import Words
+from model.prove.any_size.search.counterexamples import Finder, Found
+from model.prove.any_size.search.failures import Failure
+from model.prove.any_size.search.points import Points, fixed_range_ends, thresholds_in
+from model.prove.any_size.search.support import Support
 from model.prove.solving import Deadline, OutOfTime
 from model.trace import in_steps
 from model.verdict import Outcome, PropertyVerdict
@@ -105,21 +110,6 @@ def prove_any_size(
 
     prover = _Prover(with_auxiliary, parameters, properties, deadline, progress or (lambda _: None), any_values)
     return prover.prove(samples)
-
-
-@dataclass(eq=False)
-class _Read:
-    """A machine as steps and obligations. ``steps`` have only their simple guards. ``candidates`` are the parts of
-    state invariants, and ``goals`` has each step's other obligations. ``unread`` gives the reason for each unsupported
-    property. ``some_step`` is deadlock freedom."""
-
-    words: Words
-    sums: Sums
-    steps: list[Step]
-    candidates: list[Candidate] = field(default_factory=list)
-    goals: list[dict[str, list[Goal]]] = field(default_factory=list)
-    unread: dict[str, str] = field(default_factory=dict)
-    some_step: Expr | None = None
 
 
 class _Prover:
@@ -320,7 +310,7 @@ class _Prover:
 
     # ---- reading
 
-    def _read(self, family: Family) -> _Read:
+    def _read(self, family: Family) -> Translation:
         """Translate the machine. An unsupported step raises Unreadable; an unsupported property is UNKNOWN."""
         machine = self._machine
         words = Words(machine, self._deadline, family.open, family.known)
@@ -328,7 +318,7 @@ class _Prover:
         sums = Sums(self._obligations.prove, self._deadline.check, family.open)
         self._tell("reading the steps")
         steps = [step_of(with_simple_guards(action), sums) for action in machine.actions]
-        read = _Read(words, sums, [start_of(machine, sums, family.known.starts), *steps])
+        read = Translation(words, sums, [start_of(machine, sums, family.known.starts), *steps])
         ends = family.known.ends
         read.goals = [{_IN_RANGE: range_goals(s, ends), "one_write_per_cell": write_goals(s)} for s in read.steps]
         for variable in machine.variables:
@@ -342,7 +332,7 @@ class _Prover:
             self._read_deadlock(read, family)
         return read
 
-    def _read_deadlock(self, read: _Read, family: Family) -> None:
+    def _read_deadlock(self, read: Translation, family: Family) -> None:
         try:
             if family.fewer:
                 raise Unreadable(f"at {family.fewer[0]} the spec has fewer actions")
@@ -350,7 +340,7 @@ class _Prover:
         except Unreadable as why:
             read.unread[_DEADLOCK] = str(why)
 
-    def _read_claim(self, read: _Read, p: Property) -> None:
+    def _read_claim(self, read: Translation, p: Property) -> None:
         parts = parts_of(freshened(p.condition))
         try:
             if p.kind is PropertyKind.ALWAYS:
@@ -364,7 +354,7 @@ class _Prover:
 
     # ---- induction
 
-    def _induction(self, read: _Read, samples: int) -> None:
+    def _induction(self, read: Translation, samples: int) -> None:
         for name, why in read.unread.items():
             if name in self._wanted:
                 self._unknown(name, why)
@@ -375,7 +365,9 @@ class _Prover:
         if read.some_step is not None:
             implying[_DEADLOCK] = Keeping(staying(read.sums), patterns, {_DEADLOCK: [Goal((), read.some_step)]})
         supports = []
-        for keeping, tried in self._attempts(read, patterns):
+        for keeping, tried in attempts(
+            read, patterns, self._in_its_words(), lambda name: name in self._open, self._tell
+        ):
             support = Support(keeping, tried, self._deadline)
             support.implying.update(implying.items())
             supports.append(support)
@@ -394,36 +386,6 @@ class _Prover:
         """The selected properties that have no answer yet."""
         return [name for name in self._wanted if name not in self._answers]
 
-    def _attempts(self, read: _Read, patterns: Patterns) -> Iterator[tuple[list[Keeping], list[Candidate]]]:
-        """Steps and candidates to prove with, the cheapest first."""
-        keeping = [Keeping(step, patterns, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
-        simple = [c for c in read.candidates if is_simple(Quantified("all", c.symbols, c.body))]
-        yield keeping, simple
-
-        self._tell("looking for lemmas")
-        samples = self._in_its_words()
-        vocabulary = Vocabulary(self._words_of(read, read.steps, simple))
-        lemmas: dict[str, Candidate] = {}
-
-        def with_lemmas(*new: Candidate) -> list[Candidate]:
-            for lemma in new:
-                lemmas.setdefault(name_of(lemma.body).text, lemma)
-            return sorted(lemmas.values(), key=lambda lemma: (atoms_in(lemma.body), len(lemma.reads)))
-
-        plain = candidates(vocabulary, samples, self._deadline.check, pairs=False)
-        yield keeping, [*simple, *with_lemmas(*plain, *lasting_guards(read.steps, samples))]
-
-        self._tell("looking for more lemmas, with all guards")
-        whole = [keeping[0]]
-        for action, simpler, goals in zip(self._machine.actions, keeping[1:], read.goals[1:], strict=True):
-            whole.append(_with_all_guards(action, simpler, patterns, goals))
-        vocabulary = Vocabulary(self._words_of(read, [kept.step for kept in whole], read.candidates))
-        parts = [c for c in read.candidates if c in simple or c.claim in self._open]
-        yield whole, [*parts, *with_lemmas(*candidates(vocabulary, samples, self._deadline.check))]
-
-        # These add counters and witnesses, which slow down every query, so they are a last resort.
-        yield whole, [*read.candidates, *with_lemmas(*ordered_sums(vocabulary, samples, read.sums))]
-
     def _attempt(self, support: Support, parts: Sequence[Candidate]) -> None:
         """Answer each property as soon as it is proved, so that a time limit loses none. Then shorten the proofs."""
         proved = []
@@ -441,16 +403,6 @@ class _Prover:
         for name in proved:
             if (invariant := shorter.of(name, parts)) is not None:
                 self._holds(name, invariant)
-
-    def _words_of(self, read: _Read, steps: Sequence[Step], parts: Sequence[Candidate]) -> Iterator[Expr]:
-        """The expressions whose terms lemmas are made of: invariants, guards and assignments."""
-        yield from (part.body for part in parts)
-        for variable in self._machine.variables:
-            if start := read.words.known.starts.get(variable.name):
-                yield start(tuple(sort(sort.__name__.lower()) for sort in variable.sorts))
-        yield from (guard for step in steps for guard in step.guards)
-        for action in self._machine.actions:
-            yield from map(read.sums.normal, related_by(action))
 
     def _in_its_words(self) -> Samples:
         """The samples as states of the translated machine."""
@@ -497,14 +449,6 @@ def _filled(parameter: Parameter, values: Mapping[str, Any], machine: Machine) -
     positions = itertools.product(*map(machine.values, parameter.sorts))
     entries = {position: value[position[0]] if isinstance(value, tuple) else value for position in positions}
     return Parameter(parameter.label, parameter.sorts, entries)
-
-
-def _with_all_guards(
-    action: Action, simpler: Keeping, patterns: Patterns, goals: Mapping[str, Sequence[Goal]]
-) -> Keeping:
-    if simpler.step.action is action:
-        return simpler
-    return Keeping(step_of(action, simpler.step.sums), patterns, goals, simpler)
 
 
 def _some_step(machine: Machine) -> Expr:

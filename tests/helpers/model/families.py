@@ -7,9 +7,9 @@ from collections.abc import Callable
 from hypothesis import strategies as st
 
 from model.language import Machine
-from model.prove.any_size.effects import uniform_start
-from model.prove.any_size.family import resized
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.family.sizes import resized
+from model.prove.any_size.logic.effects import uniform_start
+from model.prove.any_size.logic.terms import Unreadable
 from model.strategies import machines
 
 

@@ -17,7 +17,7 @@ from model.explore import Exploration
 from model.language import Machine
 from model.proof import Proof
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family import built
+from model.prove.any_size.family.sizes import built
 from model.verdict import Outcome
 
 DEFAULTS = {"jobs": 2, "size": 3, "quota": 4}

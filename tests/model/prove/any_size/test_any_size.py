@@ -14,9 +14,9 @@ from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, i
 from model.language.mutation import Edit, drop_guard, mutated, without_update
 from model.proof import Method, Proof
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.counterexamples import Finder
-from model.prove.any_size.family import family_of
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.family.sizes import family_of
+from model.prove.any_size.logic.terms import Unreadable
+from model.prove.any_size.search.counterexamples import Finder
 from model.semantics import Semantics, explore
 from model.verdict import Outcome
 from specs.gang import gang

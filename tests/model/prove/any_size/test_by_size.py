@@ -11,8 +11,8 @@ import pytest
 import gangproof
 from model.language import Expr, Machine, SpecError, Variation, all_, by_size, ite
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family import family_of
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.family.sizes import family_of
+from model.prove.any_size.logic.terms import Unreadable
 from model.verdict import Outcome
 from tests.model.prove.any_size.test_family_uses import Job, Slot, family, spec
 

@@ -12,11 +12,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from model.language import Expr, Machine, PropertyKind, Quantified, Sort, Variable, all_, count_, ite, sum_
-from model.prove.any_size.ground import Ground
-from model.prove.any_size.obligations import Obligations
-from model.prove.any_size.sums import Obligation, Piece, Sums
-from model.prove.any_size.terms import TRUE, Unreadable, freshened
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.ground import Ground
+from model.prove.any_size.logic.obligations import Obligations
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import Obligation, Piece, Sums
+from model.prove.any_size.logic.terms import TRUE, Unreadable, freshened
 from model.prove.solving import Deadline
 from model.semantics import Semantics, State, explore
 from tests.helpers.model.families import families

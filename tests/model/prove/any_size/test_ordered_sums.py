@@ -6,7 +6,7 @@ import pytest
 
 from model.language import Expr, Machine, Sort, count_, require, sum_
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.counterexamples import Finder
+from model.prove.any_size.search.counterexamples import Finder
 from model.semantics import explore
 from model.verdict import Outcome
 

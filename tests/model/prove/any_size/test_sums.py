@@ -7,11 +7,11 @@ from hypothesis import given, settings
 
 from model.language import Expr, Machine, Op, PropertyKind, Quantified, Sort, Symbol
 from model.language.terms.types import BOOL
-from model.prove.any_size.effects import step_of
-from model.prove.any_size.obligations import Obligations
-from model.prove.any_size.sums import Piece, Sums, ghosts
-from model.prove.any_size.terms import ONE, TRUE, Unreadable, all_of, freshened
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.effects import step_of
+from model.prove.any_size.logic.obligations import Obligations
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import Piece, Sums, ghosts
+from model.prove.any_size.logic.terms import ONE, TRUE, Unreadable, all_of, freshened
 from model.prove.solving import Deadline
 from model.semantics import Fault, Semantics, explore
 from specs.gang import gang
@@ -115,6 +115,6 @@ def test_pieces_that_the_laws_do_not_allow_are_errors(wrong: str, monkeypatch: p
         "asked outside": Piece(1, same, (), (a, b), ONE),
         "a fixed element": Piece(1, TRUE, ((a, b),), (b,), same),
     }[wrong]
-    monkeypatch.setattr("model.prove.any_size.sums._pieces", lambda *_: [piece])
+    monkeypatch.setattr("model.prove.any_size.logic.sums._pieces", lambda *_: [piece])
     with pytest.raises(AssertionError, match=wrong):
         Sums(lambda _: None).sum_of((a, b), ONE)

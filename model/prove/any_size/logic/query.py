@@ -9,12 +9,12 @@ from typing import Final
 import z3
 
 from model.language import Quantified, Read, Sort
-from model.prove.any_size.effects import Goal, Step, between, in_range
-from model.prove.any_size.failures import Failure, failure_of, smallest
-from model.prove.any_size.ground import Ground
-from model.prove.any_size.patterns import Patterns
-from model.prove.any_size.terms import Candidate, numbered
-from model.prove.any_size.wording import state_of
+from model.prove.any_size.logic.effects import Goal, Step, between, in_range
+from model.prove.any_size.logic.ground import Ground
+from model.prove.any_size.logic.patterns import Patterns
+from model.prove.any_size.logic.terms import Candidate, numbered
+from model.prove.any_size.printing import state_of
+from model.prove.any_size.search.failures import Failure, failure_of, smallest
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 from model.trace import NamedState

@@ -18,9 +18,9 @@ from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort,
 from model.language.terms.types import BOOL, SortType, Type, domain_type
 from model.language.terms.variables import Parameter
 from model.language.terms.walking import walk
-from model.prove.any_size.sums import ghost
-from model.prove.any_size.terms import TRUE, Unreadable, no
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import ghost
+from model.prove.any_size.logic.terms import TRUE, Unreadable, no
 from model.prove.arithmetic import Formula
 from model.prove.solving import is_refuted
 

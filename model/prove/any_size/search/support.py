@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from model.prove.any_size.invariant import Blocking, Candidate, Keeping, houdini
+from model.prove.any_size.logic.invariant import Blocking, Candidate, Keeping, houdini
 from model.prove.solving import Deadline
 
 

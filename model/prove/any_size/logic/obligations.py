@@ -12,10 +12,10 @@ import z3
 
 from model.language import Expr, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.ground import Env, Ground
-from model.prove.any_size.sums import Obligation, by_member, ghost
-from model.prove.any_size.terms import ZERO, Unreadable, key_of, plus, times
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import Obligation, by_member, ghost
+from model.prove.any_size.logic.terms import ZERO, Unreadable, key_of, plus, times
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, ask
 

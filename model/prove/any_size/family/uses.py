@@ -26,8 +26,8 @@ from model.language import Machine, SpecError
 from model.language.python.errors import definition
 from model.language.terms.open_values import unrecorded
 from model.language.terms.sizes import Record, Size, Use
-from model.prove.any_size.excuses import reads_of_excuses
-from model.prove.any_size.terms import Unreadable
+from model.prove.any_size.family.excuses import reads_of_excuses
+from model.prove.any_size.logic.terms import Unreadable
 
 Build: TypeAlias = Callable[..., Machine]
 """A spec function, with all its parameters as keywords."""

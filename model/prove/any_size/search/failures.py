@@ -16,10 +16,10 @@ import z3
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Parameter
-from model.prove.any_size.effects import Step
-from model.prove.any_size.ground import Env, Ground
-from model.prove.any_size.terms import replaced
-from model.prove.any_size.wording import ElementNames
+from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.terms import replaced
+from model.prove.any_size.printing import ElementNames
 from model.prove.arithmetic import Formula
 
 

@@ -14,9 +14,9 @@ from model.language import Const, Expr, Machine
 from model.language.terms.definitions import expressions_of
 from model.language.terms.types import INT
 from model.language.terms.walking import walk
-from model.prove.any_size.failures import Failure
-from model.prove.any_size.family import Build, built
-from model.prove.any_size.forms import Point
+from model.prove.any_size.family.forms import Point
+from model.prove.any_size.family.sizes import Build, built
+from model.prove.any_size.search.failures import Failure
 
 _LADDER: Final = (3, 5, 7, 15)
 """Thresholds to try in every spec. The small instances have already exceeded lower ones."""

@@ -13,7 +13,7 @@ from model.language import Expr, Machine, Quantified, Sort, Symbol
 from model.language.terms.types import BOOL
 from model.language.terms.variables import Parameter
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.terms import Name, name_of
+from model.prove.any_size.logic.terms import Name, name_of
 from model.prove.arithmetic import Formula, Integers
 from model.prove.solving import Deadline
 

@@ -19,10 +19,10 @@ from model.language.printing.describe import describe
 from model.language.terms.sizes import names_of
 from model.language.terms.variables import Table, VariableBase
 from model.proof import OpenValue
-from model.prove.any_size.effects import uniform_start
-from model.prove.any_size.terms import Unreadable
-from model.prove.any_size.uses import Build, open_names, points
-from model.prove.any_size.words import Known
+from model.prove.any_size.family.uses import Build, open_names, points
+from model.prove.any_size.logic.effects import uniform_start
+from model.prove.any_size.logic.signature import Known
+from model.prove.any_size.logic.terms import Unreadable
 from model.verdict import assignment
 
 SIZES: Final = (1, 2, 3, 5)

@@ -9,9 +9,9 @@ from typing import Any, Final
 from model.language import Machine, SpecError
 from model.language.terms.open_values import Open, OpenItems
 from model.language.terms.sizes import Record, Term, Use
-from model.prove.any_size.regions import Region, Regions, negated
-from model.prove.any_size.terms import Unreadable
-from model.prove.any_size.uses import Build, check_excuses, is_deliberate
+from model.prove.any_size.family.regions import Region, Regions, negated
+from model.prove.any_size.family.uses import Build, check_excuses, is_deliberate
+from model.prove.any_size.logic.terms import Unreadable
 
 # A path that builds a machine takes up to a second. A loop up to a parameter has no end of paths.
 _MAX_PATHS: Final = 100

@@ -18,8 +18,8 @@ from typing import Final
 from model.language import Const, Expr, Ite, Lookup, Quantified, Read, Sort, Symbol
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.walking import children, free_symbols, walk
-from model.prove.any_size.linear import linear
-from model.prove.any_size.terms import (
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.terms import (
     ONE,
     TRUE,
     ZERO,

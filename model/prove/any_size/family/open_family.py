@@ -36,13 +36,13 @@ from model.language.terms.open_values import names_in_term
 from model.language.terms.sizes import Term
 from model.language.terms.variables import expression_of
 from model.proof import OpenValue
-from model.prove.any_size.family import SIZES, Family, built, difference, format_values, sorts_sized_by
-from model.prove.any_size.forms import Form, Point
-from model.prove.any_size.paths import ADVICE, Path, paths
-from model.prove.any_size.regions import Region, Regions, is_linear, negated
-from model.prove.any_size.terms import Unreadable, all_of, either
-from model.prove.any_size.uses import MAX_COMPARED, Build
-from model.prove.any_size.words import Known
+from model.prove.any_size.family.forms import Form, Point
+from model.prove.any_size.family.paths import ADVICE, Path, paths
+from model.prove.any_size.family.regions import Region, Regions, is_linear, negated
+from model.prove.any_size.family.sizes import SIZES, Family, built, difference, format_values, sorts_sized_by
+from model.prove.any_size.family.uses import MAX_COMPARED, Build
+from model.prove.any_size.logic.signature import Known
+from model.prove.any_size.logic.terms import Unreadable, all_of, either
 from model.prove.solving import Deadline
 
 # A spec may be simpler with one element, so the stand-in of a size carries at least this many.

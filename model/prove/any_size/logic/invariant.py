@@ -9,14 +9,14 @@ from typing import Final
 
 from model.language import Ite, Quantified, Sort
 from model.language.terms.properties import NO_FAULT
-from model.prove.any_size.effects import Goal, Step
-from model.prove.any_size.failures import Failure
-from model.prove.any_size.ground import TooLarge
-from model.prove.any_size.patterns import Patterns
-from model.prove.any_size.query import Query
-from model.prove.any_size.sums import ghosts
-from model.prove.any_size.terms import Candidate
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.effects import Goal, Step
+from model.prove.any_size.logic.ground import TooLarge
+from model.prove.any_size.logic.patterns import Patterns
+from model.prove.any_size.logic.query import Query
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.sums import ghosts
+from model.prove.any_size.logic.terms import Candidate
+from model.prove.any_size.search.failures import Failure
 from model.prove.solving import Deadline
 from model.trace import NamedState
 

@@ -20,11 +20,11 @@ from model.language import Action, Const, Expr, Lookup, Machine, Op, Quantified,
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.variables import Parameter
 from model.language.terms.walking import children, free_symbols, walk
-from model.prove.any_size.abstraction import witnesses
-from model.prove.any_size.effects import Step
-from model.prove.any_size.linear import Linear, linear
-from model.prove.any_size.sums import Sums, ghost
-from model.prove.any_size.terms import (
+from model.prove.any_size.logic.abstraction import witnesses
+from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.linear import Linear, linear
+from model.prove.any_size.logic.sums import Sums, ghost
+from model.prove.any_size.logic.terms import (
     ONE,
     TRUE,
     Candidate,

@@ -9,9 +9,9 @@ import z3
 
 from model.language import Expr, Lookup, Quantified, Read, Sort
 from model.language.terms.walking import children
-from model.prove.any_size.ground import Ground, Pattern, is_ordering
-from model.prove.any_size.terms import Candidate, key_of, numbered, replaced
-from model.prove.any_size.words import Words
+from model.prove.any_size.logic.ground import Ground, Pattern, is_ordering
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.terms import Candidate, key_of, numbered, replaced
 from model.prove.arithmetic import Formula
 
 

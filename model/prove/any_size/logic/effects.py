@@ -13,8 +13,9 @@ from model.language import Action, After, Const, Expr, Location, Machine, Op, Qu
 from model.language.terms.types import BOOL
 from model.language.terms.variables import OneOf, VariableBase
 from model.language.terms.walking import children
-from model.prove.any_size.sums import Sums
-from model.prove.any_size.terms import (
+from model.prove.any_size.logic.signature import Ends, Start
+from model.prove.any_size.logic.sums import Sums
+from model.prove.any_size.logic.terms import (
     FALSE,
     TRUE,
     ZERO,
@@ -31,7 +32,6 @@ from model.prove.any_size.terms import (
     replaced,
     same,
 )
-from model.prove.any_size.words import Ends, Start
 
 
 @dataclass(eq=False)

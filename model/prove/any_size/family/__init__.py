@@ -1,0 +1,14 @@
+"""Shows that a spec's function is one machine for all sizes and values.
+
+A mistake here gives a false proof, which no certificate notices.
+
+- `uses`, `excuses` and `sizes` establish that the function describes the same machine at every size.
+- `open_family` does the same for every value of some parameters, with `paths`, `regions` and `forms`.
+"""
+
+from typing import TYPE_CHECKING
+
+from gangproof._aliases import moved_names
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -1,0 +1,12 @@
+"""Decides whether a step preserves a condition, at every size. A mistake here gives a false proof.
+
+- `effects` expresses a value after a step in terms of the state before it.
+- `sums`, `linear` and `terms` turn sums over sorts into counters, and `obligations` proves each rewriting.
+- `ground` instantiates the quantifiers over the `signature`. The solver sees none, so its answers are stable.
+- `abstraction` leaves out expensive guards, for the first attempts.
+- `invariant` decides what each step preserves. It builds each `query` from `patterns`.
+
+The prover assumes these facts about finite sums of terms that it has proved non-negative: the sum is non-negative, it
+is at least the total of any distinct elements (or rows), and if it is positive then so is some term. It also assumes
+that a sum of zeros is zero.
+"""
