@@ -14,6 +14,8 @@ from model.trace import NamedState
 from model.verdict import Outcome, PropertyVerdict, doubted, leading_violation, property_named, trace_json
 
 if TYPE_CHECKING:
+    from model.argument import Argument
+    from model.prove.any_size.family.sizes import Family
     from model.prove.strengthen.schema import Schema
 
 
@@ -105,6 +107,8 @@ class Claimed:
     """For any size, the search that found the violation."""
     command: str | None = field(default=None, kw_only=True)
     """The command, or the call in Python, that repeats that search."""
+    argument: Argument | None = field(default=None, kw_only=True, repr=False, compare=False)
+    """For any size, what a certificate needs of the proof."""
 
     def __str__(self) -> str:
         return "\n".join([str(self.verdict), *(f"  lemma: {lemma.text}" for lemma in self.lemmas)])
@@ -217,6 +221,8 @@ class Proof:
     warnings: tuple[str, ...] = field(default=(), kw_only=True)
     searches: tuple[Search, ...] = field(default=(), kw_only=True)
     """For any size, the searches for a counterexample that followed a failed induction."""
+    family: Family | None = field(default=None, kw_only=True, repr=False, compare=False)
+    """For any size, the machine that the arguments are about."""
 
     def __post_init__(self) -> None:
         claimed = tuple(

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import numpy as np
 
+from model.argument import Argument
 from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.export.columns import Column
@@ -187,6 +188,7 @@ class _Prover:
             self._any_size_result(),
             warnings=(self._given if self._any_values else self._machine).warnings,
             searches=tuple(self._finder.searches),
+            family=self._family,
         )
 
     def _find_family(self, samples: int) -> Family:
@@ -440,7 +442,13 @@ class _Prover:
         if helpers and not lemmas:
             how += f", with {', '.join(helpers)}"
         told = PropertyVerdict(name, self._wanted[name], Outcome.HOLDS, how)
-        self._answers[name] = Claimed(told, Method.ANY_SIZE, 1, lemmas, helpers, seconds=self._deadline.spent)
+        others = [c for c in rests_on if c.claim != name]
+        argument = Argument(
+            invariants=(name,) if self._wanted[name] == PropertyKind.ALWAYS.value else (),
+            lemmas=tuple(Quantified("all", c.symbols, c.body) if c.symbols else c.body for c in others),
+        )
+        spent = self._deadline.spent
+        self._answers[name] = Claimed(told, Method.ANY_SIZE, 1, lemmas, helpers, seconds=spent, argument=argument)
 
 
 def _filled(parameter: Parameter, values: Mapping[str, Any], machine: Machine) -> Parameter:
