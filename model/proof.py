@@ -221,7 +221,7 @@ class Proof:
     warnings: tuple[str, ...] = field(default=(), kw_only=True)
     searches: tuple[Search, ...] = field(default=(), kw_only=True)
     """For any size, the searches for a counterexample that followed a failed induction."""
-    family: Family | None = field(default=None, kw_only=True, repr=False, compare=False)
+    subject: Family | None = field(default=None, kw_only=True, repr=False, compare=False)
     """For any size, the machine that the arguments are about."""
 
     def __post_init__(self) -> None:

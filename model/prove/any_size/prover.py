@@ -188,7 +188,7 @@ class _Prover:
             self._any_size_result(),
             warnings=(self._given if self._any_values else self._machine).warnings,
             searches=tuple(self._finder.searches),
-            family=self._family,
+            subject=self._family,
         )
 
     def _find_family(self, samples: int) -> Family:
