@@ -9,7 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from model.language import Expr
+from model.language import Expr, Op, Sort
+from model.language.terms.types import BOOL
 
 
 class End(NamedTuple):
@@ -21,15 +22,34 @@ class End(NamedTuple):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Stage:
-    """A ``fact`` about each state that satisfies the invariant and would refute the claim, such as a deadlock.
+    """In a state that would violate the claim, ``body`` holds for all ``symbols``.
 
-    It follows from the earlier stages. If it begins with ``all`` over one element of an ordered sort, its proof may
-    suppose that it holds for the earlier elements.
+    That follows from the earlier stages, from the ``disabled`` actions, and from the other ``conditions`` on such a
+    state, which are given by number.
     """
 
-    fact: Expr
-    actions: tuple[str, ...] | None = None
-    """A hint: the names of the actions whose being disabled the proof uses, or None for all."""
+    symbols: tuple[Sort, ...]
+    body: Expr
+    disabled: tuple[str, ...] = ()
+    conditions: tuple[int, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class RankTerm:
+    """A positive ``weight`` times the sum of ``body``, which is never negative, over ``symbols``."""
+
+    weight: int
+    symbols: tuple[Sort, ...]
+    body: Expr
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Rank:
+    """Each step lowers one of the ``levels``, which are sums of terms, and raises no earlier one. A step of an action
+    in ``idle`` may instead change nothing."""
+
+    levels: tuple[tuple[RankTerm, ...], ...]
+    idle: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -43,7 +63,20 @@ class Argument:
     ends: frozenset[End] = frozenset()
     """The ends of ranges that it uses. At any other end, the variable is unbounded."""
     stages: tuple[Stage, ...] = ()
-    """For a claim that follows from the invariant, the facts that lead to a contradiction if it is false."""
-    rank: tuple[Expr, ...] = ()
-    """For a liveness property, numbers that are never negative. Each step that changes the state lowers one of them,
-    and raises none before it."""
+    """For a claim that follows from the invariant, the facts that hold if it is false. The last is False."""
+    rank: Rank | None = None
+    """For a liveness property, why each run has finitely many steps that change the state."""
+    waiting: Expr | None = None
+    """For a liveness property, a condition on its parameters that holds from its trigger until its response."""
+
+
+def disjuncts(condition: Expr) -> list[Expr]:
+    """Conditions of which at least one holds exactly if ``condition`` does."""
+    match condition:
+        case Op(op="|", args=(left, right)):
+            return [*disjuncts(left), *disjuncts(right)]
+        case Op(op="=>", args=(left, right)):
+            return [*disjuncts(Op("~", BOOL, left)), *disjuncts(right)]
+        case Op(op="~", args=(Op(op="&", args=(left, right)),)):
+            return [*disjuncts(Op("~", BOOL, left)), *disjuncts(Op("~", BOOL, right))]
+    return [condition]
