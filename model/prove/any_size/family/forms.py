@@ -34,6 +34,7 @@ class Form:
         self.constants: Final = {table.name: _entries(table) for table in machine.tables}
         self.starts: Final[dict[str, Term]] = {}
         self.ends: Final[dict[str, tuple[Term | None, ...]]] = {}
+        self._texts: Final[list[tuple[Point, list[str]]]] = []
         self.sizes: Final = {
             sort: term_of(declared.names.size)
             for sort, declared in machine.sorts.items()
@@ -93,9 +94,12 @@ class Form:
 
     def texts_at(self, point: Point, plain: Machine) -> tuple[tuple[str, ...], tuple[str, ...]]:
         """The text of this form with the values of ``point``, and that of the machine which is built from them."""
+        read: dict[str, int] = {}
 
         def value(lookup: Lookup) -> Expr:
-            return Const(point[lookup.table.label]) if isinstance(lookup.table, Parameter) else lookup
+            if not isinstance(lookup.table, Parameter):
+                return lookup
+            return Const(read.setdefault(lookup.table.label, point[lookup.table.label]))
 
         def values(term: Term) -> Iterable[int]:
             return point[term] if isinstance(term, str) and isinstance(point[term], tuple) else [_value(term, point)]
@@ -106,7 +110,12 @@ class Form:
                 if term is not None and isinstance(variable.domain, range):
                     mine.append(f"the range of {variable.name} has the end {_value(term, point)}")
                     theirs.append(f"the range of {variable.name} has the end {variable.domain[end]}")
-        mine += behaviour_text(_rewritten(self.machine, value))
+        # Printing is slow, and many points differ only in parameters that no expression reads.
+        known = next((text for used, text in self._texts if used.items() <= point.items()), None)
+        if known is None:
+            known = behaviour_text(_rewritten(self.machine, value))
+            self._texts.append((dict(read), known))
+        mine += known
         theirs += behaviour_text(_rewritten(plain, value))
         return tuple(mine), tuple(theirs)
 

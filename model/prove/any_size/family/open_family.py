@@ -18,14 +18,31 @@ the spec accepts, for these reasons:
 
 As for sizes, the function is assumed to be deterministic, and not to probe for a value through its type, its identity
 or a caught error. To test that, and the stand-ins, the machine is compared with ordinary ones on each path and at
-several other values. There is no certificate: its format has finitely many cells.
+several other values.
+
+For example, with ``--any size,quota``::
+
+    def design(gangs=2, size=2, quota=3):
+        if size > quota:
+            raise ValueError("no gang fits")
+        m.sort(Gang, gangs)
+        used = m.scalar("used", by_size(lambda: range(quota + 1)), init=0)
+        ...
+            require(fits=used + size <= quota)
+
+With ``gangs=3`` a sort grows, so ``gangs`` is a size and is opened too. The stand-ins carry 2, 2 and 3, so the first
+call takes the path ``size <= quota``. It builds a machine whose guard has the terms ``size`` and ``quota``, and whose
+``used`` has the ends 0 and ``quota``. Another call is forced down ``size > quota``, and ends in the spec's own error.
+The family is that machine, under the condition ``size <= quota``. If that branch had changed a guard instead, the two
+machines would differ, and the answer would be UNKNOWN with the line of the ``if``.
 """
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import itertools
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
@@ -72,20 +89,28 @@ def open_family(build: Build, parameters: Point, names: Collection[str], deadlin
     opening = functools.partial(_Opening, build, base, parameters, sizes, deadline)
     unnamed = [name for name in sizes if name not in names]
     try:
-        return opening([*unnamed, *names]).family()
+        return opening([*unnamed, *names]).tested().family()
     except Unreadable:
         if not unnamed:
             raise
+    # The tests take most of the time and rarely fail, so at first only the last opening is tested.
+    with contextlib.suppress(Unreadable):
+        return _with_most_sizes(opening, names, unnamed)
+    return _with_most_sizes(lambda opened: opening(opened).tested(), names, unnamed)
+
+
+def _with_most_sizes(opening: Callable[[list[str]], _Opening], names: Collection[str], sizes: Sequence[str]) -> Family:
+    """Open ``names``, and then each of ``sizes`` that can be open beside those before it."""
     opened = list(names)
     found = opening(opened)
     fixed: dict[str, str] = {}
-    for name in unnamed:
+    for name in sizes:
         try:
             found = opening([name, *opened])
             opened.insert(0, name)
         except Unreadable as why:
             fixed[name] = str(why).removesuffix(f". {ADVICE}")
-    return replace(found.family(), fixed_sizes=fixed)
+    return replace(found.tested().family(), fixed_sizes=fixed)
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,12 +146,12 @@ class _Opening:
         self._carried: Final = {name: max(_items(self._base[name])) for name in names}
         self._tuples: dict[str, type[Sort]] = {}
         self._compared: Final[list[Point]] = []
+        self._fewer: Final[list[Point]] = []
         self._accepted: Final = list(self._follow(()))
         if not self._accepted:
             raise Unreadable("the spec rejects the stand-ins for its parameters; it may be testing their type")
         self._widest: Final = max(self._accepted, key=lambda accepted: len(accepted.text))
         self._check_same(self._accepted)
-        self._check_other_values()
 
     def _floor(self, name: str) -> int:
         """Values begin at 0. So does a size, if its sorts have elements even then."""
@@ -169,13 +194,16 @@ class _Opening:
             return
         if (plain := built(self._build, point)) is None:
             return
-        if (line := difference(*self._widest.form.texts_at(point, plain))) is not None:
+        mine, theirs = self._widest.form.texts_at(point, plain)
+        if (line := difference(mine, theirs)) is not None:
             problem = f"cannot trace how the spec uses its parameters: at {self._shown(point)} it has {_readable(line)}"
             raise Unreadable(problem, points=[point])
         self._compared.append(point)
+        if len(theirs) < len(mine):
+            self._fewer.append(point)
 
-    def _check_other_values(self) -> None:
-        """Some constructs of the language depend on the size of a sort, which no stand-in notices."""
+    def tested(self) -> _Opening:
+        """Compare at other values. Some constructs depend on the size of a sort, which no stand-in notices."""
         carried = self._carried
         for size in SIZES:
             self._compare(self._nearest({**carried, **dict.fromkeys(self._sizes, size)}))
@@ -189,6 +217,7 @@ class _Opening:
                     self._compare(self._with_value(name, value))
             if len({point[name] for point in self._compared}) < _FEW:
                 raise Unreadable(f"the spec rejects other values of {name}, so they cannot be compared")
+        return self
 
     def _around_computed_sizes(self) -> Iterator[Point]:
         """Values at which a sort whose size is computed, as in ``pods // 8 + 1``, has one element, and has more."""
@@ -288,14 +317,15 @@ class _Opening:
         bounds = {name: self._bounds(name) for name in self._carried}
         values = [self._open_value(name, bounds[name], each.get(name), shared.get(name)) for name in self._values]
         values += [OpenValue(name, *bounds[name]) for name in self._sizes if self._is_limited(name, *bounds[name])]
-        fewer = [accepted for accepted in self._accepted if len(accepted.text) < len(self._widest.text)]
+        narrower = [accepted for accepted in self._accepted if len(accepted.text) < len(self._widest.text)]
+        fewer = [self._point_in(accepted.path.region, ()) for accepted in narrower] or self._fewer
         union = [tuple(c for c in region if each.keys().isdisjoint(names_in_term(c))) for region in self._union()]
         is_restricted = self._regions.is_inhabited([_between(bounds)], outside=self._union())
         return Family(
             machine,
             self._sizes,
             len(self._compared),
-            tuple(dict.fromkeys(self._shown(self._point_in(accepted.path.region, ())) for accepted in fewer)),
+            tuple(dict.fromkeys(map(self._shown, fewer))),
             opened,
             known=replace(known, bounds=bounds, accepted=_condition(union, known) if is_restricted else None),
             values=tuple(values),

@@ -48,6 +48,7 @@ class Regions:
         self.floor: Final = floor
         self._deadline: Final = deadline
         self._terms: Final = Integers()
+        self._answer: Final = functools.cache(self._ask)
         self._union: Final = functools.cache(self._encode_union)
         self._formula: Final = functools.cache(self._encode)
 
@@ -57,11 +58,14 @@ class Regions:
 
     def is_inhabited(self, union: Sequence[Region], also: Region = (), outside: Sequence[Region] = ()) -> bool:
         """Whether ``union`` has values that are in ``also``, and not in ``outside``."""
+        return self._answer(tuple(dict.fromkeys(union)), also, tuple(outside))
+
+    def _ask(self, union: tuple[Region, ...], also: Region, outside: tuple[Region, ...]) -> bool:
         solver = z3.SimpleSolver(self._terms.context)
         floor = tuple((">=", name, least) for name, least in self.floor.items())
-        solver.add(self._union((floor,)), self._union(tuple(union)), *map(self._formula, also))
+        solver.add(self._union((floor,)), self._union(union), *map(self._formula, also))
         if outside:
-            solver.add(z3.Not(self._union(tuple(outside))))
+            solver.add(z3.Not(self._union(outside)))
         try:
             with limited_work(solver.ctx, _MAX_WORK):
                 return ask(solver, self._deadline) is not None
@@ -80,6 +84,8 @@ class Regions:
 
     def member(self, union: Sequence[Region], preferred: Mapping[str, int]) -> dict[str, int]:
         """Values in ``union``. In order, each is the ``preferred`` one if it can be, and otherwise the least."""
+        if self._contains(union, preferred):
+            return dict(preferred)
         found: dict[str, int] = {}
         chosen: Region = ()
         for name, value in preferred.items():
@@ -87,6 +93,9 @@ class Regions:
             found[name] = value if is_possible else self.least(union, name, chosen)
             chosen = (*chosen, ("==", name, found[name]))
         return found
+
+    def _contains(self, union: Sequence[Region], values: Mapping[str, int]) -> bool:
+        return self.is_inhabited(union, tuple(("==", name, value) for name, value in values.items()))
 
     def _first(self, start: int, is_enough: Callable[[int], bool]) -> int:
         """The first value from ``start`` at which a monotone condition holds."""
