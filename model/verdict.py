@@ -294,19 +294,30 @@ class Verdict(Displayed):
         return tuple(name for name in missed if name in self.added and name not in self.selected)
 
     @property
-    def little_checked(self) -> str:
-        """A caution if properties hold merely because they have no case: most, selected ones, or `not_tested`."""
-        names = ", ".join(name for name in self.not_tested if name not in self.selected)
-        untested = f"Not tested, because no run reaches a case: {names}." if names else ""
+    def caution(self) -> str:
+        """A sentence for the headline, if most properties or a selected one hold merely because they have no case."""
         caseless = [p.name for p in self.properties if p.outcome is Outcome.HOLDS and p.how == DOES_NOT_APPLY]
+        checked = (*self.properties, *self.left_out)
+        count = sum(result.how == DOES_NOT_APPLY for result in checked)
         if named := [name for name in caseless if name in self.selected]:
             subject = ", ".join(named)
-        elif 2 * len(caseless) > len(self.properties):
-            subject = f"{len(caseless)} of the {len(self.properties)} properties"
+        elif 2 * count > len(checked):
+            subject = f"{count} of the {len(checked)} properties"
         else:
-            return untested
-        little = f"Little was checked: with these parameters, no run reaches a case of {subject}. Try other sizes."
-        return f"{little} {untested}".strip()
+            return ""
+        return f"Little was checked: with these parameters, no run reaches a case of {subject}"
+
+    @property
+    def not_tested_text(self) -> str:
+        """A sentence that names `not_tested`, without the selected properties."""
+        names = ", ".join(name for name in self.not_tested if name not in self.selected)
+        return f"Not tested, because no run reaches a case: {names}." if names else ""
+
+    @property
+    def little_checked(self) -> str:
+        """`caution` and `not_tested_text` together."""
+        little = f"{self.caution}. Try other sizes." if self.caution else ""
+        return f"{little} {self.not_tested_text}".strip()
 
     @property
     def never_fired(self) -> tuple[str, ...]:

@@ -13,7 +13,7 @@ from typing import Any
 import model.explore
 from gangproof._notebook import short_repr
 from gangproof._progress import Status, shows_progress, states
-from gangproof.api.options.arguments import StrPath, bytes_of, fields_of
+from gangproof.api.options.arguments import StrPath, bytes_of, fields_of, selection_of
 from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
 from gangproof.api.verification.scopes import explore_scopes, in_scopes, warnings_of_omitted
 from gangproof.api.verification.selection import holding_own_properties, inherited_violations, restricted
@@ -98,10 +98,7 @@ def check(
     machines = [instance.machine for _, instance in by_scope]
     memory = bytes_of(max_memory)
     built, notes = (built, ()) if resume is None else machine_to_resume(Path(resume), built)
-    names = [name.strip() for name in only.split(",")] if isinstance(only, str) else only
-    if names is not None:
-        if not names:
-            raise UsageError("`only` needs at least one property")
+    if names := selection_of(only):
         check_properties(built, names, *machines)
         if manifests_for not in (None, *names, *BUILT_IN):
             raise UsageError(f"`only` leaves out {manifests_for}")
@@ -170,9 +167,9 @@ def check(
     return Checked(**fields_of(verdict), checkpoint=written, manifests=folder)
 
 
-def _explore(built: Machine, names: Sequence[str] | None, ended_by: str | None = None, **options: Any) -> Verdict:
+def _explore(built: Machine, names: Sequence[str], ended_by: str | None = None, **options: Any) -> Verdict:
     verdict = model.explore.explore(built, **options) if ended_by is None else unexplored(built, ended_by)
-    if names is not None:
+    if names:
         verdict = restricted(built, verdict, built.with_parts(names))
     return replace(verdict, properties=_explained(built, verdict.properties))
 

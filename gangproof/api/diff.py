@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from gangproof._progress import shows_progress, states
-from gangproof.api.options.arguments import StrPath, bytes_of, check_limits
-from gangproof.api.specs import Spec, source_files
+from gangproof.api.options.arguments import StrPath, bytes_of, check_limits, selection_of
+from gangproof.api.specs import Spec, check_properties, source_files
+from gangproof.api.verification.selection import restricted_difference
 from gangproof.api.verification.sides import machines_by_scope, machines_of, names_of, sides_of
 from gangproof.files import check_file, write_text
 from model.difference import Difference, difference
@@ -27,6 +28,7 @@ def diff(
     *,
     old_parameters: Mapping[str, object] | None = None,
     new_parameters: Mapping[str, object] | None = None,
+    only: str | Sequence[str] | None = None,
     scopes: bool = False,
     refines: bool = False,
     mapping: RefinementMapping | None = None,
@@ -42,6 +44,7 @@ def diff(
 
     A variation alone is compared with its base. A parameter goes to each spec that has it;
     ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
+    ``only`` names the properties that count, as in `check`.
     ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
@@ -52,8 +55,13 @@ def diff(
     if new is None and (old_parameters or new_parameters):
         new = old
     sides = sides_of([(old, None)] if new is None else [(old, old_parameters), (new, new_parameters)], parameters)
+    if only is not None and any("only" in side.accepts for side in sides):  # a keyword that is both goes to the spec
+        sides = sides_of([(side.spec, side.given) for side in sides], {"only": only})
+        only = None
     machines = machines_of(sides)
     by_scope = [(DEFAULT_SCOPE, *machines), *machines_by_scope(sides, machines)] if scopes else []
+    selected = selection_of(only)
+    check_properties(machines[1], selected, machines[0], *(built for _, *pair in by_scope for built in pair))
     if html is not None:
         check_file(Path(html), [file for built in machines for file in source_files(built)])
     compare = functools.partial(difference_in_scopes, by_scope) if scopes else functools.partial(difference, *machines)
@@ -65,6 +73,8 @@ def diff(
         progress=progress,
         stop=stop,
     )
+    if selected:
+        found = restricted_difference(found, selected)
     names = names_of(sides, machines)
     found = replace(found, names=names, scopes=tuple(replace(part, names=names) for part in found.scopes))
     if html is not None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import model.prove
 from gangproof._notebook import Viewed
 from gangproof._progress import Status, shows_progress
-from gangproof.api.options.arguments import StrPath, check_choice, check_limits, fields_of, names_of
+from gangproof.api.options.arguments import StrPath, check_choice, check_limits, fields_of, names_of, selection_of
 from gangproof.api.specs import (
     Instance,
     Spec,
@@ -60,6 +60,7 @@ def prove(
     spec: Spec,
     /,
     *,
+    only: str | Sequence[str] | None = None,
     properties: Collection[str] = (),
     method: Method | str = "induction",
     most_k: int = MAX_K,
@@ -79,9 +80,11 @@ def prove(
 ) -> Proved:
     """Prove the safety properties of a spec for runs of any length.
 
+    ``only`` names the properties to prove, as a list or separated by commas. ``properties`` is its earlier name.
     ``most_k`` is ``--k``. ``limits`` replaces ``max_k`` and ``max_atoms``. ``any_values`` is ``--any``: the
     parameters to prove for every value. It implies ``any_size``.
     """
+    properties = (*selection_of(only), *names_of(properties))
     if isinstance(method, str):
         check_choice("method", method, _METHODS)
         method = _METHODS[method]

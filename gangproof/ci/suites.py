@@ -236,7 +236,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."
     cases = []
     for p in found.points:
-        name, details = " ".join(assignments_of(p.parameters)), check_command(found.spec, p, symmetry)
+        name, details = " ".join(assignments_of(p.parameters)), check_command(found.spec, p, symmetry, found.only)
         message = f"{name}: {p.verdict}: {p.reason}"
         cases.append(Case(name, "sweep-point", about, _STATUS[p.verdict], message, places, details, seconds=p.seconds))
     return Suite(" ".join([found.spec, *found.grid.axes]), tuple(cases))

@@ -10,7 +10,7 @@ import click
 
 import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, only_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from gangproof.files import check_empty_directory, check_file, write_text
 from gangproof.render.text import paragraph
@@ -26,9 +26,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.command("check")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option(
-    "--only", metavar="NAME,...", help="Let only these properties and the built-in checks decide the verdict."
-)
+@only_option
 @click.option("--scopes", is_flag=True, help="Also check each scope that SPEC declares, and merge the verdicts.")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
@@ -37,7 +35,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.option("--symmetry", is_flag=True, help="Enable symmetry reduction.")
 @click.option("--vacuity", is_flag=True, help="Mutate the actions; a property that no mutant violates is vacuous.")
 @click.option("--strict", is_flag=True, help="Treat unused values and steps that change nothing as vacuous.")
-@click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
+@click.option("--property", "traced", multiple=True, metavar="NAME", help="Show the trace of this property.")
 @click.option(
     "--trace-format",
     "form",
@@ -67,7 +65,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 def command(
     spec: str,
     parameters: tuple[str, ...],
-    shown: str | None,
+    traced: tuple[str, ...],
     form: str | None,
     trace_file: Path | None,
     verbose: bool,
@@ -91,6 +89,7 @@ def command(
     from model.explore.search.checkpoint import machine_to_resume
     from model.verdict import Outcome
 
+    shown = traced[-1] if traced else None
     only_trace = form is not None and trace_file is None
     if as_json and only_trace:
         raise click.UsageError("--json already includes the trace; to use --trace-format, add --trace FILE")
@@ -104,11 +103,11 @@ def command(
     instance = Instance.parse(spec, parameters)
     machine = instance.machine if resume is None else machine_to_resume(resume, instance.machine)[0]
     # Only another scope may declare the property. Building the scopes is slow, so look there last.
-    is_undeclared = shown is not None and all(claim.name != shown for claim in machine.properties)
+    is_undeclared = not {claim.name for claim in machine.properties}.issuperset(traced)
     by_scope = in_scopes(instance) if options["scopes"] and is_undeclared else []
-    check_properties(machine, [shown], *(scoped.machine for _, scoped in by_scope))
-    if options["only"] is not None and shown is not None:
-        options["only"] += f",{shown}"
+    check_properties(machine, traced, *(scoped.machine for _, scoped in by_scope))
+    if options["only"] is not None:
+        options["only"] = ",".join([options["only"], *traced])
     target = resume or Path(f"{machine.name}.checkpoint")
     with Bar() as bar, Interrupts() as interrupts:
         verdict = gangproof.check(
@@ -186,5 +185,6 @@ def _resume(checkpoint: Path, *done: str) -> str:
             and option.name not in (*_OMITTED_ON_RESUME, *done)
             and value not in (None, False, ())
         ):
-            words += [option.opts[0]] if option.is_flag else [option.opts[0], str(value)]
+            for given in value if isinstance(value, tuple) else [value]:
+                words += [option.opts[0]] if option.is_flag else [option.opts[0], str(given)]
     return shlex.join([*words, "--resume", str(checkpoint)])

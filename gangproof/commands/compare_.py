@@ -16,6 +16,7 @@ from gangproof.commands.options import (
     objective_option,
     policy_options,
     shared_gpus_option,
+    single_option,
     system_option,
 )
 from gangproof.commands.terminal import Bar, print_answer, warn
@@ -43,7 +44,7 @@ UNPROVED = 3
 )
 @policy_options
 @objective_option
-@click.option(
+@single_option(
     "--resource",
     metavar="NAME",
     help="Measure the packing loss in gpu, cpu, memory or another.  [default: the scarce one]",

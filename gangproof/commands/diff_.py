@@ -12,7 +12,7 @@ import click
 
 import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, only_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer
 
 
@@ -24,6 +24,7 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
 @click.option(
     "--new", "new_parameters", multiple=True, metavar="NAME=VALUE", help="Set a parameter of NEW only. May be repeated."
 )
+@only_option
 @click.option("--scopes", is_flag=True, help="Also compare the specs in each scope that either declares.")
 @click.option("--refines", is_flag=True, help="Check that NEW refines OLD. Variables correspond by name.")
 @click.option(
@@ -33,7 +34,7 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
     metavar="'CELL = EXPRESSION'",
     help="Give a variable of OLD in terms of NEW, as in 'busy[j] = phase[j] == RUNNING'. Implies --refines.",
 )
-@click.option("--property", "shown", metavar="NAME", help="Show the new spec's trace of this property.")
+@click.option("--property", "traced", multiple=True, metavar="NAME", help="Show the new spec's trace of this property.")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states of either spec.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
@@ -50,7 +51,7 @@ def command(
     new_parameters: tuple[str, ...],
     refines: bool,
     mapping: tuple[str, ...],
-    shown: str | None,
+    traced: tuple[str, ...],
     as_json: bool,
     reports: Reports,
     **limits: Any,
@@ -72,7 +73,10 @@ def command(
     if not 1 <= len(specs) <= 2:
         raise click.UsageError(f"expected OLD and NEW, or one variation, but found {len(specs)} specs")
     parameters = _pairs(shared, "NAME=VALUE")
-    if taken := parameters.keys() & inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "parameters"}:
+    if (only := limits.pop("only")) is not None:
+        limits["only"] = ",".join([only, *traced])
+    options = inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "only", "parameters"}
+    if taken := parameters.keys() & (options | limits.keys()):
         raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
     with Bar() as bar, Interrupts() as interrupts:
         found = gangproof.diff(
@@ -86,11 +90,11 @@ def command(
             **limits,
             **parameters,
         )
-    check_properties(found.machines[1], [shown], *(part.machines[1] for part in found.scopes))
+    check_properties(found.machines[1], traced, *(part.machines[1] for part in found.scopes))
     if as_json:
         print_answer(found)
     else:
-        click.echo(difference_text(found, shown))
+        click.echo(difference_text(found, traced[-1] if traced else None))
     if reports:
         from gangproof.ci.suites import of_diff
 

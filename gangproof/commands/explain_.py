@@ -7,18 +7,18 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, single_option
 from gangproof.commands.terminal import Bar, print_answer
 
 
 @click.command("explain")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--state", metavar="EXPR", help="Show a shortest run to a state where EXPR holds.")
-@click.option(
+@single_option("--state", metavar="EXPR", help="Show a shortest run to a state where EXPR holds.")
+@single_option(
     "--action", metavar="CALL", help="Explain whether an action, such as 'allocate(app1, node2)', is enabled."
 )
-@click.option("--property", metavar="NAME", help="Evaluate --action on the trace of this property.")
+@single_option("--property", metavar="NAME", help="Evaluate --action on the trace of this property.")
 @click.option("--step", type=Count(0), help="Evaluate --action after this step.  [default: the last]")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")

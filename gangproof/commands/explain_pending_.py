@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Seconds, gang_seed_option, policy_options, system_option
+from gangproof.commands.options import Seconds, gang_seed_option, policy_options, single_option, system_option
 from gangproof.commands.terminal import print_answer, warn
 
 UNKNOWN = 3
@@ -18,7 +18,7 @@ UNKNOWN = 3
 @click.argument("paths", nargs=-1, metavar="INPUT...")
 @click.argument("gang", required=False)
 @system_option
-@click.option("--policy", "--after", metavar="POLICY", help="Scheduler to run.  [default: the cluster's own]")
+@single_option("--policy", "--after", metavar="POLICY", help="Scheduler to run.  [default: the cluster's own]")
 @policy_options
 @click.option(
     "--alone", is_flag=True, help="Only check whether GANG fits beside the running pods, without a scheduler."

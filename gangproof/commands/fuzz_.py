@@ -13,7 +13,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import Count, Seconds, policy_options
+from gangproof.commands.options import Count, Seconds, policy_options, single_option
 from gangproof.commands.terminal import Bar, print_answer, warn
 from gangproof.errors import FileError, UsageError
 
@@ -24,7 +24,7 @@ _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 
 @click.command("fuzz")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option("--policy", metavar="POLICY", help="FILE.py:NAME, exec:COMMAND, or a bundled policy.")
+@single_option("--policy", metavar="POLICY", help="FILE.py:NAME, exec:COMMAND, or a bundled policy.")
 @policy_options
 @click.option(
     "--clusters", type=Count(), help="Number of random clusters. The histories scale with it.  [default: 3000]"
@@ -38,15 +38,15 @@ _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
     metavar="FILE.py:NAME",
     help="Also check this function of a decision or of a history. Repeatable.",
 )
-@click.option("--spec", metavar="SPEC", help="A name from `gangproof list`, or FILE.py:FUNCTION.")
-@click.option("--driver", metavar="DRIVER", help="FILE.py:CLASS, exec:COMMAND or `reference`, to test against SPEC.")
+@single_option("--spec", metavar="SPEC", help="A name from `gangproof list`, or FILE.py:FUNCTION.")
+@single_option("--driver", metavar="DRIVER", help="FILE.py:CLASS, exec:COMMAND or `reference`, to test against SPEC.")
 @click.option(
     "--inputs",
     type=Count(),
     help="Number of inputs for the driver, in all runs. Further scopes add half as many.  [default: 30000]",
 )
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
-@click.option("--replay", metavar="FILE", help="Send the inputs of a saved failure to the driver.")
+@single_option("--replay", metavar="FILE", help="Send the inputs of a saved failure to the driver.")
 @click.option("--time-limit", type=Seconds(), help="Stop after this many seconds.")
 @click.option(
     "-o",

@@ -9,7 +9,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_generated_mutants, of_mutants
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, single_option
 from gangproof.commands.terminal import Bar, print_answer
 
 
@@ -18,7 +18,7 @@ from gangproof.commands.terminal import Bar, print_answer
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option("--generated", is_flag=True, help="Generate the mutants from the source of SPEC.")
 @click.option("--scopes", is_flag=True, help="With --generated, also try each scope that SPEC declares.")
-@click.option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
+@single_option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
 @click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
 @click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
 @click.option("--workers", type=Count(1, 256), help="Number of processes.  [default: one per core]")

@@ -14,6 +14,33 @@ from gangproof.commands.terminal import warn
 
 Command = TypeVar("Command", bound=Callable[..., Any])
 
+
+def list_option(*names: str, **settings: Any) -> Callable[[Command], Command]:
+    """Declare an option whose values add up. The command gets them separated by commas, or None."""
+    return click.option(*names, multiple=True, callback=_joined, **settings)
+
+
+def _joined(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> str | None:
+    return ",".join(given) if given else None
+
+
+def single_option(*names: str, **settings: Any) -> Callable[[Command], Command]:
+    """Declare an option that says what to check. If the last value won, the answer would seem to cover the others."""
+    return click.option(*names, multiple=True, callback=_single, **settings)
+
+
+def _single(_context: click.Context, option: click.Parameter, given: tuple[object, ...]) -> object:
+    if len(set(given)) > 1:
+        values = " and ".join(map(str, given))
+        raise click.UsageError(f"{option.opts[0]} takes one value, but got {values}; run the command once for each")
+    return given[0] if given else None
+
+
+only_option = list_option(
+    "--only",
+    metavar="NAME,...",
+    help="Let only these properties and the built-in checks decide the verdict. May be repeated.",
+)
 cluster_input = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
 gang_seed_option = click.option(
     "--gang-seed",
@@ -32,7 +59,7 @@ def system_option(command: Command) -> Command:
     """Add ``--system``. Only commands that have it import the cluster model, which takes as long as a small check."""
     from gangproof.systems import SYSTEMS
 
-    return click.option(
+    return single_option(
         "--system",
         type=click.Choice(SYSTEMS),
         metavar="NAME",
@@ -67,7 +94,8 @@ policy_options = click.option(
 objective_option = click.option(
     "--objective",
     "objectives",
-    default="",
+    multiple=True,
+    callback=lambda _context, _option, lists: ",".join(filter(None, lists)),
     metavar="NAMES",
     help="Comma-separated objectives, most important first: admission, priority, guaranteed, fairness, topology, "
     "members, cost, moves, fragmentation, nodes, size.",

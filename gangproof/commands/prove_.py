@@ -11,7 +11,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, list_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 from model.limits import LENGTH, LONGEST_K, MAX_K, SAMPLES
 
@@ -19,9 +19,8 @@ from model.limits import LENGTH, LONGEST_K, MAX_K, SAMPLES
 @click.command("prove")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option(
-    "--property", "properties", metavar="NAME", multiple=True, help="Prove only this property; may be repeated."
-)
+@list_option("--only", metavar="NAME,...", help="Prove only these properties. May be repeated.")
+@click.option("--property", "properties", multiple=True, hidden=True)  # the released spelling of --only
 @click.option(
     "--method",
     type=click.Choice(["induction", "spacer"]),
@@ -124,8 +123,8 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
         print_answer(proof)
     else:
         click.echo(any_size_text(family, proof.refinement, proof) if family else proof_text(machine, proof))
-    if options["properties"] and proof.outcome.exit_status == 0 and not options["any_values"]:
-        warn(assumed(options["properties"]))
+    if (options["only"] or options["properties"]) and proof.outcome.exit_status == 0 and not options["any_values"]:
+        warn(assumed([verdict.name for verdict in proof.properties]))
     reports.write(lambda: of_proof(words, machine, proof, family.full if family and family.slice_ else None))
     if (file := options["certificate"]) and proof.certified:
         click.echo(f"certificate of {proof.certified} of {len(proof.claimed)} properties: {file}", err=True)

@@ -7,13 +7,14 @@ from pathlib import Path
 import click
 
 import gangproof
+from gangproof.commands.options import single_option
 from gangproof.commands.terminal import print_answer, warn
 
 
 @click.command("replay")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
-@click.option(
+@single_option(
     "--trace",
     required=True,
     metavar="FILE",

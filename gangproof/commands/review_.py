@@ -16,6 +16,7 @@ from gangproof.commands.options import (
     gang_seed_option,
     objective_option,
     policy_options,
+    single_option,
     system_option,
     without_default_limits,
 )
@@ -48,7 +49,7 @@ UNDECIDED = 3
 )
 @click.option("--skip-waiting", is_flag=True, help="With --fixes: leave out the gangs that only have to wait.")
 @system_option
-@click.option(
+@single_option(
     "--policy", metavar="NAME", help="Policy to compare with the optimum.  [default: the cluster's scheduler]"
 )
 @policy_options

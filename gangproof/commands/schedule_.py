@@ -13,6 +13,7 @@ from gangproof.commands.options import (
     gang_seed_option,
     policy_options,
     shared_gpus_option,
+    single_option,
     system_option,
 )
 from gangproof.commands.terminal import print_answer, warn, warn_of_violations
@@ -22,7 +23,7 @@ from reference.framework import policy_names
 @click.command("schedule")
 @cluster_input
 @system_option
-@click.option(
+@single_option(
     "--policy",
     metavar="POLICY",
     help=f"FILE.py:NAME, exec:COMMAND, or one of {', '.join(policy_names())}, ray.  "

@@ -10,7 +10,7 @@ import click
 from click.core import ParameterSource
 
 import gangproof
-from gangproof.commands.options import Count, Seconds, policy_options, system_option
+from gangproof.commands.options import Count, Seconds, policy_options, single_option, system_option
 from gangproof.commands.terminal import Bar, print_answer, warn, warn_of_violations
 from gangproof.errors import UsageError
 from specs.registry import SHIPPED
@@ -59,7 +59,7 @@ def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[
 )
 @policy_options
 @system_option
-@click.option(
+@single_option(
     "--trace",
     metavar="FILE",
     help="Job trace: SWF, sacct, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",

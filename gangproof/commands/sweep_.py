@@ -11,7 +11,7 @@ import click
 import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_sweep
-from gangproof.commands.options import Count, Seconds
+from gangproof.commands.options import Count, Seconds, only_option
 from gangproof.commands.terminal import Bar, print_answer, warn
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
@@ -20,6 +20,7 @@ _FILE = click.Path(dir_okay=False, path_type=Path)
 @click.command("sweep")
 @click.argument("spec")
 @click.argument("grid", nargs=-1, required=True, metavar="NAME=VALUES...")
+@only_option
 @click.option(
     "--backend",
     type=click.Choice(["loky", "ray", "dask"]),

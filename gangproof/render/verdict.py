@@ -75,7 +75,7 @@ def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:
 
 def _cautions(verdict: Verdict) -> list[str]:
     """Say what the verdict does not cover."""
-    parts = [paragraph(verdict.little_checked)] if verdict.little_checked else []
+    parts = [paragraph(verdict.not_tested_text)] if verdict.not_tested_text else []
     parts += _left_out_text(verdict)
     if verdict.unchecked_scopes and verdict.outcome is Outcome.HOLDS:
         others = counted(len(verdict.unchecked_scopes), "other scope")
@@ -149,7 +149,13 @@ def headline(verdict: Verdict) -> str:
     cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
     if c.distinct_states >= WORTH_BYTES:
         cost += f", {c.bytes_per_state:.0f} bytes per state"
-    return f"{verdict.outcome.value.upper()}: {reason_of(verdict) or holding_text(verdict)}. {covered} ({cost})."
+    return f"{verdict.outcome.value.upper()}: {finding_text(verdict)}. {covered} ({cost})."
+
+
+def finding_text(verdict: Verdict) -> str:
+    """Return what follows the outcome in a headline."""
+    finding = reason_of(verdict) or holding_text(verdict)
+    return f"{finding}. {verdict.caution}" if verdict.caution else finding
 
 
 def holding_text(verdict: Verdict) -> str:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from gangproof._progress import counting, shows_progress
-from gangproof.api.options.arguments import StrPath, bytes_of, check_choice, with_checked_limits
+from gangproof.api.options.arguments import StrPath, bytes_of, check_choice, selection_of, with_checked_limits
 from gangproof.api.specs import check_spec
 from gangproof.api.verification.spec_functions import needs_a_function
 from gangproof.errors import UsageError
@@ -16,6 +17,7 @@ from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.plot import plot as draw
 from gangproof.sweeps.text import sweep_csv
 from model.language import Machine
+from specs._support.loading import find_function
 
 
 @with_checked_limits
@@ -25,6 +27,7 @@ def sweep(
     grid: Mapping[str, object] | Sequence[str] = (),
     /,
     *,
+    only: str | Sequence[str] | None = None,
     backend: str = "loky",
     address: str | None = None,
     workers: int | None = None,
@@ -42,7 +45,7 @@ def sweep(
 
     ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. Parameters can
     also be keywords, as in ``sweep("gang", apps=[2, 3])``, unless an option has their name. A spec that is given as a
-    function is checked in this process.
+    function is checked in this process. ``only`` names the properties that count, as in `check`.
     """
     if isinstance(spec, Machine):
         raise UsageError(needs_a_function("a sweep", spec))
@@ -60,6 +63,9 @@ def sweep(
     for file in (Path(each) for each in (results, csv, plot) if each):
         check_file(file, taken)
         taken.append(file)
+    if only is not None and "only" in inspect.signature(find_function(spec)).parameters:
+        parameters["only"] = only  # the spec's own parameter, which is older than the option
+        only = None
     found = run.sweep(
         spec,
         [*(assignments_of(grid) if isinstance(grid, Mapping) else grid), *assignments_of(parameters)],
@@ -68,6 +74,7 @@ def sweep(
         address=address,
         results=None if results is None else Path(results),
         progress=progress,
+        only=selection_of(only),
         symmetry=symmetry,
         max_states=max_states,
         max_memory=bytes_of(max_memory),

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
+from gangproof.api.specs import UnknownPropertyError, check_properties
+from gangproof.api.verification.selection import restricted
 from gangproof.render.verdict import reason_of
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.source import Source
@@ -37,6 +39,8 @@ class Options:
     max_states: int | None = None
     max_memory: int | None = None
     time_limit: float | None = None
+    only: tuple[str, ...] = ()
+    """The properties that count, or none for all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +85,11 @@ def digests_of(machine: Machine, options: Options, releases: Iterable[str] = ())
 
 
 def _settings(machine: Machine, options: Options) -> str:
-    return f"{options.symmetry} {_audited(machine)}"
+    return f"{options.symmetry} {_audited(machine)}{_selection(machine, options)}"
+
+
+def _selection(machine: Machine, options: Options) -> str:
+    return f" only {sorted(set(machine.with_parts(options.only)))} " if options.only else ""
 
 
 def _audited(machine: Machine) -> str:
@@ -123,9 +131,10 @@ def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Po
 
 def _stamp(machine: Machine, options: Options) -> Stamp | None:
     stamp = Stamp.of(machine)
-    if stamp is None or not options.symmetry:
-        return stamp
-    return Stamp(f"{stamp.changes} symmetry", f"{stamp.wording} symmetry", stamp.release)
+    if stamp is None:
+        return None
+    settings = (" symmetry" if options.symmetry else "") + _selection(machine, options)
+    return Stamp(stamp.changes + settings, stamp.wording + settings, stamp.release)
 
 
 def _with_digest(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
@@ -133,7 +142,7 @@ def _with_digest(machine: Machine, options: Options, by_digest: Mapping[str, Poi
     releases = [point.release for point in by_digest.values() if point.release]
     if digest := next(filter(by_digest.__contains__, digests_of(machine, options, releases)), None):
         return by_digest[digest]
-    if not all(each.must_fire for each in machine.actions):
+    if options.only or not all(each.must_fire for each in machine.actions):
         return None
     digests = accepted_digests(machine, f"{_FIRST_VERSION} {options.symmetry} ")
     point = next((by_digest[each] for each in digests if each in by_digest), None)
@@ -144,6 +153,7 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
     """Explore one point on one core."""
     try:
         machine = source.machine(assignments_of(parameters))
+        check_properties(machine, options.only)
         verdict = explore(
             machine,
             symmetry=options.symmetry,
@@ -152,15 +162,17 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
             time_limit=options.time_limit,
             threads=1,
         )
-    except (SpecError, SpecLoadError) as error:
+    except (SpecError, SpecLoadError, UnknownPropertyError) as error:
         return Point(parameters, "invalid", str(error))
+    if options.only:
+        verdict = restricted(machine, verdict, machine.with_parts(options.only))
     covered, properties = verdict.coverage, {p.name: p.outcome.value for p in verdict.properties}
     undecided = covered.budget or next((p.how for p in verdict.properties if p.outcome is Outcome.UNKNOWN), "")
     stamp = _stamp(machine, options) or Stamp("", "", present_release())
     return Point(
         parameters,
         verdict.outcome.value,
-        undecided if verdict.outcome is Outcome.UNKNOWN else reason_of(verdict),
+        undecided if verdict.outcome is Outcome.UNKNOWN else reason_of(verdict) or verdict.caution,
         properties,
         covered.distinct_states,
         covered.transitions,

@@ -38,6 +38,8 @@ class Sweep(Viewed):
     points: tuple[Point, ...]
     reused: int
     warnings: tuple[str, ...] = ()
+    only: tuple[str, ...] = ()
+    """The properties that the option ``only`` asked for."""
 
     @property
     def worst(self) -> Point:
@@ -99,7 +101,7 @@ def sweep(
                     journal.add(point)
                 done[_key(point.parameters)] = point
                 progress(len(done), len(wanted))
-    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused, notes)
+    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
 
 
 def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:

@@ -20,16 +20,18 @@ def sweep_text(found: Sweep, symmetry: bool) -> str:
     reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
     points = counted(len(rows), "point")
     lines = [table([*axes, "verdict", "states", "reason"], rows), "", paragraph(f"{points}: {counts}.{reused}")]
+    if found.only:
+        lines.append(paragraph(f"Only {', '.join(found.only)} and the built-in checks count."))
     if found.worst.verdict != "holds":
-        lines.append(f"Details: {check_command(found.spec, found.worst, symmetry)}")
+        lines.append(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}")
     return "\n".join(lines)
 
 
-def check_command(spec: str, point: Point, symmetry: bool) -> str:
+def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...] = ()) -> str:
     """Return the command that checks ``point`` alone."""
-    return shlex.join(
-        ["gangproof", "check", spec, *assignments_of(point.parameters), *(["--symmetry"] if symmetry else [])]
-    )
+    options = ["--symmetry"] if symmetry else []
+    options += ["--only", ",".join(only)] if only else []
+    return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *options])
 
 
 def sweep_csv(found: Sweep) -> str:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._version import __version__
-from gangproof.render.verdict import holding_text, reason_of
+from gangproof.render.verdict import finding_text
 from gangproof.views import bundle
 from model.display import environment
 from model.display.strips import frames
@@ -50,7 +50,7 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
             part = verdict.scope_of(result)
             title = f"A run that violates {result.name}" + (f", in the scope {part.scope.name}" if part else "")
             runs.append(_Run(title, result.trace, part.machine if part else machine, result.name, result.note or ""))
-    reason = reason_of(verdict) or holding_text(verdict)
+    reason = finding_text(verdict)
     return _page("check.html.j2", runs, it=verdict, title=verdict.spec, reason=reason)
 
 

@@ -196,6 +196,10 @@ def sweep(result: Sweep) -> Iterator[Block]:
     """Yield the verdicts as a heat map, and as a table with the reasons."""
     axes = result.grid.axes
     yield Status(result.worst.verdict, f"{result.spec}: the worst verdict of {counted(len(result.points), 'point')}")
+    if result.only:
+        yield f"Only {', '.join(result.only)} and the built-in checks count."
+    if little := sum(point.verdict == "holds" and bool(point.reason) for point in result.points):
+        yield f"Little was checked at {counted(little, 'point')}."
     yield from figure(f"The verdict of {result.spec} by {' and '.join(axes)}", lambda: figures.heat_map(result))
     rows = [(*(p.parameters[name] for name in axes), Status(p.verdict), p.states_text, p.reason) for p in result.points]
     yield Details("Verdicts and reasons", [Table((*axes, "verdict", "states", "reason"), rows, limit=None)])

@@ -149,6 +149,8 @@ class Difference(Displayed):
     """With the option ``scopes``, the differences of which this one is merged."""
     scope: Scope | None = field(default=None, kw_only=True)
     """The scope of such a part."""
+    left_out: tuple[PropertyChange, ...] = field(default=(), kw_only=True)
+    """With the option ``only``, the properties that do not count."""
 
     def __bool__(self) -> bool:
         """True only if the outcome is HOLDS, so that ``assert diff(new)`` tests that nothing got worse."""
@@ -253,7 +255,9 @@ class Difference(Displayed):
             words.insert(0, self._budget)
         still = [f"still violated: {_few(self.still_violated)}"] if self.still_violated else []
         if outcome is Outcome.HOLDS:
-            return "; ".join([*still, *words, "no property broke", *self._harmless_changes()])
+            unbroken = "no selected property broke" if self.new.selected else "no property broke"
+            reason = "; ".join([*still, *words, unbroken, *self._harmless_changes()])
+            return f"{reason}. {self.new.caution}" if self.new.caution else reason
         return "; ".join([*(words or ["the runs were not all compared"]), *still])
 
     @property
@@ -263,6 +267,7 @@ class Difference(Displayed):
     def _harmless_changes(self) -> list[str]:
         untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
         changes = {
+            "left out, and violated": [change.name for change in self.left_out if change.outcome is Outcome.VIOLATED],
             "healed": self.healed,
             "no longer reached, so not tested": untested,
             "redefined": [change.name for change in self.properties if change.is_redefined],

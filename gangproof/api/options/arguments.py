@@ -60,6 +60,15 @@ def names_of(names: str | Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
+def selection_of(only: str | Iterable[str] | None) -> tuple[str, ...]:
+    """Return the properties that the option ``only`` names. Without the option there are none, and all count."""
+    if only is None:
+        return ()
+    if not (names := names_of(only)):
+        raise UsageError("`only` needs at least one property")
+    return names
+
+
 def bytes_of(size: int | str | None) -> int | None:
     """Convert ``512M`` or ``4G`` to bytes, in powers of 1024."""
     if size is None:

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from model.language import Machine
 from model.language.variations.inheritance import Inheritance, unchanged
 from model.verdict import Outcome, Verdict
+
+if TYPE_CHECKING:
+    from model.difference import Difference
 
 
 def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Verdict:
@@ -28,6 +32,22 @@ def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Ve
     inherited = [action.name for action in machine.actions if action.name not in inheritance.own_actions]
     blocks = None if verdict.never_entered is None else tuple(filter(inheritance.is_own, verdict.never_entered))
     return replace(verdict, need_not_fire=(*verdict.need_not_fire, *inherited), never_entered=blocks)
+
+
+def restricted_difference(found: Difference, names: Collection[str]) -> Difference:
+    """Return what a change does to the properties ``names``, their parts, and the built-in checks."""
+    machines = [machine for part in (found, *found.scopes) for machine in part.machines]
+    selected = tuple(dict.fromkeys(name for machine in machines for name in machine.with_parts(names)))
+    declared = {claim.name for machine in machines for claim in machine.properties if not claim.is_generated}
+    others = declared.difference(selected)
+    return replace(
+        found,
+        new=replace(found.new, selected=selected),
+        # A goal that was asked for has no excuse.
+        properties=tuple(replace(change, is_excused=False) for change in found.properties if change.name not in others),
+        left_out=tuple(change for change in found.properties if change.name in others),
+        scopes=tuple(restricted_difference(part, names) for part in found.scopes),
+    )
 
 
 def holding_own_properties(machine: Machine, verdict: Verdict) -> tuple[str, ...]:

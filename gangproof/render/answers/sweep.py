@@ -5,5 +5,5 @@ from gangproof.render.answers.views import View
 SWEEP = View(
     "SweepAnswer",
     "The points in the order of the grid. verdict is the worst one; reused points were read from --results.",
-    "spec worst.verdict reused points warnings",
+    "spec worst.verdict reused points warnings only",
 )

@@ -41,7 +41,18 @@ FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["ch
 FUNCTIONS["compare"] = ["worst_case", "compare"]
 FUNCTIONS["fuzz"] = ["fuzz", "fuzz_driver"]
 FUNCTIONS["simulate"] = ["simulate", "simulate_cluster", "compare_over_time"]
-PRESENTATION = {"as_json", "verbose", "junit", "sarif", "shown", "form", "trace_file", "show_run", "only_list"}
+PRESENTATION = {
+    "as_json",
+    "verbose",
+    "junit",
+    "sarif",
+    "shown",
+    "traced",
+    "form",
+    "trace_file",
+    "show_run",
+    "only_list",
+}
 PRESENTATION |= {"placements", "page"}
 
 
