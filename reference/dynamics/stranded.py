@@ -14,15 +14,9 @@ from reference.cluster.status import Lifetime
 from reference.dynamics.model import Model
 from reference.dynamics.state import Gang, State
 from reference.dynamics.variants import after_bound_pods, services, without
-from reference.dynamics.workloads import workloads_of
 
 _MAX_CYCLES: Final = 64
 """Services that evict each other could take more. There is no time limit, so that load changes no answer."""
-
-
-def mark_stranded(model: Model) -> None:
-    """Deprecated: pass ``stranded(model)`` to a new model as ``uncertain``."""
-    model.workloads.update(workloads_of(model.cluster, stranded(model)))
 
 
 def stranded(model: Model) -> set[str]:
