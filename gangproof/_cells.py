@@ -45,6 +45,9 @@ class Notebook:
     """The runs of the cells in one IPython shell."""
 
     def __init__(self, shell: Any) -> None:
+        from gangproof._imports import watched_imports  # only a notebook pays for it
+
+        self.imports = watched_imports()
         self.namespace: dict[str, Any] = shell.user_global_ns
         self.running: CellRun | None = None
         self.latest: dict[str, CellRun] = {}
@@ -59,6 +62,11 @@ class Notebook:
         self._begin()
         shell.events.register("pre_run_cell", self._before_cell)
         shell.events.register("post_run_cell", self._after_cell)
+
+    @property
+    def has_lasting_ids(self) -> bool:
+        """Whether an ID has come twice. A console sends a new one for each run, so an edit looks like another cell."""
+        return any(run.previous_number is not None for run in self.latest.values())
 
     def now(self, run: CellRun) -> CellRun:
         """Return the latest run of the cell of ``run``."""
@@ -102,7 +110,8 @@ class Notebook:
         for deleted in metadata.get("deletedCells") or ():
             if deleted in self.latest:
                 self.latest[deleted].changed.clear()
-        cell = getattr(execution.info, "cell_id", None) or metadata.get("cellId")
+        colab = metadata.get("colab") or {}
+        cell = getattr(execution.info, "cell_id", None) or metadata.get("cellId") or colab.get("cell_id")
         previous = None if cell is None else self.latest.get(cell)
         if self._order[:1] == [cell]:
             self._order = []

@@ -16,7 +16,6 @@ from gangproof.api.verification.spec_functions import how_to_pass, needs_a_funct
 from gangproof.errors import UnknownKeyError, UsageError
 from model import language
 from model.language import Machine, Variation
-from model.language.machine.out_of_date import out_of_date
 from model.language.terms.properties import BUILT_IN
 from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, editions
@@ -80,7 +79,7 @@ def machine(spec: Spec, /, **parameters: object) -> Machine:
 def current_machine(spec: Spec, /, **parameters: object) -> Machine:
     """Build it for an answer that cannot be UNKNOWN. Raise SpecError if it differs from the cells of its notebook."""
     built = machine(spec, **parameters)
-    if (stale := out_of_date(built._provenance)) is not None:
+    if (stale := built._out_of_date()) is not None:
         raise language.SpecError(stale, None)
     return built
 

@@ -236,9 +236,9 @@ def test_assert_holds_fails(notebook):
     assert "creates new, In[7]" in str(error)
 
 
-@pytest.mark.parametrize("sends_ids", [True, False])
-def test_a_duplicate_name_says_what_to_run(sends_ids):
-    with kernel(sends_ids=sends_ids) as notebook:
+@pytest.mark.parametrize("front_end", ["jupyter", "terminal"])
+def test_a_duplicate_name_says_what_to_run(front_end):
+    with kernel(front_end) as notebook:
         notebook.run_all(FIRST)
         message = str(notebook.run("take", TAKE.format("m", 1)))
     assert "two actions are named take" in message
@@ -356,16 +356,25 @@ def test_a_machine_of_an_imported_module_outlives_the_cell_that_imports_it(noteb
     assert advice(notebook) == ""
 
 
-def test_without_cell_ids_the_view_lists_the_changes_in_force():
-    with kernel(sends_ids=False) as notebook:
+def test_colab_tells_an_edited_cell():
+    with kernel("colab") as notebook:
+        notebook.run_all(FIRST)
+        assert notebook.run("check", CHECKS[0]).outcome is Outcome.HOLDS
+        edit_guard(notebook)
+        assert "creates new" in notebook.run("check", CHECKS[0]).what_to_run
+
+
+@pytest.mark.parametrize("front_end", ["terminal", "console"])
+def test_without_cell_ids_the_view_lists_the_changes_in_force(front_end):
+    with kernel(front_end) as notebook:
         notebook.run_all(FIRST)
         edit_guard(notebook)
         result = notebook.run("check", CHECKS[0])
         assert result.outcome is Outcome.HOLDS
         assert [change.partition(":")[0] for change in result.changes] == ["In[13]", "In[14]"]
-        for view in (result, notebook.run("check", "gangproof.diff(new)")):
-            assert all(change in view._repr_html_() for change in result.changes)
-        for text in (str(result), pretty(result)):
-            assert all(part in text for part in ("Changes in force", *result.changes))
+        for call in (CHECKS[0], "gangproof.diff(new)", "gangproof.diff(new, m)", "gangproof.prove(new)"):
+            shown = notebook.run("check", call)
+            for text in (shown._repr_html_(), str(shown), pretty(shown)):
+                assert all(part in text for part in ("Changes in force", *result.changes)), call
         function = "lambda: gangproof.vary(m).add_guard('take', has_turn)"
         assert notebook.run("check", f"gangproof.check({function})").changes == ()

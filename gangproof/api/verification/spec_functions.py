@@ -8,6 +8,7 @@ from collections import ChainMap
 from collections.abc import Callable
 
 from model.language import Machine, Variation
+from model.language.python.bytecode import is_module_code
 from model.language.terms.environments import spec_frames
 from model.language.terms.parameters import spelled
 from model.language.variations.inheritance import unchanged
@@ -42,7 +43,7 @@ def how_to_pass(machine: Machine) -> str:
     while (base := base_of(root)) is not None:
         root = base
     spec = _as_argument(machine.sized_by.func) if machine.sized_by else _built_in(root)
-    is_edited_in_a_cell = any(code.co_name == "<module>" for code, _ in machine._audit.scopes.values())
+    is_edited_in_a_cell = any(is_module_code(code) for code, _ in machine._audit.scopes.values())
     if spec and unchanged(machine) is None and not is_edited_in_a_cell:
         return f"Pass the spec itself, without calling it, and its parameters beside it: {', '.join([spec, *sizes])}"
     name = name_in_source(machine).removesuffix(UNNAMED)

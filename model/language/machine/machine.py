@@ -8,27 +8,25 @@ import functools
 import inspect
 import itertools
 import sys
-from collections import ChainMap
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from types import CodeType, FunctionType
-from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar, cast, overload
+from types import FunctionType
+from typing import Any, ClassVar, Self, TypeVar, cast, overload
 
 from model.language.data.declarations import DataDeclarations
 from model.language.machine import checks, liveness
 from model.language.machine.carrying import carry_values
-from model.language.machine.out_of_date import cause_of_error, out_of_date, perhaps_lost_changes
-from model.language.machine.provenance import Provenance
+from model.language.machine.out_of_date import perhaps_lost_changes
+from model.language.machine.records import ReleaseRecord, SourceRecord
 from model.language.machine.relinking import Unlinker
-from model.language.machine.traps import check_code
-from model.language.machine.versions import Release, is_recent
+from model.language.machine.versions import is_recent
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
 from model.language.python.marks import is_property_marked
-from model.language.slips import Audit, aliases
+from model.language.slips import aliases
 from model.language.terms import enabling, partial
 from model.language.terms.amendments import Amendments, is_rerun, reader
 from model.language.terms.components import DEFAULT_SCOPE, Action, Cell, Scope, SortDeclaration
-from model.language.terms.environments import Directory, Rerun, spec_frames
+from model.language.terms.environments import Directory, Rerun
 from model.language.terms.expressions import Expr, Symbol
 from model.language.terms.fairness import Fairness
 from model.language.terms.open_values import is_open
@@ -43,9 +41,6 @@ from model.language.terms.variables import BooleanTable, Initial, OneOf, Scalar,
 from model.notebook import Displayed
 from model.scene import Scene
 
-if TYPE_CHECKING:
-    from model.language.storage.lineage import Bundled, WordedEdit
-
 T = TypeVar("T")
 U = TypeVar("U")
 V = TypeVar("V")
@@ -54,7 +49,7 @@ H = TypeVar("H")
 
 
 @dataclass(eq=False, repr=False)
-class Machine(DataDeclarations, Displayed, Directory):
+class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Directory):
     """A spec: sorts, variables, actions, properties. ``parameters`` are its function's, filled in by the loader."""
 
     name: str
@@ -78,24 +73,10 @@ class Machine(DataDeclarations, Displayed, Directory):
     """The outermost call with checked parameters behind this machine. It has only keywords."""
     picture_function: Callable[[Any, Scene], object] | None = field(default=None, init=False)
     _attached: dict[type, object] = field(default_factory=dict, init=False)
-    _former_states: list[object] = field(default_factory=list, init=False)
     _amendments: Amendments = field(default_factory=Amendments, init=False)
-    _callers: list[tuple[CodeType, Mapping[str, object], range]] = field(default_factory=list, init=False)
-    """The code that has computed the arguments of the spec's function in its file: names, and instructions so far."""
     _part_of: dict[str, str] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
-    _audit: Audit = field(default_factory=Audit, init=False)
-    _provenance: Provenance = field(default=Provenance(), init=False)
-    rebuild: Callable[[Release | None], Machine | None] | None = field(default=None, init=False)
-    """Calls the spec's function again, on the bundled specs of a release or on today's. None if the call fails."""
-    bundled: Bundled | None = field(default=None, init=False)
-    """The bundled spec behind this machine, before the user's changes."""
-    _added: frozenset[str] = field(default=frozenset(), init=False)
-    """Bundled properties that a release lacked. A variation may leave them without a case, and is then told so."""
-    _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
-    origin: functools.partial[Machine] | None = field(default=None, init=False)
-    """The call of a bundled spec that built this machine, or the one that it is a variation of."""
 
     _CAN_REPLACE: ClassVar[bool] = False
     """Whether a declaration replaces an earlier one of the same name."""
@@ -107,11 +88,7 @@ class Machine(DataDeclarations, Displayed, Directory):
     def __post_init__(self) -> None:
         self._note_scope()
         self._record(f"the machine {self.name}", None)
-        for callee, caller in itertools.pairwise(spec_frames()):
-            if caller.f_globals is not callee.f_globals:
-                break
-            values = ChainMap(dict(caller.f_locals), caller.f_globals)
-            self._callers.append((caller.f_code, values, range(caller.f_lasti)))
+        self._note_callers()
 
     def __repr__(self) -> str:
         return f"<Machine {self.name}>"
@@ -119,7 +96,7 @@ class Machine(DataDeclarations, Displayed, Directory):
     @property
     def warnings(self) -> tuple[str, ...]:
         """The likely `slips`, and whether it is `out_of_date`. While there are any, no property HOLDS."""
-        stale = out_of_date(self._provenance)
+        stale = self._out_of_date()
         slips = self._audit.warnings(self)
         return slips if stale is None or stale in slips else (stale, *slips)
 
@@ -132,26 +109,6 @@ class Machine(DataDeclarations, Displayed, Directory):
     def changes_in_force(self) -> tuple[str, ...]:
         """The changes that the view of a result lists. Only a variation has any."""
         return ()
-
-    def _record(
-        self, description: str, part: str | None, *, is_replaceable: bool = False, replaces: bool = False
-    ) -> None:
-        self._provenance = self._provenance.with_contribution(
-            description, part, is_replaceable=is_replaceable, replaces=replaces
-        )
-
-    def _record_declaration(self, kind: str, name: str, *, replaces: bool = False) -> None:
-        self._record(f"the {kind} {name}", f"{kind} {name}", replaces=replaces)
-
-    @contextlib.contextmanager
-    def _advising(self, name: str | None = None) -> Iterator[None]:
-        """Say which cell to run if an error, such as a duplicate name, may come from an earlier run of a cell."""
-        try:
-            yield
-        except SpecError as error:
-            if (cause := cause_of_error(self._provenance, name)) is not None:
-                error.add_advice(cause)
-            raise
 
     def note_spec(self, function: Callable[..., Machine]) -> None:
         """Also look for slips in ``function``, which returned this machine but may have left all work to others."""
@@ -166,10 +123,6 @@ class Machine(DataDeclarations, Displayed, Directory):
 
     def _listed(self) -> list[object]:
         return [vars(self), {"attached": list(self._attached.values())}]
-
-    def _check_code(self, function: FunctionType, variables: Collection[str] = (), *, is_helper: bool = False) -> None:
-        scopes = [code for code, _ in self._audit.scopes.values()]
-        self._audit.note_functions(check_code(function, variables, scopes, is_helper=is_helper))
 
     def _claim_lists(self) -> tuple[list[Property], ...]:
         return self.properties, self.auxiliaries, self.terminals, self.initial_constraints, self.omitted_goals

@@ -1,5 +1,22 @@
 """Tells whether a machine still is what the cells of its notebook say, and which cell to run if it is not.
 
+Take a notebook with four cells, which have all run once:
+
+    A   def has_turn(a): ...
+    B   repair = gangproof.vary("gang")
+    C   repair.add_guard("allocate", has_turn)
+    D   gangproof.check(repair)
+
+The provenance of ``repair`` says that a run of B created it, and that a run of C added a guard with the ``has_turn`` of
+a run of A. After each of the following, D would check a machine that a new kernel does not build:
+
+- C is edited and runs again. The machine has both guards, and `_leftovers` sees that the first is from an earlier run.
+- A is edited and runs again. The guard keeps the old function: `_earlier_definitions`.
+- B runs again, and C does not. The new machine has no guard: `_lost_changes`.
+- A cell below D defines another ``has_turn``, and then B and C run again: `_hidden_definitions`.
+- A cell below C changes ``allocate`` too. Then B, that cell and C run, in this order: `_changes_out_of_order`.
+- A imports ``has_turn`` instead, and its file is edited. Running A again does not read it: `_edited_imports`.
+
 Plain values, such as a number that another cell assigns, are not followed.
 """
 
@@ -9,6 +26,7 @@ import itertools
 from collections.abc import Iterable, Iterator
 
 from gangproof._cells import CellRun, Notebook, current_notebook
+from model.language.machine.edited_files import Scopes, edited_files
 from model.language.machine.provenance import Contribution, Provenance, keys_of, names_of
 
 
@@ -34,12 +52,13 @@ def first_out_of_date(warnings: Iterable[str]) -> OutOfDate | None:
     return next((warning for warning in warnings if isinstance(warning, OutOfDate)), None)
 
 
-def out_of_date(provenance: Provenance) -> OutOfDate | None:
-    """Return the first way in which the machine differs from the cells."""
+def out_of_date(provenance: Provenance, scopes: Scopes = ()) -> OutOfDate | None:
+    """Return the first way in which the machine differs from the cells, or from the files behind its ``scopes``."""
     notebook = current_notebook()
     if notebook is None:
         return None
     findings = itertools.chain(
+        _edited_imports(provenance, scopes, notebook),
         _leftovers(provenance, notebook),
         _earlier_definitions(provenance, notebook, only_edited=True),
         _hidden_definitions(provenance),
@@ -87,6 +106,13 @@ def perhaps_lost_changes(provenance: Provenance) -> Iterator[Note]:
 def _was_seen(changer: CellRun, reader: CellRun) -> bool:
     """Return whether the change came before the reader's run, and before its previous one, if any."""
     return changer.number < (reader.number if reader.previous_number is None else reader.previous_number)
+
+
+def _edited_imports(provenance: Provenance, scopes: Scopes, notebook: Notebook) -> Iterator[OutOfDate]:
+    built = provenance.creations[-1].imports if provenance.creations else notebook.imports.now()
+    for file in edited_files(scopes, built, notebook):
+        advice = f"restart the kernel, because {file.name} has changed since its import"
+        yield OutOfDate.of(f"The machine was built from an earlier version of {file}", advice)
 
 
 def _leftovers(provenance: Provenance, notebook: Notebook) -> Iterator[OutOfDate]:

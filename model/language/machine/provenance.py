@@ -10,7 +10,9 @@ from dataclasses import dataclass
 from types import FrameType
 
 from gangproof._cells import CellRun, Notebook, current_notebook
+from gangproof._imports import Moment
 from model.language.machine.cell_definitions import CellDefinition, definitions_used_by
+from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
 from model.language.terms.environments import Directory, spec_frames
 
@@ -23,6 +25,7 @@ class Contribution:
     part: str | None
     """What it declares or changes, such as "action take". It is None for a creation."""
     run: CellRun
+    imports: Moment
     at: Location
     definitions: frozenset[CellDefinition]
     """The notebook's functions and classes that it may have used."""
@@ -63,6 +66,7 @@ class Provenance:
             description=description,
             part=part,
             run=run,
+            imports=notebook.imports.now(),
             at=Location(caller.f_code.co_filename, caller.f_lineno),
             definitions=definitions_used_by(frames[-1].f_code, notebook),
             is_direct=is_direct,
@@ -82,12 +86,14 @@ class Provenance:
         return list(itertools.takewhile(is_replaced, (old for old in own if old.part == new.part)))
 
     def changes_since(self, base: Provenance) -> tuple[str, ...]:
-        """Describe the later changes, if cells without IDs have made them. Nothing else would show a leftover."""
+        """Describe the later changes, if the IDs of cells cannot tell an edit. Nothing else would show a leftover."""
+        notebook = current_notebook()
+        has_lasting_ids = notebook is not None and notebook.has_lasting_ids
         later = [contribution for contribution in self.contributions if contribution not in base.contributions]
-        changes = [change for change in later if change.part is not None and change.run.cell is None]
+        changes = [change for change in later if change.part is not None and not (change.run.cell and has_lasting_ids)]
         if all(change.run is later[0].run and not change.is_top_level for change in changes):
             return ()  # a function starts clean
-        return tuple(f"{change.at}: {change.description}" for change in changes)
+        return tuple(f"{change.run.label}:{change.at.line}: {change.description}" for change in changes)
 
 
 def names_of(creation: Contribution, notebook: Notebook) -> list[str]:
@@ -113,6 +119,6 @@ def _frames_of_cell(notebook: Notebook) -> list[FrameType]:
     frames = []
     for frame in spec_frames():
         frames.append(frame)
-        if frame.f_code.co_name == "<module>":
+        if is_module_code(frame.f_code):
             return frames if frame.f_globals is notebook.namespace else []
     return []

@@ -206,3 +206,8 @@ def _mark_comprehensions(found: list[Instruction]) -> None:
     for i, each in enumerate(found[:-1]):
         if each.opname == "SWAP" and found[i + 1].opname == "RESTORE":
             each.opname = "RESTORE"
+
+
+def is_module_code(code: CodeType) -> bool:
+    """Return whether ``code`` is the top level of a file or a cell. IPython 7 changes the ``co_name`` of a cell."""
+    return code.co_qualname == "<module>"

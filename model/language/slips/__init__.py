@@ -20,7 +20,7 @@ from dataclasses import dataclass, field, replace
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING
 
-from model.language.python.bytecode import line_at
+from model.language.python.bytecode import is_module_code, line_at
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import BUNDLED, HOW_TO_MARK, INTENDED
 from model.language.python.origins import Site
@@ -168,7 +168,7 @@ class Audit:
         if self._settled is not None:
             return self._settled
         # A notebook may define a function without its decorator after the last check.
-        cells = (values for code, values in self.scopes.values() if code.co_name == "<module>")
+        cells = (values for code, values in self.scopes.values() if is_module_code(code))
         defined = {each for values in cells for each in list(values.values()) if isinstance(each, FunctionType)}
         if self._found is None or defined != self._defined:
             self._found, self._defined = self._warnings(machine), defined

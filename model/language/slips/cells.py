@@ -11,6 +11,7 @@ from types import CodeType, FrameType, FunctionType
 from model.language.data.base import Handle
 from model.language.machine.traps import Namespace
 from model.language.python import bytecode
+from model.language.python.bytecode import is_module_code
 from model.language.python.errors import SpecError
 from model.language.terms.variables import VariableBase
 
@@ -65,5 +66,5 @@ def _is_renamed(code: CodeType, other: CodeType) -> bool:
 def has_ended_its_cell(error: SpecError) -> bool:
     """Return whether ``error`` has left the top level of a cell, so that the user has seen it."""
     below_the_catcher = [frame for frame, _ in traceback.walk_tb(error.__traceback__)][1:]
-    top_levels = (frame for frame in below_the_catcher if frame.f_code.co_name == "<module>")
+    top_levels = (frame for frame in below_the_catcher if is_module_code(frame.f_code))
     return any(frame.f_globals.get("__name__") == "__main__" for frame in top_levels)

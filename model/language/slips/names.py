@@ -13,6 +13,7 @@ from typing import Final
 
 from model.language.data.base import Handle
 from model.language.machine.traps import static_attribute
+from model.language.python.bytecode import is_module_code
 from model.language.python.source import Function, Source
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
@@ -250,7 +251,7 @@ class Names:
 
     def add(self, source: Source, code: CodeType, values: Mapping[str, object]) -> None:
         """Record the values of the names of ``code``."""
-        if (node := source.tree if code.co_name == "<module>" else source.function(code)) is not None:
+        if (node := source.tree if is_module_code(code) else source.function(code)) is not None:
             self.of(source).values[node] = values
 
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from model.language.data.base import Handle
 from model.language.python import bytecode
 from model.language.python.blocks import is_read
+from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location, definition
 from model.language.python.source import source_of
 from model.language.terms.properties import PropertyKind
@@ -29,10 +30,10 @@ _DECORATORS = {"action", "auxiliary", *(each.value for each in PropertyKind)}
 def findings(audit: Audit, machine: Machine) -> Iterator[tuple[Location, str]]:
     """Yield the line of each such function, with its problem."""
     spec = [*audit.scopes.values(), *audit.functions.values()]
-    found = [function for code, _ in spec if code.co_name != "<module>" for function in _unused(code)]
+    found = [function for code, _ in spec if not is_module_code(code) for function in _unused(code)]
     files = audit.files
     for scope, values in audit.scopes.values():
-        if scope.co_filename in files or scope.co_name != "<module>":
+        if scope.co_filename in files or not is_module_code(scope):
             found += _unused_globals(scope, values, [code for code, _ in spec], machine)
     for function in found:
         yield (
@@ -62,7 +63,7 @@ def _unused_globals(
     """A module or notebook also has unrelated functions, so one counts only if it declares or reads parts of a spec."""
     module = values.maps[-1] if isinstance(values, ChainMap) else values
     cells = machine._audit.cells
-    is_top_level = scope.co_name == "<module>"
+    is_top_level = is_module_code(scope)
     defined = {
         name: each for name, each in module.items() if isinstance(each, FunctionType) and each.__globals__ is module
     }

@@ -10,6 +10,7 @@ from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from model.language.python import bytecode
+from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location, SpecError, line_of, where
 from model.language.python.marks import BUNDLED
 from model.language.python.redirection import code_of
@@ -154,7 +155,7 @@ def _top_level_runs(
 ) -> Iterator[Run]:
     """Yield what the modules of ``readers``, and those that they import, have done for the names ``wanted``."""
     codes = {id(reader.globals): reader.code for reader in readers}
-    scripts = {code.co_filename for code, _ in machine._audit.scopes.values() if code.co_name == "<module>"}
+    scripts = {code.co_filename for code, _ in machine._audit.scopes.values() if is_module_code(code)}
     # The top level of a bundled module reaches only what is global in its own package.
     packages = {_package(target.__module__) for target in targets if "<locals>" not in target.__qualname__}
     todo = list({id(reader.globals): reader.globals for reader in readers}.values())

@@ -16,14 +16,17 @@ importlib.reload(gangproof)  # a new kernel would import it for the first time
 
 
 class Kernel:
-    def __init__(self, shell, sends_ids):
+    def __init__(self, shell, front_end):
         self.shell = shell
-        self.sends_ids = sends_ids
+        self.front_end = front_end
 
     def run(self, cell, code):
         """Return the value of the cell's last line, or the exception that ended it."""
+        cell_id = {"jupyter": cell, "console": f"run {self.shell.execution_count}"}.get(self.front_end)
+        if self.front_end == "colab":
+            self.shell.parent_header = {"metadata": {"colab": {"cell_id": cell}}}
         with contextlib.redirect_stdout(io.StringIO()):
-            result = self.shell.run_cell(code, store_history=True, cell_id=cell if self.sends_ids else None)
+            result = self.shell.run_cell(code, store_history=True, cell_id=cell_id)
         return result.error_before_exec or result.error_in_exec or result.result
 
     def run_all(self, cells):
@@ -32,7 +35,8 @@ class Kernel:
 
 
 @contextlib.contextmanager
-def kernel(*, sends_ids=True):
+def kernel(front_end="jupyter"):
+    """A "console" sends a new ID for each run, a "terminal" none, and "colab" has it in the request's metadata."""
     config = Config()
     config.HistoryManager.enabled = False
     main, hook = sys.modules["__main__"], sys.excepthook
@@ -41,7 +45,7 @@ def kernel(*, sends_ids=True):
     shell._format_exception_for_storage = lambda _: {}
     shell.display_formatter.active_types = ["text/plain"]
     try:
-        yield Kernel(shell, sends_ids)
+        yield Kernel(shell, front_end)
     finally:
         shell.restore_sys_module_state()
         InteractiveShell.clear_instance()

@@ -39,7 +39,7 @@ VARY = "new = gangproof.vary(m)"
 
 
 def last_of(*cells):
-    with kernel(sends_ids=False) as notebook:
+    with kernel("terminal") as notebook:
         results = [notebook.run(None, cell) for cell in (IMPORTS, *cells)]
     for result in results:
         if isinstance(result, Exception):

@@ -50,9 +50,9 @@ def test_a_parameter_that_is_read_or_not_given_gets_no_warning(file, capsys, cal
     assert capsys.readouterr().err == ""
 
 
-@pytest.mark.parametrize("sends_ids", [True, False])
-def test_a_cell_warns_once_in_each_of_its_runs(capsys, sends_ids):
-    with kernel(sends_ids=sends_ids) as notebook:
+@pytest.mark.parametrize("front_end", ["jupyter", "terminal"])
+def test_a_cell_warns_once_in_each_of_its_runs(capsys, front_end):
+    with kernel(front_end) as notebook:
         notebook.run_all({"imports": IMPORTS, "specs": SPECS})
         for _ in range(2):
             notebook.run("check", "[gangproof.machine(forgets, quota=quota) for quota in (4, 5)]")

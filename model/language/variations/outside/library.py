@@ -9,6 +9,7 @@ import re
 from collections import Counter, OrderedDict, deque
 from typing import TYPE_CHECKING, Final
 
+from model.language.python.bytecode import is_module_code
 from model.language.terms.environments import CACHE
 from model.language.variations.outside.things import CLASSES, ITEMS, UNNAMED, Arguments, Role, Thing, Things, union
 
@@ -194,7 +195,7 @@ class Library:
             case "super":
                 return union(self._heap.read(reader.run.names, own) for own in reader.run.code.co_varnames[:1])
             case "vars" | "locals" | "globals":
-                is_global = name == "globals" or reader.run.code.co_name == "<module>"
+                is_global = name == "globals" or is_module_code(reader.run.code)
                 around = reader.module() if is_global else reader.run.names
                 return objects.attribute(first if count else {around}, "__dict__")
             case "eval" | "exec" if count == 1:

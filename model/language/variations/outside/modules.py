@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, cast
 
+from model.language.python.bytecode import is_module_code
 from model.language.python.source import remember, source_of
 from model.language.terms.environments import Directory, is_library, names_in
 from model.language.variations.outside.operations import operations
@@ -141,7 +142,7 @@ def imported(statement: Statement, module: Mapping[str, Any]) -> Iterator[Mappin
 
 def running_statement(caller: Stretch) -> Stretch:
     """Cut the code of a module down to the statement that it was running. `contributing` selects among the others."""
-    if caller.code.co_name != "<module>" or caller.offsets is None or (source := source_of(caller.code)) is None:
+    if not is_module_code(caller.code) or caller.offsets is None or (source := source_of(caller.code)) is None:
         return caller
     steps = operations(caller.code)
     line = next(step.line for step in steps if step.end not in caller.offsets)
@@ -152,7 +153,7 @@ def running_statement(caller: Stretch) -> Stretch:
 
 def names_mentioned(stretch: Stretch) -> frozenset[str]:
     """Return the global names and attributes in the part of the code that has run."""
-    if stretch.offsets is None or stretch.code.co_name != "<module>":
+    if stretch.offsets is None or not is_module_code(stretch.code):
         return names_in(stretch.code)
     arguments = [step.argument for step in operations(stretch.code) if step.end in stretch.offsets]
     nested = (names_in(argument) for argument in arguments if isinstance(argument, CodeType))

@@ -11,6 +11,7 @@ from types import CodeType, FunctionType
 from typing import Final
 
 from model.language.machine.machine import Machine
+from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location, definition
 from model.language.python.redirection import code_of
 from model.language.variations.lookup import State
@@ -246,7 +247,7 @@ class Reader:
     def _holder(self, name: str) -> Thing:
         """Return the names among which the present operation looks for ``name``."""
         opname = self._operation.opname
-        if "GLOBAL" in opname or (opname.endswith("NAME") and self.run.code.co_name == "<module>"):
+        if "GLOBAL" in opname or (opname.endswith("NAME") and is_module_code(self.run.code)):
             return self.module()
         names = self.run.names
         while names.value and name in names.value.co_freevars and names.owner and names.owner.owner:

@@ -1,0 +1,87 @@
+"""What a `Machine` remembers about its making. None of this affects its states or its steps.
+
+These are base classes, and not members, so that a shallow copy of a machine can change them without the original.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import itertools
+from collections import ChainMap
+from collections.abc import Callable, Collection, Iterator, Mapping
+from dataclasses import dataclass, field
+from types import CodeType, FunctionType
+from typing import TYPE_CHECKING
+
+from model.language.machine.out_of_date import OutOfDate, cause_of_error, out_of_date
+from model.language.machine.provenance import Provenance
+from model.language.machine.traps import check_code
+from model.language.machine.versions import Release
+from model.language.python.errors import SpecError
+from model.language.slips import Audit
+from model.language.terms.environments import spec_frames
+
+if TYPE_CHECKING:
+    from model.language.machine.machine import Machine
+    from model.language.storage.lineage import Bundled, WordedEdit
+
+
+@dataclass(eq=False, repr=False)
+class SourceRecord:
+    """The code and the notebook cells that have declared the machine."""
+
+    _audit: Audit = field(default_factory=Audit, init=False)
+    _provenance: Provenance = field(default=Provenance(), init=False)
+    _callers: list[tuple[CodeType, Mapping[str, object], range]] = field(default_factory=list, init=False)
+    """The code that has computed the arguments of the spec's function in its file: names, and instructions so far."""
+
+    def _note_callers(self) -> None:
+        for callee, caller in itertools.pairwise(spec_frames()):
+            if caller.f_globals is not callee.f_globals:
+                break
+            values = ChainMap(dict(caller.f_locals), caller.f_globals)
+            self._callers.append((caller.f_code, values, range(caller.f_lasti)))
+
+    def _check_code(self, function: FunctionType, variables: Collection[str] = (), *, is_helper: bool = False) -> None:
+        scopes = [code for code, _ in self._audit.scopes.values()]
+        self._audit.note_functions(check_code(function, variables, scopes, is_helper=is_helper))
+
+    def _out_of_date(self) -> OutOfDate | None:
+        return out_of_date(self._provenance, self._audit.scopes.values())
+
+    def _record(
+        self, description: str, part: str | None, *, is_replaceable: bool = False, replaces: bool = False
+    ) -> None:
+        self._provenance = self._provenance.with_contribution(
+            description, part, is_replaceable=is_replaceable, replaces=replaces
+        )
+
+    def _record_declaration(self, kind: str, name: str, *, replaces: bool = False) -> None:
+        self._record(f"the {kind} {name}", f"{kind} {name}", replaces=replaces)
+
+    @contextlib.contextmanager
+    def _advising(self, name: str | None = None) -> Iterator[None]:
+        """Say which cell to run if an error, such as a duplicate name, may come from an earlier run of a cell."""
+        try:
+            yield
+        except SpecError as error:
+            if (cause := cause_of_error(self._provenance, name)) is not None:
+                error.add_advice(cause)
+            raise
+
+
+@dataclass(eq=False, repr=False)
+class ReleaseRecord:
+    """The bundled spec behind the machine, for the stored files and the variations of earlier releases."""
+
+    rebuild: Callable[[Release | None], Machine | None] | None = field(default=None, init=False)
+    """Calls the spec's function again, on the bundled specs of a release or on today's. None if the call fails."""
+    bundled: Bundled | None = field(default=None, init=False)
+    """The bundled spec behind this machine, before the user's changes."""
+    _added: frozenset[str] = field(default=frozenset(), init=False)
+    """Bundled properties that a release lacked. A variation may leave them without a case, and is then told so."""
+    _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
+    origin: functools.partial[Machine] | None = field(default=None, init=False)
+    """The call of a bundled spec that built this machine, or the one that it is a variation of."""
+    _former_states: list[object] = field(default_factory=list, init=False)
