@@ -12,6 +12,8 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any, Final, NamedTuple, ParamSpec, TypeVar
 
+from gangproof._interrupts import interruptible
+
 P = ParamSpec("P")
 R = TypeVar("R")
 
@@ -56,12 +58,15 @@ def shows_progress(describe: Callable[..., Status] | None = None) -> Callable[[C
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
         @functools.wraps(function)
         def call(*arguments: P.args, **keywords: P.kwargs) -> R:
-            if not _is_in_kernel() or _IS_SHOWING.get() or keywords.get("progress") is not None:
+            if not _is_in_kernel() or _IS_SHOWING.get():
                 return function(*arguments, **keywords)
+            if keywords.get("progress") is not None:
+                with interruptible(function.__name__):
+                    return function(*arguments, **keywords)
             bar = _Bar(function.__name__)
             if describe is not None:
                 keywords["progress"] = lambda *progress: bar.update(describe(*progress))
-            with bar.shown():
+            with bar.shown(), interruptible(function.__name__):
                 return function(*arguments, **keywords)
 
         return call

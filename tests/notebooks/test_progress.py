@@ -69,3 +69,26 @@ def test_a_script_stays_silent(monkeypatch, capfd):
     monkeypatch.setattr("gangproof._progress._QUIET_SECONDS", 0)
     gangproof.check("gang")
     assert capfd.readouterr() == ("", "")
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("then", ["pass", "while True: pass"])
+def test_an_interrupt_in_a_callback_of_the_garbage_collector_stops_the_call(running, then):
+    code = f"""
+import gc, signal
+
+def interrupt_once(phase, info):
+    gc.callbacks.remove(interrupt_once)
+    signal.raise_signal(signal.SIGINT)
+
+@bar.shows_progress()
+def search():
+    gc.callbacks.append(interrupt_once)
+    gc.collect(0)
+    {then}
+
+search()
+"""
+    reply, _ = displayed(running[1], code)
+    assert reply["ename"] == "KeyboardInterrupt"
+    assert len(reply["traceback"]) == 1
