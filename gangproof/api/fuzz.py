@@ -28,6 +28,7 @@ from reference.framework.findings import Check
 from reference.manifests.native.write import to_native
 from reference.simulation import Workload
 from reference.strategies.boundaries import GENERATED_FEATURES
+from reference.strategies.boundaries.shape import BEYOND_RESOURCES
 from solver_placement.fuzzing.gap import Gap, measure
 from solver_placement.fuzzing.packing import Packing, PackingSearch
 from solver_placement.fuzzing.search import Search, smallest_failure
@@ -70,6 +71,8 @@ class Fuzzed(Viewed):
     """The clusters and histories with a needless eviction, or with a violation that the policy accepts."""
     packing: Packing | None = None
     """The losses that better packing would avoid, in the sample of ``gap``."""
+    resources_only: bool = False
+    """Whether the clusters had no rule but the resources of their nodes."""
 
     def __bool__(self) -> bool:
         """True only for a pass, so that ``assert fuzz(policy)`` is a test."""
@@ -78,6 +81,8 @@ class Fuzzed(Viewed):
     def __repr__(self) -> str:
         text: str = pkgutil.resolve_name("gangproof.render.fuzz:fuzz_text")(self, {})
         return text
+
+    __str__ = __repr__
 
     @property
     def outcome(self) -> str:
@@ -122,14 +127,17 @@ def fuzz(
     output: StrPath | None = None,
     progress: Callable[[int], None] | None = None,
     properties: Sequence[str | Callable[..., object]] = (),
+    resources_only: bool = False,
 ) -> Fuzzed:
     """Run a policy on generated clusters and histories, check each decision, and compare a sample with the optimum.
 
     The default is 3,000 random ``clusters``, with histories in proportion; ``exhaustive`` runs all small clusters.
     ``output`` receives the smallest failing cluster, or else the witness of the worst gap. The trace of a failing
     history is saved beside it. ``properties`` are functions or ``FILE.py:NAME``, which take a ``History``, or a cluster
-    and a placement.
+    and a placement. With ``resources_only``, the resources of the nodes are the only rule.
     """
+    if exhaustive and resources_only:
+        raise UsageError("`resources_only` cannot be combined with `exhaustive`")
     if exhaustive and clusters is not None:
         raise UsageError("`clusters` cannot be combined with `exhaustive`")
     if policy == RAY:
@@ -146,11 +154,13 @@ def fuzz(
         return time.monotonic() >= deadline
 
     search = Search(subject, seed, is_late, progress)
-    features = frozenset() if exhaustive else subject.features
+    features = frozenset() if exhaustive or resources_only else subject.features
     if exhaustive:
         search.all_small_clusters()
     else:
-        search.random_clusters(clusters or DEFAULT_CLUSTERS, features)
+        search.random_clusters(
+            clusters or DEFAULT_CLUSTERS, features, BEYOND_RESOURCES if resources_only else frozenset()
+        )
     failure, is_minimal = smallest_failure(subject, search.failure, is_late) if search.failure else (None, False)
     gap = packing = None
     if not (failure or search.is_cut_short):
@@ -174,6 +184,7 @@ def fuzz(
         evicting_calls=search.evicting_calls,
         counted={each: search.counted[each] for each in Check if search.counted[each]},
         packing=packing,
+        resources_only=resources_only,
     )
     return result if output is None or result.cluster is None else saved(result, Path(output))
 

@@ -18,7 +18,7 @@ from gangproof.commands.terminal import Bar, print_answer, warn
 from gangproof.errors import FileError, UsageError
 
 _STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
-_OF_POLICY = ("policy", "clusters", "exhaustive", "properties")
+_OF_POLICY = ("policy", "clusters", "exhaustive", "resources_only", "properties")
 _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 
 
@@ -31,6 +31,7 @@ _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 )
 @click.option("--seed", type=int, default=0, show_default=True, metavar="N", help="Seed of the clusters or inputs.")
 @click.option("--exhaustive", "--all", is_flag=True, help="Run all small clusters instead of random ones.")
+@click.option("--resources-only", is_flag=True, help="Generate no quotas, selectors, taints or other rules.")
 @click.option(
     "--property",
     "properties",

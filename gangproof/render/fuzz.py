@@ -17,6 +17,7 @@ from reference.errors import series
 from reference.framework.findings import Check
 from reference.framework.registry import is_external
 from reference.strategies.small import DESCRIPTION
+from reference.validate import Rule
 from solver_placement.fuzzing.gap import Gap
 from solver_placement.fuzzing.packing import Packing, PackingWitness
 from solver_placement.fuzzing.trial import Trial
@@ -31,6 +32,7 @@ _EVENTS = {
     "add_node": "joins",
     "remove_node": "is lost",
 }
+_BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLICATIONS, Rule.NODE_CONSTRAINT)}
 
 
 def headline(result: Fuzzed) -> str:
@@ -46,7 +48,10 @@ def headline(result: Fuzzed) -> str:
         return f"VACUOUS: {result.policy} placed no pod in any of {clusters}{seed}, so no rule was tested."
     if result.exhaustive:
         return f"PASSED: {result.policy} keeps the rules in all {clusters} with {DESCRIPTION}."
-    return f"PASSED: {result.policy} keeps the rules in {counted(result.clusters, 'random cluster')}{histories}{seed}."
+    inputs = f"{counted(result.clusters, 'random cluster')}{histories}{seed}"
+    if result.resources_only:
+        return f"PASSED with resources alone: {result.policy} starts whole gangs on nodes with room in {inputs}."
+    return f"PASSED: {result.policy} keeps the rules in {inputs}."
 
 
 def gap_sentence(gap: Gap) -> str:
@@ -100,7 +105,12 @@ def notes(result: Fuzzed) -> Iterator[str]:
         else:
             yield f"{inputs} it had a violation that it accepts: {check.value}."
     names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
-    if names and not result.exhaustive:
+    if result.resources_only:
+        yield (
+            "Left out by --resources-only: quotas and other limits of queues, selectors, affinities, taints, cordons, "
+            "limits on pods per node, priorities, partly placed gangs, and all optional features."
+        )
+    elif names and not result.exhaustive:
         yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."
 
 
@@ -115,6 +125,8 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequenc
         parts += [title, *(cut(head, rows) for head, rows in failure_tables(failure))]
         if failure.placement:
             parts.append(_placements({"the policy": failure.placement}))
+        if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
+            parts.append("To test the packing without such rules, add --resources-only.")
         if result.file and (result.trace_file or not result.trace):
             files = " and ".join(filter(None, (result.file, result.trace_file)))
             parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")

@@ -31,16 +31,16 @@ def histories(features: frozenset[Feature] = frozenset()) -> st.SearchStrategy[t
     return shapes(features).map(build_history)
 
 
-def build_history(drawn: Shape, without: Collection[Feature] = ()) -> tuple[Cluster, Workload]:
+def build_history(drawn: Shape, without: Collection[Feature | Aspect] = ()) -> tuple[Cluster, Workload]:
     """Return a cluster and a trace with the kinds of rules of a shape, and more often with scarcity and priorities."""
-    kinds = drawn.kinds.difference(_SNAPSHOT_ONLY, without) | {kind for kind in _FREQUENT if drawn.chance(0.5)}
-    shape = Shape(drawn.seed, kinds)
+    kinds = drawn.kinds | {kind for kind in _FREQUENT if drawn.chance(0.5)}
+    shape = Shape(drawn.seed, kinds.difference(_SNAPSHOT_ONLY, without))
     shape.sizes = {name: min(size, _MAX_SIZE) for name, size in shape.sizes.items()}
     cluster = build_limits(shape)
     jobs = tuple(_jobs(shape, cluster))
     late = [node for node in cluster.nodes[1:] if shape.chance(0.15)]
     nodes = tuple(node for node in cluster.nodes if node not in late)
-    changes = tuple(_node_changes(shape, jobs, nodes, late))
+    changes = tuple(_node_changes(shape, jobs, nodes, late, may_cordon=Aspect.CORDONS not in without))
     victims = [shape.pick(jobs) for _ in range(shape.pick([0, 0, 1, 2]))]
     failures = tuple(
         PodFailure(job.arrival + shape.upto(10) * _SECOND, job.name, shape.pick(job.application.task_groups).name)
@@ -72,7 +72,7 @@ def _may_start(cluster: Cluster, gang: Application) -> bool:
 
 
 def _node_changes(
-    shape: Shape, jobs: Sequence[Job], present: Sequence[Node], late: Sequence[Node]
+    shape: Shape, jobs: Sequence[Job], present: Sequence[Node], late: Sequence[Node], *, may_cordon: bool
 ) -> Iterator[NodeChange]:
     def soon_after(time: int) -> int:
         return time + (_PAUSE if shape.chance(0.3) else shape.upto(15) * _SECOND)
@@ -84,6 +84,8 @@ def _node_changes(
         yield NodeChange(time, node.name)
         if shape.chance(0.75):
             successor = node if shape.chance(0.5) else _replacement(shape, node, [*present, *late])
+            if not may_cordon:
+                successor = replace(successor, schedulable=True)
             yield NodeChange(soon_after(time), successor.name, successor)
 
 

@@ -16,7 +16,7 @@ from reference.cluster.features import Feature
 from reference.framework.findings import Check
 from reference.simulation import Workload
 from reference.strategies.boundaries import build_limits, shapes
-from reference.strategies.boundaries.shape import Shape
+from reference.strategies.boundaries.shape import Aspect, Shape
 from reference.strategies.boundaries.victims import with_victims
 from reference.strategies.histories import build_history
 from reference.strategies.small import small_clusters
@@ -56,7 +56,9 @@ class Search:
     def __post_init__(self) -> None:
         self._comparable, self._random = 0, random.Random(self.seed)
 
-    def random_clusters(self, count: int, features: frozenset[Feature]) -> None:
+    def random_clusters(
+        self, count: int, features: frozenset[Feature], without: frozenset[Aspect] = frozenset()
+    ) -> None:
         """Try ``count`` clusters from Hypothesis, some again with running victims, and a history after every few."""
         not_simulated = features - self.subject.simulated_features
 
@@ -70,14 +72,14 @@ class Search:
             suppress_health_check=list(hypothesis.HealthCheck),
             verbosity=hypothesis.Verbosity.quiet,
         )
-        @hypothesis.given(shapes(features))
+        @hypothesis.given(shapes(features, without))
         def policy_keeps_the_rules(shape: Shape) -> None:
             try:
                 self._try_cluster(cluster := build_limits(shape))
                 if (full := with_victims(shape, cluster)) is not cluster:
                     self._record(self.subject.run(full))
                 if self.tried % self.subject.clusters_per_history == 0 or self.tried == count:
-                    self._try_history(*build_history(shape, not_simulated))
+                    self._try_history(*build_history(shape, not_simulated | without))
             except Exception as error:  # noqa: BLE001 - raised below, so that Hypothesis does not run it again
                 raise _Stop(error) from None
 

@@ -77,6 +77,7 @@ FUZZ = View(
     """A policy on generated clusters and histories. outcome is passed, violated, unknown, or vacuous if it placed no
     pod. untested are the rules of no cluster. accepted and needless_evictions count clusters and histories.""",
     "policy outcome seed exhaustive clusters declared_partial file seconds histories calls evicting_calls trace_file",
+    resources_only="resources_only",
     accepted=_accepted,
     needless_evictions=_needless_evictions,
     minimal="is_minimal",

@@ -41,10 +41,13 @@ def boundary_clusters(features: frozenset[Feature] = frozenset()) -> st.SearchSt
 
 
 @st.composite
-def shapes(draw: st.DrawFn, features: frozenset[Feature] = frozenset()) -> Shape:
-    """Draw the argument of ``build``."""
+def shapes(
+    draw: st.DrawFn, features: frozenset[Feature] = frozenset(), without: frozenset[Aspect] = frozenset()
+) -> Shape:
+    """Draw the argument of ``build``, which has none of the aspects in ``without``."""
     seed = sum(draw(_BIT) << bit for bit in range(_SEED_BITS))
-    kinds = (*Aspect, *(each for each in Feature if each in features & GENERATED_FEATURES))
+    aspects = [aspect for aspect in Aspect if aspect not in without]
+    kinds = (*aspects, *(each for each in Feature if each in features & GENERATED_FEATURES))
     return Shape(seed, frozenset(kind for kind in kinds if draw(_BIT) and (kind in _FREQUENT or draw(_BIT))))
 
 

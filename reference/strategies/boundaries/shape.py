@@ -50,6 +50,16 @@ class Aspect(enum.Enum):
     PRIORITIES = enum.auto()
 
 
+BEYOND_RESOURCES: Final = frozenset(Aspect) - {
+    Aspect.FULL_NODES,
+    Aspect.RUNNING,
+    Aspect.OCCUPIED,
+    Aspect.EXTENDED_RESOURCES,
+    Aspect.ODD_AMOUNTS,
+}
+"""What a policy gets wrong if it only compares the requests of pods with the free resources of nodes."""
+
+
 class Shape:
     """The kinds of rules, the sizes and the resources of one cluster, and the source of its other choices."""
 

@@ -4,6 +4,7 @@ import json
 import random
 import runpy
 import shlex
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
@@ -241,3 +242,41 @@ def test_a_policy_that_does_nothing_does_not_pass():
     result = gangproof.fuzz(lambda cluster: {}, clusters=10)
     assert not result
     assert gangproof.to_json(result)["outcome"] == "vacuous"
+
+
+def fit_by_resources(cluster):
+    free = cluster.free_by_node()
+    placement = Counter()
+    for gang in cluster.applications:
+        left = dict(free)
+        pods = Counter()
+        for group in gang.task_groups:
+            for _ in range(group.min_member):
+                if node := next((name for name in left if group.min_resource.fits_in(left[name])), None):
+                    left[node] -= group.min_resource
+                    pods[gang.name, group.name, node] += 1
+        if pods.total() == gang.members:
+            placement += pods
+            free = left
+    return placement
+
+
+@pytest.mark.slow
+def test_a_policy_that_knows_only_resources_gets_a_packing_result():
+    refused = gangproof.fuzz(fit_by_resources, clusters=300)
+    assert refused.outcome == "violated"
+    assert "--resources-only" in str(refused)
+    result = gangproof.fuzz(fit_by_resources, clusters=300, resources_only=True)
+    assert result.outcome == "passed"
+    assert result.packing.witness.loss.value > 0
+    assert gangproof.to_json(result)["resources_only"]
+
+
+def test_resources_alone_still_catch_a_policy_that_ignores_them():
+    def all_on_one_node(cluster):
+        groups = [(gang, group) for gang in cluster.applications for group in gang.task_groups]
+        return {
+            (gang.name, group.name, node.name): group.min_member for gang, group in groups for node in cluster.nodes[:1]
+        }
+
+    assert gangproof.fuzz(all_on_one_node, resources_only=True).failure.kind == "node capacity"
