@@ -2,11 +2,11 @@
 #   demo             Verify YuniKorn's design, test its reference scheduler, and compare it with the optimum
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about four minutes
+#   test             Run the quick tests, in four to five minutes
 #   test-changed     Also run the costlier tests of the folders that differ from BASE, which is HEAD by default
 #   test-release     Run every test, in about two hours; after an interruption, go on with the parts that have not passed
 #   test-costs       Measure the tests of SUITES again, or those in ONLY, and rewrite tests/costs.csv
-#   test-all         Run test, test-extended, test-verdicts, test-samples, test-newest, test-peers, test-page, test-upstream
+#   test-all         Run a part of test-release: test, and test-{extended,verdicts,samples,newest,peers,page,upstream}
 #   test-extended    Run the tests that are not quick, and take under 20 seconds each
 #   coverage         Run the tests of `test` and `test-extended`, and check their coverage
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
@@ -15,7 +15,7 @@
 #   test-slow        Run all tiers with full samples and new random examples, for many hours; PART=3/8 selects a part
 #   test-turn        Run the tests of under a second, and the costlier ones that CI selects for this commit or for TURN
 #   test-newest      Run the demo, a review, the language tests and a binding on the newest Python
-#   test-lowest      Run the README on the lowest versions that pyproject.toml allows
+#   test-lowest      Run the README on the lowest versions that pyproject.toml allows, and edited cells on IPython 7
 #   test-page        Test the review page and the page of --html (needs Chromium)
 #   test-upstream    Test the real Ray, YuniKorn and those in REAL against their specs (Go); UPSTREAM_SCALE=10 tests more
 #   test-snapshot    Test `snapshot`, `check --manifests`, volumes and devices on a local API server (needs micromamba)
@@ -178,6 +178,8 @@ test-lowest: $(RUNTIME)
 	$(VENV)/uv/bin/uv pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct \
 		--requirement pyproject.toml --editable . 'pytest>=8.2' 'pytest-timeout>=2.3' 'pytest-cov>=5'
 	$(LOWEST)/bin/python -m pytest -q --noconftest "tests/docs/test_pages.py::test_every_command_prints_what_the_page_shows[README.md]"
+	$(VENV)/uv/bin/uv pip install --quiet --python $(LOWEST)/bin/python ipython==7.34.0  # the version of Colab
+	$(LOWEST)/bin/python -m pytest -q --noconftest tests/notebooks/test_edited_cells.py tests/notebooks/test_edited_files.py
 
 test-verdicts: $(READY)
 	$(PYTEST) --suite verdicts

@@ -37,6 +37,12 @@ class Viewed:
         # A dataclass keeps a __repr__ that its class has already.
         if not has_full_repr and "__repr__" not in vars(cls):
             cls.__repr__ = short_repr  # type: ignore[method-assign]
+        if has_full_repr:
+            cls.__str__ = object.__str__  # type: ignore[method-assign]
+
+    def __str__(self) -> str:
+        text: str = pkgutil.resolve_name("gangproof.render.results:result_text")(self)
+        return text
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         bundle: dict[str, str] = pkgutil.resolve_name("gangproof.views:bundle")(self)

@@ -64,9 +64,6 @@ class Simulation(Viewed):
         """The violation to show first. One that the spec marks as known comes last."""
         return leading_violation(self.properties)
 
-    def __str__(self) -> str:
-        return self._repr_mimebundle_()["text/plain"]
-
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""
         return property_named(self.spec, self.properties, name)

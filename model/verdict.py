@@ -364,7 +364,9 @@ class Verdict(Displayed):
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]
         headline = f"{self.spec}: {self.outcome.name}, {self.coverage.distinct_states:,} states"
-        printer.text("\n".join([headline, *others, *changes_text(self.changes)]))
+        violation = self.leading_violation
+        run = [] if violation is None else ["", str(violation.trace)]
+        printer.text("\n".join([headline, *others, *run, *changes_text(self.changes), *self.warnings]))
 
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""

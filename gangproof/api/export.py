@@ -44,6 +44,11 @@ class Exported(Viewed):
     dot: str = field(default="", repr=False)
     """A diagram in Graphviz's language, which a notebook draws."""
 
+    def __str__(self) -> str:
+        if self.configuration is None:
+            return self.text
+        return f"{self.text}\n\\* {'-' * 20} {self.name}.cfg {'-' * 20}\n{self.configuration}"
+
 
 @takes_parameters
 @shows_progress(states)

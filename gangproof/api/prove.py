@@ -46,12 +46,11 @@ class Proved(Proof, Viewed):
     """With ``any_size``, the spec at all sizes, or its slice."""
     refinement: SliceReport | None = None
     """The check that the spec refines this slice, if it finished."""
+    changes: tuple[str, ...] = field(default=(), repr=False, compare=False)
+    """The changes in force, if the IDs of a notebook's cells cannot tell an edit."""
 
     def __bool__(self) -> bool:
         return is_true_with_warning(self.outcome)
-
-    def __str__(self) -> str:
-        return self._repr_mimebundle_()["text/plain"]
 
 
 @takes_parameters
@@ -126,7 +125,7 @@ def prove(
     proof = replace(proof, warnings=(*proof.warnings, *built.notes))
     left = None if time_limit is None else max(time_limit - proof.seconds, 0)
     written = None if certificate is None else write_certificate(built, proof, Path(certificate), left)
-    return Proved(**fields_of(proof), certified=len(written.claims) if written else 0)
+    return Proved(**fields_of(proof), certified=len(written.claims) if written else 0, changes=built.changes_in_force)
 
 
 def _any_size(
@@ -162,7 +161,7 @@ def _any_size(
     elif report is not None and not report.is_slice:
         proof = without_slice(proof)
     proof = with_commands(proof, instance, family)
-    return Proved(**fields_of(proof), family=family, refinement=report)
+    return Proved(**fields_of(proof), family=family, refinement=report, changes=family.machine.changes_in_force)
 
 
 def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:

@@ -54,7 +54,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     (no record could have been rejected).
     """
     from gangproof.api.specs import Instance
-    from gangproof.render.conformance import conformance_text
+    from gangproof.render.conformance import conformed_text
 
     *parameters, log = more
     instance = Instance.parse(spec, parameters)
@@ -68,6 +68,6 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     if as_json:
         print_answer(result)
     else:
-        click.echo(conformance_text(result.machine, result, show_run=show_run))
+        click.echo(conformed_text(result, show_run=show_run))
     reports.write(lambda: of_conformance(" ".join(instance.words), log, result.machine, result))
     return _STATUS[result.ending.value] or int(bool(result.broken))

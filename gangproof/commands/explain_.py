@@ -36,12 +36,12 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
     Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
     """
     from gangproof.api.specs import Instance
-    from gangproof.render.explain import explanation_text
+    from gangproof.render.explain import explained_text
 
     with Bar() as bar:
         result = gangproof.explain(Instance.parse(spec, parameters), **options, progress=bar.update)
     if as_json:
         print_answer(result)
     else:
-        click.echo(explanation_text(result.condition, result.reached, result.enabling, result.place))
+        click.echo(explained_text(result))
     return 0 if result.reached is None else result.reached.outcome.exit_status

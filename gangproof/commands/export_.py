@@ -56,10 +56,8 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
     warn(instance.machine.warnings)
     if result.files:
         click.echo(f"Wrote {' and '.join(map(str, result.files))}.")
-    elif result.configuration is None:
-        click.echo(result.text, nl=False)
     else:
-        click.echo(f"{result.text}\n\\* {'-' * 20} {result.name}.cfg {'-' * 20}\n{result.configuration}", nl=False)
+        click.echo(str(result), nl=False)
     for note in result.notes:
         click.echo(note, err=True)
     return 0

@@ -24,15 +24,13 @@ def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: 
 
     Exit status: 0 no findings, 1 findings, 2 bad input.
     """
-    from gangproof.render.findings import findings_text
-    from gangproof.render.owners import showing_owners
+    from gangproof.render.findings import lint_text
 
     result = gangproof.lint(*paths, system=system)
     warn(result.warnings)
     if as_json:
         print_answer(result)
     else:
-        with showing_owners(result.display_names):
-            click.echo(findings_text(result.findings))
+        click.echo(lint_text(result))
     reports.write(lambda: of_lint(paths, result))
     return 1 if result.findings else 0

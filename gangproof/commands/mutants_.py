@@ -52,7 +52,7 @@ def command(
 
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
-    from gangproof.render.mutants import listed_text, trial_text, trials_text
+    from gangproof.render.mutants import listed_text, mutants_text
     from specs._support.trials import Fate
 
     if generated:
@@ -73,10 +73,8 @@ def command(
         result = gangproof.mutants(spec, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"))
     if as_json:
         print_answer(result)
-    elif result.selected:
-        click.echo("\n\n".join(trial_text(result.mutants[each.spec, each.name], each) for each in result.trials))
     else:
-        click.echo(trials_text(result.trials))
+        click.echo(mutants_text(result))
     reports.write(lambda: of_mutants(spec or "", result.mutants, result.trials))
     fates = {each.fate for each in result.trials}
     return 1 if Fate.SURVIVES in fates else 3 if Fate.UNKNOWN in fates else 0

@@ -60,22 +60,16 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits, or in
     doubt.
     """
-    from gangproof.render.launches import placed_text
-    from gangproof.render.owners import showing_owners
-    from gangproof.render.placement import refusals_text, release_text, snapshot_text
-    from gangproof.render.solution import solution_text
+    from gangproof.render.placement import refusals_text
+    from gangproof.render.solution import place_text
     from solver_placement import Status
 
     result = _place(paths, options)
     warn(result.warnings, result.cluster.caveats)
     if as_json:
         print_answer(result)
-    elif result.launches is not None:
-        click.echo(placed_text(result, result.launches))
     else:
-        with showing_owners(result.display_names):
-            rest = snapshot_text(result.snapshot, result.placement, result.cluster.caveats)
-        click.echo(solution_text(result) + rest + release_text(result.release))
+        click.echo(place_text(result))
     if result.refusals:
         warn([refusals_text(result.refusals)])
         return 1

@@ -100,11 +100,6 @@ def command(
     Exit status: 0 reviewed, whatever the findings; 1 a regression with --fail-on-regression, or placement validation
     failed; 2 bad input; 3 a check or the optimum is undecided.
     """
-    from gangproof.render.owners import showing_owners
-    from gangproof.render.placement import release_text
-    from gangproof.review.summary import changes_text
-    from gangproof.review.terminal import review_text
-    from reference.cluster import Cluster
 
     fail_on_regression, fixes = options["require_pair"], options["fixes"]
     if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
@@ -117,13 +112,7 @@ def command(
     if as_json:
         print_answer(result)
     else:
-        with showing_owners(review.subject.display_names):
-            parts = [changes_text(changed, verbose=verbose)] if changed else []
-            if not changed or verbose or fixes:
-                parts.append(review_text(review, verbose=verbose))
-            elif changed.regressions and isinstance(review.subject.question, Cluster):
-                parts.append("To search for fixes, add --fixes DIR.")
-            click.echo("\n\n".join(parts) + release_text(review.subject.release))
+        click.echo(result.text(verbose=verbose, with_fixes=bool(fixes)))
         hint = " No fix is proposed." if fixes else ""
         if fixes and review.fixes and any(each.offered for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."

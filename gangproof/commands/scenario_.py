@@ -22,12 +22,12 @@ def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
 
     Exit status: 0 all pass, 1 a scenario fails, 2 bad input.
     """
-    from gangproof.render.scenarios import scenarios_text
+    from gangproof.render.scenarios import report_text
 
     result = gangproof.scenario(*files)
     if as_json:
         print_answer(result)
     else:
-        click.echo(scenarios_text(result.outcomes))
+        click.echo(report_text(result))
     reports.write(lambda: of_scenarios(files, result.outcomes))
     return 0 if result.passed else 1

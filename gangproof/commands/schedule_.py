@@ -53,10 +53,9 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     elif isinstance(result, Scheduled):
         click.echo(schedule_text(result, options["options"].get("edition")))
     else:
-        from gangproof.render.placement import release_text
-        from gangproof.render.ray import ray_text
+        from gangproof.render.ray import autoscaled_text
 
-        click.echo(ray_text(result) + release_text(result.release))
+        click.echo(autoscaled_text(result))
     if isinstance(result, Scheduled) and result.refusals:
         warn([refusals_text(result.refusals)])
         return 1

@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import textwrap
 
+from gangproof.api.conform import Conformed
 from gangproof.render.text import WIDTH, counted, paragraph
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
 
 _MAX_EXPECTED = 12
+
+
+def conformed_text(result: Conformed, *, show_run: bool = False) -> str:
+    """Return the text of ``conform``."""
+    return conformance_text(result.machine, result, show_run=show_run)
 
 
 def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:

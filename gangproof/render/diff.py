@@ -7,7 +7,7 @@ from gangproof.render.verdict import instance_text, trace_text, warnings_text
 from model.difference import Difference, Edited, Inclusion
 from model.explain.listing import wrapped
 from model.trace import Trace
-from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.verdict import Outcome, PropertyVerdict, Verdict, changes_text
 
 _MAX_LINES = 12
 """Of the lines that differ in one declaration. ``--json`` has all."""
@@ -39,6 +39,7 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     others = len(found.properties) - len(found.notable)
     parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
     parts += [line for each in found.edits for line in _edit(each)]
+    parts += changes_text(found.changes_in_force)
     parts += warnings_text(found.warnings)
     for inclusion in found.comparisons:
         parts += _scope(found.part_with(inclusion)) if inclusion.trace is not None else []

@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import textwrap
 
+from gangproof.api.explain import Explained
 from gangproof.render.text import WIDTH, paragraph
 from model.explain.guards import Enabling, Part
 from model.explain.reach import Reached
 from model.trace import show, summary
 from model.verdict import Outcome
+
+
+def explained_text(result: Explained) -> str:
+    """Return the text of ``explain``."""
+    return explanation_text(result.condition, result.reached, result.enabling, result.place)
 
 
 def explanation_text(condition: str | None, reached: Reached | None, enabling: Enabling | None, place: str) -> str:

@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from gangproof.linting import Finding
+from gangproof.linting import Finding, Linted
+from gangproof.render.owners import showing_owners
 from gangproof.render.text import paragraph
+
+
+def lint_text(result: Linted) -> str:
+    """Return the text of ``lint``."""
+    with showing_owners(result.display_names):
+        return findings_text(result.findings)
 
 
 def findings_text(findings: Sequence[Finding]) -> str:

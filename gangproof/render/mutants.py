@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from gangproof.api.mutants import MutantReport
 from gangproof.render.text import paragraph, table
 from gangproof.render.verdict import instance_text, trace_text
 from model.explain.evidence import with_evidence
@@ -12,6 +13,13 @@ from specs._support.parameters import shown
 from specs._support.trials import Fate, Trial
 from specs.mutant import Mutant
 from specs.registry import SHIPPED
+
+
+def mutants_text(result: MutantReport) -> str:
+    """Return the trial of each selected mutant, or a table of all."""
+    if result.selected:
+        return "\n\n".join(trial_text(result.mutants[trial.spec, trial.name], trial) for trial in result.trials)
+    return trials_text(result.trials)
 
 
 def trials_text(trials: Sequence[Trial]) -> str:

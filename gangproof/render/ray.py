@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from gangproof.api.schedule import Autoscaled
-from gangproof.render.placement import caveats_text, cut
+from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import paragraph
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.dynamics import request_name
@@ -17,6 +17,11 @@ _CHOICE: Final = (
     "Ray chooses among the types that fit by labels, by sparing GPUs, and by the kinds of resource that are requested. "
     "Then the least used resource decides: a type loses if it leaves one wholly unused."
 )
+
+
+def autoscaled_text(result: Autoscaled) -> str:
+    """Return the text of ``schedule`` for Ray."""
+    return ray_text(result) + release_text(result.release)
 
 
 def ray_text(result: Autoscaled) -> str:

@@ -4,8 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from gangproof.api.scenario import ScenarioReport
 from gangproof.render.text import WIDTH, counted, paragraph
 from reference.scenarios import Outcome
+
+
+def report_text(result: ScenarioReport) -> str:
+    """Return the text of ``scenario``."""
+    return scenarios_text(result.outcomes)
 
 
 def scenarios_text(outcomes: Sequence[Outcome]) -> str:

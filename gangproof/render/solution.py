@@ -2,11 +2,23 @@
 
 from __future__ import annotations
 
+from gangproof.api.place import Placed
 from gangproof.render.owners import showing_owners
-from gangproof.render.placement import placement_text
+from gangproof.render.placement import placement_text, release_text, snapshot_text
 from gangproof.render.text import paragraph, percent
 from reference.errors import plural
 from solver_placement import Solution
+
+
+def place_text(result: Placed) -> str:
+    """Return the text of ``place``: the nodes that Ray would launch, or the placement."""
+    if result.launches is not None:
+        from gangproof.render.launches import placed_text
+
+        return placed_text(result, result.launches)
+    with showing_owners(result.display_names):
+        rest = snapshot_text(result.snapshot, result.placement, result.cluster.caveats)
+    return solution_text(result) + rest + release_text(result.release)
 
 
 def solution_text(solution: Solution) -> str:

@@ -38,9 +38,7 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
         advice = f"To check only those, add --only {','.join(own)}"
         parts.append(paragraph(f"Your own properties hold. What is vacuous is inherited. {advice}", indent="  "))
     told = verdict[shown] if shown else verdict.leading_violation
-    if part := verdict.scope_of(told):
-        sizes = instance_text(f"In the scope {part.scope.name}:", part.verdict.changed_parameters)
-        parts += ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
+    parts += _scope_text(verdict, told)
     if told is not None:
         parts += ["", *trace_text(machine, told)]
     parts += also_violated(verdict.properties, told)
@@ -58,12 +56,22 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
 
 
 def summary_text(verdict: Verdict) -> str:
-    """Return the verdict, the properties that do not hold, and the warnings, without a trace."""
+    """Return the verdict, a counterexample, the properties that do not hold, and the warnings."""
     parts = _opening(verdict, verdict.changed_parameters)
+    if violation := verdict.leading_violation:
+        parts += [*_scope_text(verdict, violation), "", str(violation.trace)]
     others = [result for result in verdict.properties if result.outcome is not Outcome.HOLDS]
     if others and not verdict.what_to_run:
         parts += ["", properties_text(others)]
     return "\n".join([*parts, *_cautions(verdict), *changes_text(verdict.changes), *warnings_text(verdict.warnings)])
+
+
+def _scope_text(verdict: Verdict, result: PropertyVerdict | None) -> list[str]:
+    part = verdict.scope_of(result)
+    if part is None:
+        return []
+    sizes = instance_text(f"In the scope {part.scope.name}:", part.verdict.changed_parameters)
+    return ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
 
 
 def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:

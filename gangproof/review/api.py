@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 from gangproof._progress import shows_progress
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
@@ -15,10 +16,13 @@ from gangproof.api.place import objectives_of
 from gangproof.errors import FileError, UsageError
 from gangproof.files import check_file, make_directory, write_text
 from gangproof.fixes.report import write_fixes
+from gangproof.render.owners import showing_owners
+from gangproof.render.placement import release_text
 from gangproof.review import Budget, Changes, Review, render, with_fixes
 from gangproof.review.build import build
 from gangproof.review.difference import compare_reviews
 from gangproof.review.subject import Subject, read, read_one_or_two
+from reference.cluster import Cluster
 from reference.framework import PolicyLike
 from reference.manifests import System
 from reference.parsing.files import SUFFIXES
@@ -39,6 +43,26 @@ class Reviewed:
     def reviews(self) -> tuple[Review, ...]:
         """The review of each input."""
         return (self.changes.before, self.review) if self.changes else (self.review,)
+
+    def text(self, *, verbose: bool = False, with_fixes: bool = False) -> str:
+        """Return what ``gangproof review`` prints. For two inputs, that is the differences, unless more is wanted."""
+        from gangproof.review.summary import changes_text
+        from gangproof.review.terminal import review_text
+
+        subject = self.review.subject
+        with showing_owners(subject.display_names):
+            parts = [changes_text(self.changes, verbose=verbose)] if self.changes else []
+            if not self.changes or verbose or with_fixes:
+                parts.append(review_text(self.review, verbose=verbose))
+            elif self.changes.regressions and isinstance(subject.question, Cluster):
+                parts.append("To search for fixes, add --fixes DIR.")
+            return "\n\n".join(parts) + release_text(subject.release)
+
+    def __str__(self) -> str:
+        return self.text(with_fixes=bool(self.review.fixes))
+
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        printer.text(str(self))
 
     def _repr_html_(self) -> str:
         return (self.changes or self.review)._repr_html_()

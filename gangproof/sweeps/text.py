@@ -12,7 +12,7 @@ from gangproof.sweeps.points import Point
 from gangproof.sweeps.run import Sweep
 
 
-def sweep_text(found: Sweep, symmetry: bool) -> str:
+def sweep_text(found: Sweep, symmetry: bool = False) -> str:
     """Return a row for each point, the totals, and the command that checks the worst point."""
     axes = found.grid.axes
     rows = [[*(p.parameters[name] for name in axes), p.verdict.upper(), p.states_text, p.reason] for p in found.points]

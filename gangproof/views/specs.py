@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.render.text import counted
 from gangproof.views import figures
 from gangproof.views.blocks import Block, Details, Preformatted, Status, Table, figure, report
-from model.verdict import Outcome, PropertyVerdict
+from model.verdict import Outcome, PropertyVerdict, changes_text
 
 if TYPE_CHECKING:
     from gangproof.api.conform import Conformed
@@ -48,6 +48,8 @@ def proof(result: Proved) -> Iterator[Block]:
     if result.left_out:
         yield f"Left out (use check): {', '.join(result.left_out)}."
     yield from result.warnings
+    if result.changes:
+        yield Preformatted("\n".join(changes_text(result.changes)).strip())
     # The claim of a proof for any value says what stays fixed and what it assumes.
     is_claim_complete = bool(result.family and result.family.any_values) and result.outcome is Outcome.HOLDS
     if proved and not is_claim_complete:

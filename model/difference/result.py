@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import enum
 import itertools
+import pkgutil
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import Any
 
 from gangproof.errors import UnknownKeyError
 from model.language import Machine
@@ -316,6 +318,18 @@ class Difference(Displayed):
                 return each
         known = ", ".join(change.name for change in self.properties)
         raise UnknownKeyError(f"neither spec has a property {name!r}; they have {known}")
+
+    @property
+    def changes_in_force(self) -> tuple[str, ...]:
+        """The changes that notebook cells have made to either machine, if their IDs cannot tell an edit."""
+        return tuple(dict.fromkeys([*self.old.changes, *self.new.changes]))
+
+    def __str__(self) -> str:
+        text: str = pkgutil.resolve_name("gangproof.render.diff:difference_text")(self)
+        return text
+
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        printer.text(str(self))
 
     def __repr__(self) -> str:
         return "\n".join(

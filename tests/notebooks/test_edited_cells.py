@@ -10,7 +10,7 @@ import re
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
 from hypothesis import strategies as st
-from IPython.lib.pretty import pretty
+from IPython.core.formatters import DisplayFormatter
 
 from gangproof import Outcome, UserError
 from tests.helpers.notebooks.shell import IMPORTS, kernel
@@ -374,7 +374,7 @@ def test_without_cell_ids_the_view_lists_the_changes_in_force(front_end):
         assert [change.partition(":")[0] for change in result.changes] == ["In[13]", "In[14]"]
         for call in (CHECKS[0], "gangproof.diff(new)", "gangproof.diff(new, m)", "gangproof.prove(new)"):
             shown = notebook.run("check", call)
-            for text in (shown._repr_html_(), str(shown), pretty(shown)):
+            for text in (shown._repr_html_(), str(shown), DisplayFormatter().format(shown)[0]["text/plain"]):
                 assert all(part in text for part in ("Changes in force", *result.changes)), call
         function = "lambda: gangproof.vary(m).add_guard('take', has_turn)"
         assert notebook.run("check", f"gangproof.check({function})").changes == ()

@@ -14,7 +14,10 @@ from IPython.core.formatters import DisplayFormatter
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from gangproof._notebook import Viewed
+from gangproof.cli import run
 from gangproof.render.answers import WRITERS
+from gangproof.render.results import TEXTS
 from gangproof.views import VIEWS
 from gangproof.views.figures.timelines import history
 from model.trace import Step, Trace
@@ -71,6 +74,31 @@ def texts(figure):
     return {each.text for each in figure.iter() if each.tag.endswith("text")}
 
 
+def test_every_printed_result_and_its_text_exist():
+    for name, text in TEXTS.items():
+        assert pkgutil.resolve_name(name).__str__ is Viewed.__str__
+        assert callable(pkgutil.resolve_name(f"gangproof.{text}"))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("command", ["schedule", "place", "compare", "lint", "explain-pending"])
+def test_print_gives_the_text_of_the_command(command, capsys):
+    path = EXAMPLES / "greedy-loses"
+    run([command, str(path)])
+    expected = capsys.readouterr().out
+    print(getattr(gangproof, command.replace("-", "_"))(path))
+    seconds = re.compile(r"[\d.]+\s+s\b")
+    assert seconds.sub("", capsys.readouterr().out) == seconds.sub("", expected)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("answer", [gangproof.check, gangproof.prove, gangproof.diff])
+def test_the_plain_form_has_the_counterexample(answer):
+    result = answer(gangproof.vary("gang", apps=2, size=2, quota=2).remove("timeout"))
+    for text in (str(result), DisplayFormatter().format(result)[0]["text/plain"]):
+        assert text.count("allocate(") >= 2
+
+
 def test_every_result_type_has_a_view():
     assert [name for name in (*WRITERS, *VIEWS) if not hasattr(pkgutil.resolve_name(name), "_repr_html_")] == []
     assert all(callable(pkgutil.resolve_name(f"gangproof.views.{view}")) for view in VIEWS.values())
@@ -83,6 +111,7 @@ def test_a_cell_shows_no_raw_repr_and_no_time(name):
     result = RESULTS[name]()
     shown, _ = DisplayFormatter().format(result)
     assert 0 < len(shown["text/plain"]) < 8000
+    assert str(result).startswith(f"{type(result).__name__}(") == (name == "cluster")
     assert not shown["text/plain"].startswith(f"{type(result).__name__}(")
     assert not re.search(r"\d\.\d\d s\b", shown["text/plain"])
     assert shown["text/html"] == result._repr_html_()
