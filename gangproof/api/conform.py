@@ -16,7 +16,6 @@ from model.conform import Conformance, Limits, Log
 from model.errors import FileError
 from model.language import Machine
 from specs._support import logs
-from specs.registry import SHIPPED
 
 _READERS: Final = {**logs.FORMATS, "simulation": logs.Format("yunikorn", "gangproof.simulated_logs")}
 FORMATS: Final = ("auto", "jsonl", *_READERS)
@@ -61,8 +60,8 @@ def conform(
         except FileError as error:
             raise FileError(f"{log}: {error}") from None
 
-    if isinstance(spec, Instance) and isinstance(spec.spec, str) and spec.spec in SHIPPED:
-        followed, found = logs.validate(spec.spec, spec.assignments, file, format, follow, _READERS)
+    if isinstance(spec, Instance) and spec.bundled:
+        followed, found = logs.validate(spec.bundled, spec.assignments, file, format, follow, _READERS)
         built = followed or machine(spec.spec)
     else:
         followed = built = current_machine(spec, **parameters)

@@ -25,7 +25,6 @@ from model.export.promela import promela
 from model.export.tla import is_module_name, tla
 from model.language import Machine
 from model.query import read_queries
-from specs._support.loading import find_function
 
 FORMATS: Final = ("dot", "mermaid", "markdown", "tla", "promela")
 
@@ -94,8 +93,7 @@ def state_graph(machine: Spec, max_states: int = MAX_STATES) -> MultiDiGraph:
 def _title(spec: Spec, built: Machine) -> tuple[str, str]:
     if not isinstance(spec, Instance):
         return built.name, built.doc or built.name
-    function = find_function(spec.spec) if isinstance(spec.spec, str) else spec.spec
-    return " ".join(spec.words), built.doc or (function.__doc__ or built.name).strip().splitlines()[0]
+    return " ".join(spec.words), built.doc or (spec.written.__doc__ or built.name).strip().splitlines()[0]
 
 
 def _tla(built: Machine, output: Path | None) -> Exported:

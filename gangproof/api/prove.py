@@ -29,7 +29,7 @@ from model.prove.certificate.read import read_certificate
 from model.prove.needs import Limits
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, is_true_with_warning
-from specs._support.families import SpecFamily, load_family
+from specs._support.families import SpecFamily, family_of
 from specs._support.slices.check import SliceReport
 from specs.registry import SHIPPED
 
@@ -140,7 +140,7 @@ def _any_size(
     from model.prove.any_size import SAMPLES as SAMPLES_PER_SIZE
     from model.prove.any_size import prove_any_size
 
-    family = load_family(instance.spec, instance.assignments, any_values)
+    family = family_of(instance, any_values)
     check_properties(family.machine.with_auxiliary(), properties)
     deadline, report, unchecked = Deadline(time_limit, stop), None, None
     try:
@@ -160,7 +160,7 @@ def _any_size(
         proof = without_slice(proof, f"refinement was not checked: {unchecked}")
     elif report is not None and not report.is_slice:
         proof = without_slice(proof)
-    proof = with_commands(proof, instance, family)
+    proof = with_commands(proof, family.instance or instance, family)
     return Proved(**fields_of(proof), family=family, refinement=report, changes=family.machine.changes_in_force)
 
 

@@ -12,7 +12,6 @@ from gangproof.api.specs import Spec, instance_for, takes_parameters
 from gangproof.errors import UsageError
 from model.explore import Progress
 from model.language import Machine
-from specs._support.loading import load_sliced
 from specs._support.slices import Slice
 from specs._support.slices.check import SliceReport, compare
 
@@ -39,7 +38,8 @@ def check_slice(
     """Check that a bundled spec, given by name, refines its abstraction at these sizes."""
     if isinstance(spec, Machine):
         raise UsageError("a refinement check needs the name of a bundled spec, not a machine")
-    name, *assignments = instance_for(spec, "a refinement check").words
-    definition, full, small = load_sliced(name, assignments)
+    instance = instance_for(spec, "a refinement check")
+    definition, sliced = instance.sliced()
+    full, small = instance.machine, sliced.machine
     report = compare(definition, full, small, max_states=max_states, progress=progress)
     return Refinement(**fields_of(report), definition=definition, full=full, small=small)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 import functools
 import inspect
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeAlias, TypeVar
@@ -19,37 +19,13 @@ from model.language import Machine, Variation
 from model.language.terms.properties import BUILT_IN
 from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, editions
-from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec, spec_builder
+from specs._support.loading import Instance as Instance
+from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
 from specs._support.parameters import Parameter, parameters_of
 from specs.registry import SHIPPED, mutants
 
 P = ParamSpec("P")
 R = TypeVar("R")
-
-
-@dataclass(frozen=True)
-class Instance:
-    """A spec with values for its parameters. Unlike a machine, it can be built again: with mutations, or larger."""
-
-    spec: str | Callable[..., Machine]
-    assignments: tuple[str, ...]
-    """The parameters as ``NAME=VALUE``."""
-    build: Callable[[], Machine]
-
-    @classmethod
-    def parse(cls, spec: str, assignments: Sequence[str]) -> Instance:
-        """Read ``SPEC [NAME=VALUE]...`` from a command line."""
-        return cls(spec, tuple(assignments), spec_builder(spec, assignments))
-
-    @functools.cached_property
-    def machine(self) -> Machine:
-        """The machine, built once."""
-        return self.build()
-
-    @property
-    def words(self) -> list[str]:
-        """The spec and its parameters as on a command line."""
-        return [self.spec if isinstance(self.spec, str) else self.spec.__name__, *self.assignments]
 
 
 Spec: TypeAlias = str | Callable[..., Machine] | Machine | Instance
@@ -111,15 +87,14 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
         given: list[Any] = list(arguments)
         if given and not isinstance(spec := given[0], Machine | Instance):
             check_spec(spec)
-            # To learn what **sizes stands for takes a build, which only keywords need.
-            source = find_function(spec) if keywords or isinstance(spec, str) else spec
-            own = inspect.signature(source).parameters
+            instance = Instance.parse(spec)
+            own = tuple(inspect.signature(instance.function).parameters) if keywords else ()
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
             for name in values:
                 if name not in own and (close := difflib.get_close_matches(name, options, n=1, cutoff=0.8)):
                     raise SpecLoadError(f"there is no parameter {name!r}; did you mean the option {close[0]}?")
             texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
-            given[0] = Instance(spec, texts, functools.partial(build_spec, spec if spec in SHIPPED else source, values))
+            given[0] = instance.given(texts, values)
         check_limits(**keywords)
         untyped: Callable[..., R] = function
         return untyped(*given, **keywords)

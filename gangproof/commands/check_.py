@@ -93,14 +93,12 @@ def command(
     only_trace = form is not None and trace_file is None
     if as_json and only_trace:
         raise click.UsageError("--json already includes the trace; to use --trace-format, add --trace FILE")
+    instance = Instance.parse(spec, parameters)
     checkpoint, resume = options["checkpoint"], options["resume"]
     if trace_file is not None:
-        check_file(
-            trace_file, [*filter(None, (checkpoint, resume, options["html"])), Path(spec.rpartition(":")[0] or spec)]
-        )
+        check_file(trace_file, [*filter(None, (checkpoint, resume, options["html"], instance.file))])
         if options["manifests"]:
             check_empty_directory(options["manifests"], [trace_file])
-    instance = Instance.parse(spec, parameters)
     machine = instance.machine if resume is None else machine_to_resume(resume, instance.machine)[0]
     # Only another scope may declare the property. Building the scopes is slow, so look there last.
     is_undeclared = not {claim.name for claim in machine.properties}.issuperset(traced)

@@ -17,7 +17,7 @@ from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.plot import plot as draw
 from gangproof.sweeps.text import sweep_csv
 from model.language import Machine
-from specs._support.loading import find_function
+from specs._support.loading import Instance
 
 
 @with_checked_limits
@@ -59,15 +59,16 @@ def sweep(
         raise UsageError("`workers` counts local processes, and cannot be combined with `address`")
     if plot is not None and Path(plot).suffix.lower() != ".svg":
         raise UsageError(f"`plot` must end in .svg, not {plot}")
-    taken = [Path(spec.rpartition(":")[0] or spec)] if isinstance(spec, str) else []
+    instance = Instance.parse(spec)
+    taken = [instance.file] if instance.file else []
     for file in (Path(each) for each in (results, csv, plot) if each):
         check_file(file, taken)
         taken.append(file)
-    if only is not None and "only" in inspect.signature(find_function(spec)).parameters:
+    if only is not None and "only" in inspect.signature(instance.function).parameters:
         parameters["only"] = only  # the spec's own parameter, which is older than the option
         only = None
     found = run.sweep(
-        spec,
+        instance,
         [*(assignments_of(grid) if isinstance(grid, Mapping) else grid), *assignments_of(parameters)],
         backend=backend,
         workers=workers,

@@ -23,8 +23,8 @@ from model.explore.search.memory import default_budget
 from model.language import Machine
 from model.language.machine.versions import earlier_spec_warning
 from specs._support.legacy import LEGACY
-from specs._support.loading import SpecLoadError, find_function
-from specs._support.parameters import ParameterError, parameters_of
+from specs._support.loading import Instance, SpecLoadError
+from specs._support.parameters import parameters_of
 
 _MAX_NAMED: Final = 10
 
@@ -55,7 +55,7 @@ class Sweep(Viewed):
 
 
 def sweep(
-    spec: str | Callable[..., Machine],
+    spec: str | Callable[..., Machine] | Instance,
     assignments: Sequence[str],
     *,
     backend: str = "loky",
@@ -72,13 +72,11 @@ def sweep(
     machine is unchanged. Raises SpecLoadError, FileError or SweepError.
     """
     options = Options(**exploration)
-    function = find_function(spec)
-    name = spec if isinstance(spec, str) else spec.__name__
-    try:
+    instance = Instance.parse(spec)
+    function = instance.function
+    with instance.reading_parameters():
         grid = read_grid(parameters_of(function), assignments)
-    except ParameterError as error:
-        raise SpecLoadError(f"{name}: {error}") from None
-    source, wanted = source_of(spec), grid.points()
+    source, wanted = source_of(instance), grid.points()
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
         found = list(_reusable(journal.points if journal else [], source, wanted, options))
@@ -101,7 +99,7 @@ def sweep(
                     journal.add(point)
                 done[_key(point.parameters)] = point
                 progress(len(done), len(wanted))
-    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
+    return Sweep(instance.name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
 
 
 def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:

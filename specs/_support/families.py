@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from pathlib import Path
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from model.language import Location, Machine
+from model.language import Machine
 from specs._support.editions import of_edition
-from specs._support.loading import SpecLoadError, build_spec, find_function, load_sliced
-from specs._support.parameters import Parameter, ParameterError, check_known, parameters_of, parse_assignments
-from specs.registry import SLICED, SOURCE_DESIGNS
+from specs._support.loading import Instance, SpecLoadError, build_spec
+from specs._support.parameters import Parameter, ParameterError, check_known, parameters_of
+from specs.registry import SLICED
 
 if TYPE_CHECKING:
     from model.explore import Progress
@@ -26,7 +24,7 @@ class SpecFamily:
     """``machine`` is the requested instance, and ``build`` makes others or raises ValueError for invalid sizes.
 
     If ``slice_`` is set, the family is that slice of the spec, and ``full`` is the spec's own machine.
-    ``design`` is the ``FILE.py:FUNCTION`` that was loaded in place of a bundled name.
+    ``design`` is the spec that was loaded in place of a bundled name.
     """
 
     build: Callable[..., Machine]
@@ -36,6 +34,8 @@ class SpecFamily:
     full: Machine | None = None
     design: str | None = None
     any_values: tuple[str, ...] = ()
+    instance: Instance | None = None
+    """The spec and the parameters that give ``machine``."""
 
     def compare(
         self, progress: Callable[[Progress], None] | None = None, deadline: Deadline | None = None
@@ -54,31 +54,26 @@ class SpecFamily:
 def load_family(
     spec: str | Callable[..., Machine], assignments: Sequence[str] = (), any_values: Sequence[str] = ()
 ) -> SpecFamily:
-    """Load the family of ``spec``, or of its slice if it has one. Raise SpecLoadError or SpecError.
+    """Load the family of ``spec``. Raise SpecLoadError or SpecError."""
+    return family_of(Instance.parse(spec, assignments), any_values)
 
-    A slice is checked only at the given values. So with ``any_values``, a bundled name stands for its design.py.
-    """
-    if any_values and isinstance(spec, str) and spec in SOURCE_DESIGNS:
-        file = Location(str(Path(__file__).parents[1] / spec / "design.py"), 0).shown_file
-        return replace(load_family(f"{file}:design", assignments, any_values), design=f"{file}:design")
-    if isinstance(spec, str) and spec in SLICED:
-        slice_, full, small = load_sliced(spec, assignments)
-        given = slice_.parameters(parse_assignments(parameters_of(slice_.full), assignments))
-        return SpecFamily(_builder(slice_.small, {}), dict(slice_.scale(given)), small, slice_, full)
-    function = find_function(spec)
-    try:
-        known = parameters_of(function)
-        given = parse_assignments(known, assignments)
-        _check_numbers(known, any_values)
-    except ParameterError as error:
-        raise SpecLoadError(f"{spec if isinstance(spec, str) else spec.__name__}: {error}") from None
-    machine = build_spec(function, given)
-    defaults = {n: p.default for n, p in inspect.signature(function).parameters.items()}
-    parameters = of_edition(function, {**defaults, **given})
+
+def family_of(asked: Instance, any_values: Sequence[str] = ()) -> SpecFamily:
+    """Return the family of a spec, or of its slice. A slice is checked at the given values, so none can be open."""
+    if asked.bundled in SLICED and not any_values:
+        slice_, small = asked.sliced()
+        return SpecFamily(_builder(small, {}), small.values, small.machine, slice_, asked.machine, instance=small)
+    instance = asked.for_any_values(any_values) if any_values else asked
+    machine = instance.machine
+    with instance.reading_parameters():
+        _check_numbers(parameters_of(instance.function), any_values)
+    parameters = of_edition(instance.function, instance.values)
     if absent := [name for name in any_values if name not in parameters]:
         raise SpecLoadError(f"this edition of {machine.name} has no parameter {absent[0]}")
-    implicit = {name: value for name, value in parameters.items() if name not in given}
-    return SpecFamily(_builder(function, implicit), parameters, machine, any_values=tuple(any_values))
+    implicit = {name: value for name, value in parameters.items() if name not in instance.values}
+    build = _builder(instance, implicit)
+    design = None if instance is asked else instance.name
+    return SpecFamily(build, parameters, machine, design=design, any_values=tuple(any_values), instance=instance)
 
 
 def _check_numbers(known: Sequence[Parameter], names: Sequence[str]) -> None:
@@ -89,13 +84,13 @@ def _check_numbers(known: Sequence[Parameter], names: Sequence[str]) -> None:
             raise ParameterError(f"{name} is not a number, so it cannot be open; prove once for each of its values")
 
 
-def _builder(function: Callable[..., Machine], implicit: Mapping[str, Any]) -> Callable[..., Machine]:
+def _builder(instance: Instance, implicit: Mapping[str, Any]) -> Callable[..., Machine]:
     """The ``implicit`` values are not passed, because a function with ``**sizes`` may derive them from the others."""
 
     def build(**values: Any) -> Machine:
         given = {name: value for name, value in values.items() if name not in implicit or value is not implicit[name]}
         try:
-            return build_spec(function, given)
+            return build_spec(instance.function, given)
         except SpecLoadError as error:  # invalid sizes, or a spec error that appears only at other sizes
             raise ValueError(str(error)) from error
 

@@ -1,30 +1,38 @@
-"""Loads a spec from its command-line name: a shipped spec, its slice, or ``FILE.py:FUNCTION``.
+"""Turns what the user has typed into an `Instance`. No other module decides what the name of a spec means.
+
+    yunikorn            the bundled function, with its editions and variations
+    yunikorn:design     its design.py, with the variations that are asked for
+    yunikorn:slice      its abstraction
+    FILE.py[:FUNCTION]  the user's spec
 
 An exception in the user's file is reported with its file and line, not as an internal error.
 """
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import importlib.util
 import inspect
 import linecache
 import sys
 import traceback
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field, replace
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 from gangproof._streams import redirected
 from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
-from model.language import Machine, SpecError, Variation
+from model.language import Location, Machine, SpecError, Variation
 from model.language.python.errors import explained
 from model.language.python.marks import BUNDLED
 from model.language.terms.parameters import converted_arguments, note_call, takes_any_keyword
 from model.language.variations.variation import UNNAMED
-from specs._support.editions import EDITION, of_edition
+from specs._support.designs import varied_design, why_no_variation
+from specs._support.editions import EDITION, editions, of_edition
 from specs._support.forwarding import (
     advice_on_missing_size,
     forwarded_values,
@@ -34,92 +42,187 @@ from specs._support.forwarding import (
 from specs._support.legacy import LEGACY, has_legacy, rebuild, with_frozen_variations
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs._support.unread import warn_of_unread
-from specs.registry import SHIPPED, SLICED, slice_of, spec_function
+from specs.registry import SHIPPED, SLICED, SOURCE_DESIGNS, SpecFunction, slice_of, spec_function
 
 if TYPE_CHECKING:
     from specs._support.slices import Slice
-
-
-_SLICE: Final = ":slice"
-"""The suffix that selects the slice of a shipped spec."""
 
 
 class SpecLoadError(UserError):
     """An unknown spec, file or function, an error in the user's file, or a bad parameter."""
 
 
+@dataclass(frozen=True)
+class Instance:
+    """A spec with values for its parameters. Unlike a machine, it can be built again: with mutations, or larger."""
+
+    spec: str | SpecFunction
+    """As the user gave it."""
+    assignments: tuple[str, ...]
+    """The parameters as ``NAME=VALUE``."""
+    written: SpecFunction
+    _: KW_ONLY
+    keywords: Mapping[str, Any] | None = field(default=None, compare=False)
+    """The parameters as Python values, if they were given so."""
+    file: Path | None = None
+    selector: str = ""
+    """The FUNCTION of ``FILE.py:FUNCTION``."""
+    bundled: str | None = None
+    """The name, if ``spec`` is just that of a bundled spec."""
+
+    @classmethod
+    def parse(cls, spec: str | SpecFunction | Instance, assignments: Sequence[str] = ()) -> Instance:
+        """Read ``SPEC [NAME=VALUE]...``. A file is read once, here. Raise SpecLoadError or SpecError."""
+        if isinstance(spec, Instance):
+            return spec.given(assignments) if assignments else spec
+        instance = functools.partial(cls, spec, tuple(assignments))
+        if not isinstance(spec, str):
+            return instance(spec)
+        if spec in SHIPPED:
+            return instance(spec_function(spec), bundled=spec)
+        name, _, part = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
+        if name in SHIPPED and part == "slice":
+            return instance(_slice(name).small)
+        if name in SOURCE_DESIGNS and part == "design":
+            return instance(varied_design(name))
+        if name.endswith(".py"):
+            return instance(_function_in(name, part), file=Path(name), selector=part)
+        raise SpecLoadError(f"no spec is named {spec!r}: {advice_on_name(spec)}")
+
+    @property
+    def name(self) -> str:
+        """The spec as on a command line, or the name of its function."""
+        return self.spec if isinstance(self.spec, str) else self.spec.__name__
+
+    @property
+    def words(self) -> list[str]:
+        """The spec and its parameters as on a command line."""
+        return [self.name, *self.assignments]
+
+    @functools.cached_property
+    def function(self) -> SpecFunction:
+        """``written``, with a signature that lists what ``**sizes`` stands for. To learn that takes a build."""
+        if not takes_any_keyword(self.written):
+            return self.written
+        with remembering_calls() as calls:
+            if self.spec not in calls:
+                calls[self.spec] = _run(self.name, self.written, {}).sized_by
+            return with_forwarded_parameters(self.written, calls[self.spec], calls)
+
+    @functools.cached_property
+    def values(self) -> dict[str, Any]:
+        """The given parameters, with the types that the function declares."""
+        function = self.function
+        with self.reading_parameters():
+            known = parameters_of(function)
+            if self.keywords is None:
+                return parse_assignments(known, self.assignments)
+            for name in self.keywords:
+                check_known({parameter.name: parameter for parameter in known}, name)
+            return converted_arguments(function, self.keywords)
+
+    @contextlib.contextmanager
+    def reading_parameters(self) -> Iterator[None]:
+        """Report a bad parameter with the name of the spec."""
+        try:
+            yield
+        except (ParameterError, ValueError) as error:
+            raise SpecLoadError(f"{self.name}: {error}") from None
+
+    @functools.cached_property
+    def machine(self) -> Machine:
+        """The machine, built once."""
+        return self.build()
+
+    def build(self) -> Machine:
+        """Build a new machine."""
+        if self.assignments or self.keywords or not takes_any_keyword(self.written):
+            return _call(self.name, self.function, self.values)
+        with remembering_calls() as calls:  # the run that shows the parameters also gives the machine
+            machine = _run(self.name, self.written, {})
+            calls[self.spec] = machine.sized_by
+            return _finished(self.name, self.function, self.values, machine)
+
+    def given(self, assignments: Sequence[str] = (), keywords: Mapping[str, Any] | None = None) -> Instance:
+        """Return the same spec with other parameters."""
+        written = self.function if assignments or keywords else self.written
+        return replace(self, written=written, assignments=tuple(assignments), keywords=keywords)
+
+    def sliced(self) -> tuple[Slice, Instance]:
+        """Return the slice of a bundled spec, and its instance for these parameters."""
+        found = _slice(self.name)
+        _ = self.machine  # the spec's own objections come first
+        with self.reading_parameters():
+            scaled = found.scale(found.parameters(self.values))
+        return found, Instance(f"{self.name}:slice", (), found.small, keywords=scaled)
+
+    def for_any_values(self, open_names: Sequence[str]) -> Instance:
+        """Return what ``--any`` proves. For a bundled name that is its design.py, with the selected variations."""
+        if self.bundled not in SOURCE_DESIGNS:
+            return self
+        varied = Instance.parse(f"{self.name}:design")
+        accepted = inspect.signature(varied.function).parameters
+        lacking = {p.name: p for p in parameters_of(self.function) if p.name not in accepted}
+        kept = []
+        for word in (*self.assignments, *open_names):
+            name, _, value = word.partition("=")
+            if name not in lacking:
+                kept.append(word)
+            elif not value or lacking[name].parse(value) != lacking[name].default:
+                why = why_no_variation(self.name, name)
+                raise SpecLoadError(f"{self.name}: --any proves design.py and its variations, so not {word}: {why}")
+        file = Location(str(Path(__file__).parents[1] / self.name / "design.py"), 0).shown_file
+        design = Instance.parse(f"{file}:design")
+        is_plain = all(word.partition("=")[0] in inspect.signature(design.function).parameters for word in kept)
+        return (design if is_plain else varied).given([word for word in self.assignments if word in kept])
+
+
 def load_spec(spec: str, assignments: Sequence[str] = ()) -> Machine:
     """Build ``spec`` with ``name=value`` parameters. Raise SpecLoadError or SpecError."""
-    return spec_builder(spec, assignments)()
+    return Instance.parse(spec, assignments).build()
 
 
-def spec_builder(spec: str | Callable[..., Machine], assignments: Sequence[str] = ()) -> Callable[[], Machine]:
+def spec_builder(spec: str | SpecFunction, assignments: Sequence[str] = ()) -> Callable[[], Machine]:
     """Return a function that builds a new machine on each call. The spec's file is read once."""
-    function = find_function(spec)
-    spec = spec if isinstance(spec, str) else spec.__name__
-    try:
-        values = parse_assignments(parameters_of(function), assignments)
-    except ParameterError as error:
-        raise SpecLoadError(f"{spec}: {error}") from None
-    return functools.partial(_call, spec, function, values)
+    instance = Instance.parse(spec, assignments)
+    return functools.partial(_call, instance.name, instance.function, instance.values)
 
 
-def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
+def build_spec(spec: str | SpecFunction, values: Mapping[str, Any]) -> Machine:
     """Build ``spec`` from Python values. A string is parsed as on the command line."""
-    function = _named_function(spec) if isinstance(spec, str) else spec
-    name = spec if isinstance(spec, str) else function.__name__
-    machine = None
-    with remembering_calls() as calls:
-        if takes_any_keyword(function) and not values:  # the run that shows its parameters also gives the machine
-            machine = _run(name, function, {})
-            calls[spec] = machine.sized_by
-        function = _with_signature(spec, function)
-    try:
-        known = {p.name: p for p in parameters_of(function)}
-        for given in values:
-            check_known(known, given)
-        values = converted_arguments(function, values)
-    except (ParameterError, ValueError) as error:
-        raise SpecLoadError(f"{name}: {error}") from None
-    return _call(name, function, values) if machine is None else _finished(name, function, values, machine)
+    return Instance.parse(spec).given(keywords=values).build()
 
 
-def find_function(spec: str | Callable[..., Machine]) -> Callable[..., Machine]:
+def find_function(spec: str | SpecFunction) -> SpecFunction:
     """Return the function that ``spec`` names. Its signature lists the parameters that ``**sizes`` stands for."""
-    return _with_signature(spec, _named_function(spec) if isinstance(spec, str) else spec)
+    return Instance.parse(spec).function
 
 
-def _with_signature(spec: str | Callable[..., Machine], function: Callable[..., Machine]) -> Callable[..., Machine]:
-    if not takes_any_keyword(function):
-        return function
-    name = spec if isinstance(spec, str) else spec.__name__
-    with remembering_calls() as calls:
-        if spec not in calls:
-            calls[spec] = _run(name, function, {}).sized_by
-        return with_forwarded_parameters(function, calls[spec], calls)
+def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Machine, Machine]:
+    """Return the slice of the shipped ``spec``, the full machine and the slice's machine."""
+    full = Instance.parse(spec, assignments)
+    found, small = full.sliced()
+    return found, full.machine, small.machine
 
 
-def _named_function(spec: str) -> Callable[..., Machine]:
-    if spec in SHIPPED:
-        return spec_function(spec)
-    sliced = spec.removesuffix(_SLICE)
-    if spec != sliced and sliced in SHIPPED:
-        return _slice(sliced).small
-    path, colon, name = spec.rpartition(":")
-    if not colon and spec.endswith(".py"):
-        path, name = spec, ""
-    if not path.endswith(".py"):
-        raise SpecLoadError(f"no spec is named {spec!r}: expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION")
+def advice_on_name(spec: str) -> str:
+    """Say what to write for an unknown name. That of a policy, such as yunikorn-current, is a likely guess."""
+    spelled = spec.lower().replace("-", "_").replace(":", "_")
+    name, _, edition = spelled.rpartition("_")
+    if spelled in SHIPPED:
+        return f"write {spelled}"
+    if name in SOURCE_DESIGNS and edition in ("design", *editions(spec_function(name))):
+        return f"an edition is a parameter, as in gangproof check {name} edition={edition}"
+    return f"expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION"
+
+
+def _function_in(path: str, name: str) -> SpecFunction:
+    """Return the function ``name`` of a file, or its only spec."""
     module = _load_file(Path(path))
-    candidates = _functions(module) or {
-        name: _returning(each, name, module) for name, each in vars(module).items() if isinstance(each, Machine)
-    }
+    candidates = _candidates(module)
     if not name and len(candidates) == 1:
         return next(iter(candidates.values()))
     offered = ", ".join(f"{path}:{n}" for n in candidates) or "none: a spec function is annotated '-> Machine'"
-    own = [n for n, each in vars(module).items() if inspect.isfunction(each) and each.__module__ == module.__name__]
-    if not name and not candidates and own:
-        raise SpecLoadError(f"{path}: name the function, as in {path}:{own[-1]}; the file has {', '.join(own)}")
     if not name:
         raise SpecLoadError(f"{path}: say which function: {offered}")
     found = getattr(module, name, None)
@@ -142,33 +245,20 @@ def _returning(machine: Machine, name: str, module: ModuleType) -> Callable[...,
     return build
 
 
-def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Machine, Machine]:
-    """Return the slice of the shipped ``spec``, the full machine and the slice's machine."""
-    found = _slice(spec)
-    full = load_spec(spec, assignments)
-    given = parse_assignments(parameters_of(found.full), assignments)
-    try:
-        scaled = found.scale(found.parameters(given))
-    except ValueError as error:
-        raise SpecLoadError(f"{spec}: {error}") from None
-    return found, full, build_spec(spec + _SLICE, scaled)
-
-
 def _slice(spec: str) -> Slice:
     if spec not in SLICED:
         raise SpecLoadError(f"{spec} has no slice; these specs have one: {', '.join(SLICED)}")
     return slice_of(spec)
 
 
-def _functions(module: ModuleType) -> dict[str, Callable[..., Machine]]:
-    """Return the module's own functions that are annotated to return a Machine."""
-    found: dict[str, Callable[..., Machine]] = {}
-    for name, value in vars(module).items():
-        if inspect.isfunction(value) and value.__module__ == module.__name__:
-            annotation = value.__annotations__.get("return")
-            if annotation is Machine or annotation == "Machine":
-                found[name] = value
-    return found
+def _candidates(module: ModuleType) -> dict[str, SpecFunction]:
+    """Return the module's functions that are annotated '-> Machine', or else its machines, or else its functions."""
+    names = vars(module).items()
+    own: dict[str, SpecFunction] = {n: f for n, f in names if inspect.isfunction(f) and f.__module__ == module.__name__}
+    annotated = {n: f for n, f in own.items() if f.__annotations__.get("return") in (Machine, "Machine")}
+    machines = {n: _returning(value, n, module) for n, value in names if isinstance(value, Machine)}
+    found = annotated or machines or own
+    return {n: f for n, f in found.items() if not n.startswith("_")} or found
 
 
 def _load_file(path: Path) -> ModuleType:

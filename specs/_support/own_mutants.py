@@ -18,8 +18,6 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
 
     Raise SpecLoadError for an invalid list, and SpecError for an edit that matches nothing.
     """
-    if isinstance(spec, str) and spec in SHIPPED:
-        return mutants(spec)
     function = find_function(spec)
     if shipped := [
         name

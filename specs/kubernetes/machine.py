@@ -9,6 +9,7 @@ from functools import partial
 
 from model.language import Machine
 from specs._support.legacy import versioned
+from specs._support.parameters import check_each, check_size
 from specs.kubernetes.current import current
 from specs.kubernetes.design import design
 from specs.kubernetes.faults import failed_bindings, late_losses
@@ -55,23 +56,50 @@ def kubernetes(
         return _unequal_pods(checked, requests, scoring)
     if scoring is not Scoring.LEAST_ALLOCATED:
         raise ValueError("scoring requires requests: identical pods may take any node")
-    m = document = design(groups, pods, min_count, nodes, capacity, misfits, ranked)
-    if cycle is Cycle.POD_BY_POD:
-        m = pod_by_pod(m)
-    if memory:
-        m = with_memory(m, memory, checked.needs)
-    m = failed_bindings(m, failures)
-    if late:
-        m = late_losses(m)
-    if checked.has_permit:
-        # Without ``late``, released variations are free to use the name "waiting" themselves.
-        m = current(m, "waiting" if late else "waiting_at_permit")
-        if checked.permit:
-            m.expect("permit_times_out")
+    document = design(groups, pods, min_count, nodes, capacity, misfits, ranked)
+    m = _with_settings(document, cycle, memory, checked.needs)
+    m = _with_faults(m, failures, late, checked.has_permit)
+    if checked.permit:
+        m.expect("permit_times_out")
     released = with_former_names(m, checked)
     released.base = document
     released.picture(partial(picture, checked))
     return released
+
+
+def with_variations(
+    document: Machine,
+    groups: int,
+    edition: Edition = Edition.SEED,
+    cycle: Cycle = Cycle.POD_GROUP,
+    memory: int = 0,
+    needs: int | tuple[int, ...] = 1,
+    failures: int = 0,
+    late: bool = False,
+) -> Machine:
+    """Apply the variations that the parameters select. The defaults select none."""
+    check_size("failures", failures, least=0)
+    by_group: tuple[int, ...] = ()
+    if memory or needs != 1:
+        by_group = (needs,) * groups if isinstance(needs, int) else needs
+        check_each("needs", by_group, groups, "group", most=memory or 1)
+    m = _with_settings(document, cycle, memory, by_group)
+    has_permit = edition is Edition.CURRENT and cycle is Cycle.POD_GROUP
+    return _with_faults(m, failures, late, has_permit) if failures or late or has_permit else m
+
+
+def _with_settings(m: Machine, cycle: Cycle, memory: int, needs: tuple[int, ...]) -> Machine:
+    if cycle is Cycle.POD_BY_POD:
+        m = pod_by_pod(m)
+    return with_memory(m, memory, needs) if memory else m
+
+
+def _with_faults(m: Machine, failures: int, late: bool, has_permit: bool) -> Machine:
+    m = failed_bindings(m, failures)
+    if late:
+        m = late_losses(m)
+    # Without ``late``, released variations are free to use the name "waiting" themselves.
+    return current(m, "waiting" if late else "waiting_at_permit") if has_permit else m
 
 
 def _unequal_pods(checked: Scope, requests: int | tuple[int, ...], scoring: Scoring) -> Machine:

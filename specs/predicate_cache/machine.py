@@ -39,11 +39,16 @@ def predicate_cache(
     # Each replica type has one template, so the repair gives the keys that the design's annotation gives.
     keyed_by = Annotation.REPLICA_TYPE if repaired else annotation
     document = design(workload, constraint, keyed_by, first, jobs, workers, room, spare_nodes, spare_cpu_nodes)
-    m = document if cache else without_cache(document)
-    if cache and edition is Edition.CURRENT:
-        m = current(m)
+    m = with_variations(document, edition, cache)
     released = Variation(m)  # made here, so that its `state` has the names of this function too
     released.base = document
     released.picture(partial(picture, room))
     keep_former_names(released)
     return released
+
+
+def with_variations(document: Machine, edition: Edition = Edition.SEED, cache: bool = True) -> Machine:
+    """Apply the variations that the parameters select. The defaults select none."""
+    if not cache:
+        return without_cache(document)
+    return current(document) if edition is Edition.CURRENT else document

@@ -97,17 +97,47 @@ def ray(
         largest_request=request_resources,
         kuberay=kuberay,
     )
-    m = _with_faults(_autoscaler(document, scope), scope)
-    if repaired:
-        m = repairs.leaving_workers_do_not_count(m)
-        m = repairs.only_running_workers_are_drained(m)
-        m = repairs.installation_ignores_drains(m)
-    released = with_former_names(m, scope)
+    released = with_former_names(_varied(document, scope), scope)
     _adapt_scopes(released)
     released.base = document
     released.known_violations = frozenset()  # here they depend on the edition and the faults
     released.picture(partial(picture, scope))
     return released
+
+
+def with_variations(
+    document: Machine,
+    kuberay: bool,
+    edition: Edition = Edition.SEED,
+    timers: Timers = Timers.OFF,
+    retries: int = 1,
+    late_launches: int = 0,
+    vanish: bool = False,
+    crash: bool = False,
+    forget: bool = False,
+    drains: bool = False,
+    late_start: bool = False,
+    errors: bool = False,
+    reconfigure: bool = False,
+    split: bool = False,
+    autoscaler_crashes: int = 0,
+    repaired: bool = False,
+) -> Machine:
+    """Apply the variations that the parameters select. The defaults select none."""
+    switches = {name: value for name, value in locals().items() if name != "document"}
+    # With one worker group no variation reads a size from the scope, so the smallest stand in for the document's.
+    switches |= dict.fromkeys(("types", "instances", "max_workers", "jobs", "max_concurrent_launches"), 1)
+    switches |= dict.fromkeys(("min_workers", "upscaling_speed", "request_resources", "max_nodes"), 0)
+    return _varied(document, Scope(**switches))
+
+
+def _varied(document: Machine, scope: Scope) -> Machine:
+    m = _with_faults(_autoscaler(document, scope), scope)
+    if scope.repaired:
+        m = repairs.leaving_workers_do_not_count(m)
+        m = repairs.only_running_workers_are_drained(m)
+        m = repairs.installation_ignores_drains(m)
+    return m
 
 
 def _adapt_scopes(m: Machine) -> None:

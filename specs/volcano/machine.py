@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Machine, Variation
+from specs._support.editions import by_edition
 from specs._support.legacy import versioned
 from specs.volcano import current, examples, faults, reductions, repairs
 from specs.volcano.design import design
@@ -61,22 +62,13 @@ def volcano(
     check_events(events, layout, edition, memory_capacity, preempt)
 
     document = _design(checked, quota_changes)
-    m = document if quota_changes else reductions.fixed_weights(document)
-    if not preempt:
-        m = reductions.without_preemption(m)
+    m = _reduced(document, quota_changes, preempt)
     if checked.static:
         m = examples.one_session(m, checked.sizes)
     if edition is Edition.SEED and layout in examples.TABLES:
         m = examples.with_table(m, examples.TABLES[layout])
     m = _with_faults(m, events, checked.capacity)
-    if edition is Edition.SHIPPED:
-        m = shipped(m)
-    if edition is Edition.CURRENT:
-        m = current.without_namespaces(m)
-    if repaired:
-        m = repairs.broken_gangs_first(m)
-    elif edition is Edition.CURRENT:
-        m = _with_findings(m, events)
+    m = _in_edition(m, edition, events, repaired)
     released = Variation(m)  # made here, so that its `state` has the names of this function too
     released.base = document
     if checked.static:  # the layout fixes all sizes
@@ -86,6 +78,48 @@ def volcano(
     released.picture(partial(picture, checked))
     keep_former_names(released, checked, edition, repaired, events)
     return released
+
+
+def with_variations(
+    document: Machine,
+    capacity: int,
+    memory_capacity: int,
+    namespace_weight: int | tuple[int, ...],
+    edition: Edition = Edition.SEED,
+    quota_changes: int = by_edition(seed=1, shipped=1, current=0),
+    preempt: bool = by_edition(seed=True, shipped=True, current=False),
+    repaired: bool = False,
+    drains: int = 0,
+    scale_ups: int = 0,
+    bind_failures: int = 0,
+    slow_ends: int = 0,
+) -> Machine:
+    """Apply the variations that the parameters select. The defaults select none."""
+    events = Events(quota_changes, drains, scale_ups, bind_failures, slow_ends)
+    check_events(events, Layout.GRID, edition, memory_capacity, preempt)
+    if edition is Edition.CURRENT and namespace_weight != 1:
+        raise ValueError("namespace_weight must be 1 with edition=current, which has no such weights")
+    m = _reduced(document, quota_changes, preempt)
+    if repaired or edition is not Edition.SEED or events != Events(quota_changes):
+        m = _with_faults(m, events, capacity)
+    return _in_edition(m, edition, events, repaired)
+
+
+def _reduced(document: Machine, quota_changes: int, preempt: bool) -> Machine:
+    m = document if quota_changes else reductions.fixed_weights(document)
+    return m if preempt else reductions.without_preemption(m)
+
+
+def _in_edition(m: Machine, edition: Edition, events: Events, repaired: bool) -> Machine:
+    if edition is Edition.SHIPPED:
+        m = shipped(m)
+    if edition is Edition.CURRENT:
+        m = current.without_namespaces(m)
+    if repaired:
+        m = repairs.broken_gangs_first(m)
+    elif edition is Edition.CURRENT:
+        m = _with_findings(m, events)
+    return m
 
 
 def _design(checked: Scope, quota_changes: int) -> Machine:

@@ -96,8 +96,31 @@ def yunikorn_seed(
     """
     checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
     document = design(apps, size, nodes, capacity, quota, policy)
+    m = with_variations(document, quota, Edition.SEED, reject_fair, gate, queues, leaf_quota, timers, strict_order)
+    released = with_former_names(m, checked, is_strict=strict_order or gate is Gate.NONE)
+    released.base = document
+    released.picture(partial(picture, checked))
+    return released
+
+
+def with_variations(
+    document: Machine,
+    quota: int,
+    edition: Edition = Edition.SEED,
+    reject_fair: bool = True,
+    gate: Gate = Gate.FITS,
+    queues: Queues = Queues.ONE_LEAF,
+    leaf_quota: int = 0,
+    timers: Timers = Timers.SLOW,
+    strict_order: bool = False,
+) -> Machine:
+    """Apply the variations that the parameters select. The defaults select none."""
+    if edition is not Edition.SEED:
+        raise ValueError("edition=current is a machine of its own, no variation of design.py; prove it at fixed sizes")
+    if leaf_quota and not (queues is Queues.TWO_LEAVES and 0 < leaf_quota <= quota):
+        raise ValueError("leaf_quota requires queues=two_leaves, and must be from 0 to quota")
     m = document if reject_fair else variations.fair_accepts_gangs(document)
-    if checked.hierarchy:
+    if queues is Queues.TWO_LEAVES:
         m = variations.two_leaves(m, leaf_quota)
     if strict_order:
         m = variations.strict_order(m)
@@ -109,7 +132,4 @@ def yunikorn_seed(
         m = variations.without_timeout(m)
     if timers is Timers.FREE:
         m = variations.fast_timers(m)
-    released = with_former_names(m, checked, is_strict=strict_order or gate is Gate.NONE)
-    released.base = document
-    released.picture(partial(picture, checked))
-    return released
+    return m

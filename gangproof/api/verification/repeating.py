@@ -19,24 +19,21 @@ def with_commands(proof: Proof, instance: Instance, family: SpecFamily) -> Proof
         name = claimed.verdict.name
         if claimed.found_by is None or name in auxiliary:
             return claimed
-        return replace(claimed, command=_command(instance, family, claimed.found_by, name))
+        return replace(claimed, command=_command(instance, claimed.found_by, name))
 
     return replace(proof, claimed=tuple(map(with_command, proof.claimed)))
 
 
-def _command(instance: Instance, family: SpecFamily, search: Search, name: str) -> str:
+def _command(instance: Instance, search: Search, name: str) -> str:
     """A spec that was given as a function gets a call in Python."""
-    given = [assignment.partition("=")[0] for assignment in instance.assignments]
-    values = {key: value for key, value in family.parameters.items() if family.slice_ or key in given}
-    values |= search.parameters
+    values = {**instance.values, **search.parameters}
     verb, options = "check", {} if search.is_complete else {"max_states": search.states}
     if search.walks:
         verb, options = "simulate", {"walks": search.walks, "steps": search.steps}
     if not isinstance(instance.spec, str):
         keywords = [f"{key}={_python_text(value)}" for key, value in (values | options).items()]
-        return f"gangproof.{verb}({', '.join([instance.words[0], *keywords])})[{name!r}]"
-    spec = f"{instance.spec}:slice" if family.slice_ else family.design or instance.spec
-    words = ["gangproof", verb, spec, *(f"{key}={value_text(value)}" for key, value in values.items())]
+        return f"gangproof.{verb}({', '.join([instance.name, *keywords])})[{name!r}]"
+    words = ["gangproof", verb, instance.name, *(f"{key}={value_text(value)}" for key, value in values.items())]
     for option, number in options.items():
         words += [f"--{option.replace('_', '-')}", str(number)]
     return shlex.join([*words, "--property", name])

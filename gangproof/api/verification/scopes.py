@@ -15,7 +15,7 @@ from model.explore.search.limits import FIRST_VIOLATION, out_of_time
 from model.language import SpecError
 from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.verdict import Outcome, ScopeVerdict, Verdict
-from specs._support.loading import SpecLoadError, find_function, spec_builder
+from specs._support.loading import SpecLoadError
 
 _LATER_PARAMETERS: Final = frozenset({"spare_cpu_nodes"})
 """Bundled scopes have set these since 0.5.0. An older variation that lists its parameters cannot pass them on."""
@@ -27,20 +27,19 @@ def in_scopes(spec: Spec) -> list[tuple[Scope, Instance]]:
     if not instance.machine.scopes:
         example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
         raise UsageError(f"{' '.join(instance.words)} declares no scopes; a spec declares one with {example}")
-    function = find_function(instance.spec)
-    known = inspect.signature(function).parameters
+    known = inspect.signature(instance.function).parameters
     found = [(DEFAULT_SCOPE, instance)]
     for scope in instance.machine.scopes:
         if missing := [name for name in scope.parameters if name not in known]:
             if _LATER_PARAMETERS.issuperset(missing):
                 continue
             raise UsageError(
-                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.words[0]}; "
+                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.name}; "
                 "the function of a variation must take **sizes and pass them to its spec"
             )
         assignments = assignments_in(scope, instance.assignments)
         try:
-            scoped = Instance(instance.spec, assignments, spec_builder(function, assignments))
+            scoped = instance.given(assignments)
             _ = scoped.machine  # an invalid scope is reported before any search
         except (SpecError, SpecLoadError) as error:
             raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
@@ -59,7 +58,7 @@ def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]]) -> tuple[str
     """Return a warning for each declared scope that `in_scopes` has left out."""
     built = {scope.name for scope, _ in by_scope}
     return tuple(
-        f"the scope {scope.name} was not checked; to check it, let {instance.words[0]} take **sizes and pass them on"
+        f"the scope {scope.name} was not checked; to check it, let {instance.name} take **sizes and pass them on"
         for _, instance in by_scope[:1]
         for scope in instance.machine.scopes
         if scope.name not in built

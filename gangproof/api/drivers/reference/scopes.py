@@ -58,16 +58,16 @@ _RAY_RECORDS: Final = 6
 
 def scopes_of(spec: Spec, saved: Mapping[str, object]) -> tuple[Spec, list[Instance]]:
     """Return the spec to test first, and its further scopes. ``saved`` are the parameters of a run to replay."""
-    if not isinstance(spec, Instance) or not isinstance(spec.spec, str):
+    if not isinstance(spec, Instance) or spec.bundled is None:
         return spec, []
-    scopes = () if spec.assignments else SCOPES.get(spec.spec, ())
-    further = (Instance.parse(spec.spec, scope.split()) for scope in scopes)
+    scopes = () if spec.assignments else SCOPES.get(spec.bundled, ())
+    further = (spec.given(scope.split()) for scope in scopes)
     return _with_spare_records(spec, saved), [_with_spare_records(scope, {}) for scope in further]
 
 
 def _with_spare_records(spec: Instance, saved: Mapping[str, object]) -> Instance:
     """Give `ray` enough records for whole runs, unless the user or the ``saved`` parameters set their number."""
-    if spec.spec != "ray" or any(assignment.startswith("instances=") for assignment in spec.assignments):
+    if spec.bundled != "ray" or any(assignment.startswith("instances=") for assignment in spec.assignments):
         return spec
     instances = saved.get("instances", _RAY_RECORDS)
-    return Instance.parse("ray", [*spec.assignments, f"instances={instances}"])
+    return spec.given([*spec.assignments, f"instances={instances}"])
