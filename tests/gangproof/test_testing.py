@@ -9,6 +9,7 @@ import pytest
 from hypothesis import settings
 
 from gangproof.testing import CaughtBy, assert_caught, assert_holds, mutants_of, state_machine
+from model.language import after, all_
 from model.trace import Value
 from specs._support.walking import Divergence
 from specs.gang.machine import gang
@@ -114,3 +115,15 @@ def test_code_that_does_not(toy: str) -> None:
         run_beside(toy, Forgetful)
     with pytest.raises(ValueError, match="toy has no action 'begin': start, stop"):
         state_machine(toy, Slots, actions=["begin"])
+
+
+def test_selecting_a_property_selects_its_parts() -> None:
+    machine = gang(apps=1)
+    state = machine.variables[0]
+
+    @machine.step(part_of="no_partial_gang_runs")
+    def nothing_changes():
+        return all_(after(state[a]) == state[a] for a in state.sorts[0])
+
+    with pytest.raises(AssertionError, match="nothing_changes violated"):
+        assert_holds(machine, only=["no_partial_gang_runs"])
