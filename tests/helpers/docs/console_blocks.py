@@ -1,7 +1,8 @@
 """Shell sessions in Markdown: run, compare and update them.
 
 In a fenced ``console`` block a line that starts with ``$ `` is a command; the lines up to the next one are what it
-prints, standard output and errors together. A fenced ``python NAME.py`` block writes that file;
+prints, standard output and errors together. A fenced ``python NAME.py`` or ``yaml NAME`` block
+writes that file;
 ``python NAME.py FUNCTION`` replaces that function in it, and ``python NAME.py +`` appends to it. All
 blocks of a document run in order, in one shell and one empty directory with the repository's ``examples`` beside it.
 
@@ -69,7 +70,7 @@ def blocks(document: str) -> list[Command | File]:
             case ["python", name, "+"]:
                 texts[name] += "\n" + block["body"]
                 found.append(File(name, texts[name]))
-            case ["python", name, *function]:
+            case ["python" | "yaml", name, *function]:
                 texts[name] = replaced(texts[name], function[0], block["body"]) if function else block["body"]
                 found.append(File(name, texts[name]))
     return found
