@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 def assumptions(proved: Collection[str]) -> tuple[str, ...]:
-    """The built-in properties that a proof of ``proved`` takes for granted: a run ends at a faulty step."""
+    """The built-in properties about faulty steps that are not among ``proved``."""
     return tuple(name for name in NO_FAULT if name not in proved)
 
 
@@ -221,6 +221,11 @@ class Proof:
     warnings: tuple[str, ...] = field(default=(), kw_only=True)
     searches: tuple[Search, ...] = field(default=(), kw_only=True)
     """For any size, the searches for a counterexample that followed a failed induction."""
+    proved_built_in: tuple[str, ...] = field(default=(), kw_only=True)
+    """Those of `values_in_range` and `one_write_per_cell` that were proved, selected or not."""
+    unbounded: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
+    """For each variable, the ends of its range that are not proved: "lower", "upper" or both. No proof uses them, so
+    the proved properties hold even if the variable goes beyond."""
     subject: Family | None = field(default=None, kw_only=True, repr=False, compare=False)
     """For any size, the machine that the arguments are about."""
 
@@ -246,8 +251,8 @@ class Proof:
 
     @property
     def assumes(self) -> tuple[str, ...]:
-        """See `assumptions`; empty unless only some properties were asked about."""
-        return assumptions([each.name for each in self.properties])
+        """Those of `values_in_range` and `one_write_per_cell` that have no row and no proof. No HOLDS rests on them."""
+        return assumptions([*(each.name for each in self.properties), *self.proved_built_in])
 
     @property
     def first_violation(self) -> PropertyVerdict | None:

@@ -104,11 +104,11 @@ def ask_also(
         solver.pop()
 
 
-def is_refuted(solver: z3.Solver, deadline: Deadline) -> bool:
+def is_refuted(solver: z3.Solver, deadline: Deadline, assumptions: Sequence[Formula] = ()) -> bool:
     """Whether the solver's assertions are unsatisfiable; False if z3 gives up. Raises OutOfTime at ``deadline`` or on
     Ctrl-C."""
     try:
-        return ask(solver, deadline) is None
+        return ask(solver, deadline, assumptions) is None
     except OutOfTime:
         deadline.check()
         return False

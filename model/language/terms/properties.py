@@ -17,6 +17,7 @@ BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 """The properties of every machine: only terminal states lack a step, values stay in their domains, and no step writes a
 cell twice."""
 
+DEADLOCK_FREE, IN_RANGE, ONE_WRITE = BUILT_IN
 NO_FAULT = BUILT_IN[1:]
 """A step that violates one of these has no successor, so other properties do not cover what would follow."""
 

@@ -13,7 +13,7 @@ the spec accepts, for these reasons:
    path, and within the bounds that the answer states. A check inside `by_size` is not seen, so more is proved.
 4. A value for each element. It is claimed only if the function builds the same machine from a stand-in for any tuple,
    in every combination with the other parameters. Otherwise all elements share one value, and the answer says so.
-5. Ranges. A run ends at a step that leaves a range, so a known end of a range holds in every state. An unknown end is
+5. Ranges. A known end of a range is a candidate invariant, which a proof must prove to use it. An unknown end is
    not used, and then `values_in_range` is not claimed.
 
 As for sizes, the function is assumed to be deterministic, and not to probe for a value through its type, its identity

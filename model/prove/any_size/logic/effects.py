@@ -13,7 +13,7 @@ from model.language import Action, After, Const, Expr, Location, Machine, Op, Qu
 from model.language.terms.types import BOOL
 from model.language.terms.variables import OneOf, VariableBase
 from model.language.terms.walking import children
-from model.prove.any_size.logic.signature import Ends, Start
+from model.prove.any_size.logic.signature import Start
 from model.prove.any_size.logic.sums import Sums
 from model.prove.any_size.logic.terms import (
     FALSE,
@@ -26,7 +26,6 @@ from model.prove.any_size.logic.terms import (
     freshened,
     ite_of,
     no,
-    op_of,
     plus,
     rebuilt,
     replaced,
@@ -72,11 +71,24 @@ class Step:
     def _of(self, expr: Expr) -> Expr:
         if isinstance(expr, Read):
             return self.reads(expr)
+        if isinstance(expr, Quantified) and self._has_argument_among(expr.symbols):
+            return self.after(freshened(expr))
         if isinstance(expr, Quantified) and all(isinstance(s, Sort) for s in expr.symbols):
             return self.sums.normal(rebuilt(expr, (self.after(expr.body),)))
         below = children(expr)
         parts = [self.after(each) for each in below]
         return rebuilt(expr, parts) if below else expr
+
+    def _has_argument_among(self, symbols: tuple[Symbol, ...]) -> bool:
+        """If so, a quantifier over ``symbols`` would capture the argument in the values that the step writes."""
+        return any(symbol.uid == argument.uid for symbol in symbols for argument in self.symbols)
+
+    def goal(self, symbols: tuple[Sort, ...], body: Expr) -> Goal:
+        """After the step, ``body`` holds for all ``symbols``."""
+        if not self._has_argument_among(symbols):
+            return Goal(symbols, self.after(body))
+        fresh = {symbol.uid: type(symbol)(symbol.name) for symbol in symbols}
+        return Goal(tuple(fresh.values()), self.after(replaced(body, fresh)))
 
     def across(self, expr: Expr) -> Expr:
         """A step property in normal form, with `After` eliminated."""
@@ -197,32 +209,6 @@ class Goal:
     at: Location | None = None
 
 
-def range_goals(step: Step, ends: Mapping[str, Ends] | None = None) -> list[Goal]:
-    """Every value that the step writes is in the domain of its variable, or between its ``ends`` if that is open."""
-    ends = ends or {}
-    goals = []
-    for update in () if step.action is None else step.action.updates:
-        variable, symbols = update.variable, tuple(b for b in update.binders if isinstance(b, Sort))
-        if isinstance(variable.domain, range):
-            value = step.after(Read(variable, update.indices))
-            fits = between(value, ends[variable.name]) if variable.name in ends else in_range(value, variable.domain)
-            condition = step.sums.normal(update.condition)
-            goals.append(Goal(symbols, either(no(condition), fits), update.at))
-    return goals
-
-
-def in_range(value: Expr, domain: range) -> Expr:
-    """``value`` lies in ``domain``."""
-    return between(value, (Const(domain.start), Const(domain.stop - 1)))
-
-
-def between(value: Expr, ends: Ends) -> Expr:
-    """``value`` lies between those of the ``ends`` that are known."""
-    return all_of(
-        op_of(sign, BOOL, value, end) for sign, end in zip((">=", "<="), ends, strict=True) if end is not None
-    )
-
-
 def write_goals(step: Step) -> list[Goal]:
     """No cell is set twice, or set and added to."""
     goals = []
@@ -247,7 +233,7 @@ def write_goals(step: Step) -> list[Goal]:
             if first is second:
                 clash = both(clash, no(all_of(same(a, b) for a, b in zip(mine, theirs, strict=True))))
             if clash is not FALSE:
-                goals.append(Goal((*mine, *theirs), step.sums.normal(no(clash)), second.at))
+                goals.append(Goal((*mine, *theirs), step.sums.normal(freshened(no(clash))), second.at))
     return goals
 
 
@@ -268,4 +254,4 @@ def parts_of(condition: Expr) -> list[tuple[tuple[Sort, ...], Expr]]:
     return [((), condition)]
 
 
-__all__ = ["Goal", "Step", "in_range", "parts_of", "range_goals", "start_of", "staying", "step_of", "write_goals"]
+__all__ = ["Goal", "Step", "parts_of", "start_of", "staying", "step_of", "write_goals"]

@@ -242,14 +242,13 @@ class Ground:
         key = str(found.get_id())
         if key not in self.reads:
             self.reads[key] = (found, read)
-            if read.type != BOOL and read.variable.name not in self.words.open:
+            if read.type != BOOL and not isinstance(read.variable.domain, range):
                 values = self.words.machine.values(read.variable.domain)
                 self.clauses.append(z3.And(values.start <= found, found < values.stop))
-            low, high = self.words.known.ends.get(read.variable.name, (None, None))
-            if low is not None:
-                self.clauses.append(found >= self.number(low, {}))
-            if high is not None:
-                self.clauses.append(found <= self.number(high, {}))
+            for end in self.words.ends[read.variable.name]:
+                bound = self.number(end.bound, {})
+                is_within = found <= bound if end.is_upper else found >= bound
+                self.clauses.append(z3.Implies(self.words.switch(end), is_within))
         return found
 
     def _counter(self, expr: Quantified, env: Env) -> Formula:
@@ -308,6 +307,21 @@ class Ground:
         return {**env, **new}
 
     # ---- what is known
+
+    def refuted_if(self, *wrong: Formula) -> Formula | None:
+        """A condition under which the clauses contradict ``wrong``, or None. It is the conjunction of the switches of
+        the ends that this takes, so a law that is guarded by it applies only in proofs that assume those ends."""
+        words = self.words
+        solver = words.terms.solver()
+        solver.add(*wrong, *self.clauses)
+        ends = list(dict.fromkeys(end for _, read in self.reads.values() for end in words.ends[read.variable.name]))
+        if not is_refuted(solver, words.deadline, [words.switch(end) for end in ends]):
+            return None
+        # Upper ends are harder to prove, so they are the first to go.
+        for dropped in sorted(ends, key=lambda end: not end.is_upper):
+            if is_refuted(solver, words.deadline, [words.switch(end) for end in ends if end is not dropped]):
+                ends.remove(dropped)
+        return words.terms.every([words.switch(end) for end in ends])
 
     def _universal(self, universal: Universal) -> None:
         self._universals.append(universal)
@@ -377,16 +391,16 @@ class Ground:
             if key not in counted and (total := self.words.split(expr)) is not None:
                 self.clauses.append(found == self.number(total, env))
             counted[key] = size
-            if not self.words.never_negative(expr):
+            if (never_negative := self.words.never_negative(expr)) is None:
                 continue
-            self.clauses.append(found >= 0)
+            self.clauses.append(z3.Implies(never_negative, found >= 0))
             if self._witnesses and key not in self._witnessed:
                 self._witness_of(key)
-            self._at_least(found, expr.symbols, expr.body, env)
+            self._at_least(found, expr.symbols, expr.body, env, never_negative)
             if len(expr.symbols) > 1:
                 for symbol in expr.symbols:
                     rest = tuple(s for s in expr.symbols if s is not symbol)
-                    self._at_least(found, (symbol,), ghost(rest, expr.body), env)
+                    self._at_least(found, (symbol,), ghost(rest, expr.body), env, never_negative)
         self._generation = 0
         return bool(fresh)
 
@@ -398,23 +412,21 @@ class Ground:
                     key = (self._text(expr, env), self._text(counter, inside))
                     if key not in self.words.vanishing:
                         self.words.vanishing[key] = self._vanishes(expr, env, counter, inside)
-                    if self.words.vanishing[key]:
-                        self.clauses.append(z3.Implies(where, found == 0))
+                    if (ends := self.words.vanishing[key]) is not None:
+                        self.clauses.append(z3.Implies(z3.And(where, ends), found == 0))
 
     def _text(self, expr: Expr, env: Env) -> tuple[str, ...]:
         name = self.words.name(expr)
         return (name.text, *(env[symbol.uid].decl().name() for symbol in name.free))
 
-    def _vanishes(self, expr: Quantified, env: Env, counter: Quantified, inside: Env) -> bool:
+    def _vanishes(self, expr: Quantified, env: Env, counter: Quantified, inside: Env) -> Formula | None:
         if not _variables(expr) & _variables(counter):
-            return False
+            return None
         other = Ground(self.words, opaque=True)
         any_ = [self.words.element(f"each {number}", _sort(s)) for number, s in enumerate(expr.symbols)]
         here = {**env, **{s.uid: e for s, e in zip(expr.symbols, any_, strict=True)}}
         there = {**inside, **{s.uid: e for s, e in zip(counter.symbols, any_, strict=True)}}
-        solver = self.words.terms.solver()
-        solver.add(other.truth(expr.body, here, "="), other.number(counter.body, there) != 0, *other.clauses)
-        return is_refuted(solver, self.words.deadline)
+        return other.refuted_if(other.truth(expr.body, here, "="), other.number(counter.body, there) != 0)
 
     def witness(self, counter: Quantified) -> None:
         """Give ``counter``, which has no free symbol, an element with a positive term if it is positive."""
@@ -431,7 +443,7 @@ class Ground:
             inner = self._witness(expr, env, generation)
             self.clauses.append(z3.Implies(found > 0, self.number(expr.body, inner) > 0))
 
-    def _at_least(self, whole: Formula, symbols: tuple[Symbol, ...], part: Expr, env: Env) -> None:
+    def _at_least(self, whole: Formula, symbols: tuple[Symbol, ...], part: Expr, env: Env, where: Formula) -> None:
         repeated = {key: again for symbol in symbols for key, again in self._repeated(_sort(symbol)).items()}
         terms = []
         for inner, _ in self.tuples(symbols, 1):
@@ -440,7 +452,7 @@ class Ground:
             again = [equal for element in inner.values() for equal in repeated[element.get_id()]]
             terms.append(z3.If(z3.Or(again), 0, value) if again else value)
         if terms:
-            self.clauses.append(whole >= z3.Sum(terms))
+            self.clauses.append(z3.Implies(where, whole >= z3.Sum(terms)))
 
     def _repeated(self, sort: type[Sort]) -> dict[int, list[Formula]]:
         """For each element that may be a summand, by id, the equalities with those before it."""

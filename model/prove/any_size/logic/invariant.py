@@ -3,31 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from model.language import Ite, Quantified, Sort
-from model.language.terms.properties import NO_FAULT
 from model.prove.any_size.logic.effects import Goal, Step
 from model.prove.any_size.logic.ground import TooLarge
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.query import Query
-from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.sums import ghosts
-from model.prove.any_size.logic.terms import Candidate
-from model.prove.any_size.search.failures import Failure
+from model.prove.any_size.logic.terms import Candidate, variables_in
 from model.prove.solving import Deadline
-from model.trace import NamedState
-
-
-@dataclass(frozen=True, slots=True)
-class Blocking:
-    """A partial counterexample to induction: values by the name of the cell or counter."""
-
-    step: Step
-    state: NamedState
-    failure: Failure | None = None
 
 
 class Assumed(Patterns):
@@ -64,6 +51,7 @@ class Keeping:
         self._goals: Final = goals
         self._simpler: Final = simpler
         self._counters: Final[set[str]] = set()
+        self._to_keep: Final[dict[Candidate, list[Goal]]] = {}
         self._proofs: Final[dict[Candidate | str, list[list[Candidate]]]] = {}
         self._failures: Final[dict[Candidate | str, list[set[Candidate]]]] = {}
 
@@ -104,8 +92,8 @@ class Keeping:
         self, goal: Candidate | str, holding: Sequence[Candidate], preferred: Sequence[Candidate]
     ) -> Iterator[Sequence[Candidate]]:
         """Growing sets of candidates. Most steps need the first at most, whose query is small."""
-        yield [candidate for candidate in holding if candidate is goal]
-        yield preferred
+        yield [candidate for candidate in holding if candidate is goal or isinstance(candidate, End)]
+        yield [candidate for candidate in holding if candidate in preferred or isinstance(candidate, End)]
         yield holding
 
     def _prove(
@@ -113,13 +101,14 @@ class Keeping:
     ) -> list[Candidate] | None:
         if any(failed.issuperset(assumed) for failed in self._failures.get(goal, ())):
             return None
-        query = self._query(goal, assumed)
+        query = self.query(goal, assumed)
         if query is None:
             return None
         found = query.core(preferred, deadline)
         # Naming an element that the goal counts lets other candidates speak of it, but multiplies the query's size.
-        if found is None and len(assumed) > 1 and (count := self._first_count(goal)) is not None:
-            query = self._query(goal, assumed, count) or query
+        has_others = sum(not isinstance(candidate, End) for candidate in assumed) > 1
+        if found is None and has_others and (count := self._first_count(goal)) is not None:
+            query = self.query(goal, assumed, count) or query
             found = query.core(preferred, deadline)
         if found is None:
             self._failures.setdefault(goal, []).append(set(assumed))
@@ -135,14 +124,16 @@ class Keeping:
     def _obligations(self, goal: Candidate | str) -> Sequence[Goal]:
         if isinstance(goal, str):
             return self._goals.get(goal, ())
-        # A candidate that reads no written variable is preserved, but it must still hold initially.
-        if self.step.is_start or goal.reads & self.step.written:
-            return [Goal(goal.symbols, self.step.after(goal.body))]
-        return ()
+        if goal not in self._to_keep:
+            # A candidate that reads no written variable is preserved, but it must still hold initially.
+            is_affected = self.step.is_start or variables_in(goal.body) & self.step.written
+            self._to_keep[goal] = [self.step.goal(goal.symbols, goal.body)] if is_affected else []
+        return self._to_keep[goal]
 
-    def _query(
+    def query(
         self, goal: Candidate | str, assumed: Sequence[Candidate], witnessed: Quantified | None = None
     ) -> Query | None:
+        """Whether the step can break ``goal`` where ``assumed`` hold, or None if that is too large to ask."""
         step = self.step
         try:
             return Query(
@@ -150,41 +141,10 @@ class Keeping:
                 step,
                 self._obligations(goal),
                 () if step.is_start else assumed,  # nothing holds before the start
-                in_domains=goal not in NO_FAULT,  # the proof that no step is a fault must not assume it
                 witnessed=witnessed,
             )
         except TooLarge:
             return None
 
-    def blocking(self, goal: Candidate | str, holding: Sequence[Candidate], deadline: Deadline) -> Blocking | None:
-        """A counterexample to induction for ``goal``."""
-        if self.core(goal, holding, deadline) is not None:
-            return None
-        query = self._query(goal, holding)
-        if query is None or (state := query.counterexample(deadline)) is None:
-            return None
-        return Blocking(self.step, state, query.failure())
 
-
-Tell = Callable[[str], None]
-
-
-def houdini(
-    keeping: Sequence[Keeping], candidates: Sequence[Candidate], deadline: Deadline, tell: Tell
-) -> list[Candidate]:
-    """The largest subset of ``candidates`` that is inductive."""
-    left = list(candidates)
-    again = True
-    while again:
-        again = False
-        for each in keeping:
-            dropped = each.not_kept(left, left, deadline)
-            if dropped:
-                gone = {id(c) for c in dropped}
-                left = [c for c in left if id(c) not in gone]
-                again = True
-                tell(f"{len(left)} of {len(candidates)} candidates left")
-    return left
-
-
-__all__ = ["Blocking", "Candidate", "Keeping", "Tell", "houdini"]
+__all__ = ["Candidate", "Keeping"]

@@ -27,7 +27,7 @@ class Obligations:
         self.proved = 0
         self._words: Final = words
         self._deadline: Final = deadline
-        self._never_negative: Final[dict[str, bool]] = {}
+        self._never_negative: Final[dict[str, Formula | None]] = {}
         words.never_negative = self.never_negative
         self._split: Final[dict[str, Expr | None]] = {}
         words.split = self.split
@@ -49,13 +49,13 @@ class Obligations:
             raise Unreadable(f"the sum of {obligation.summand!r} is not what its parts are", obligation.summand.at)
         self.proved += 1
 
-    def never_negative(self, counter: Quantified) -> bool:
-        """Whether no summand of ``counter`` is negative, in any state whose values are in their domains."""
+    def never_negative(self, counter: Quantified) -> Formula | None:
+        """The ends of ranges under which no summand of ``counter`` is negative, or None if one may be."""
         name = self._words.name(counter).text
         if name not in self._never_negative:
             ground = Ground(self._words, opaque=True)
             env = self._unknowns(list(free_symbols(counter.body)))
-            self._never_negative[name] = self._model(ground, ground.number(counter.body, env) < 0) is None
+            self._never_negative[name] = ground.refuted_if(ground.number(counter.body, env) < 0)
         return self._never_negative[name]
 
     def split(self, counter: Quantified) -> Expr | None:

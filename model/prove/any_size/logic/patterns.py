@@ -10,7 +10,7 @@ import z3
 from model.language import Expr, Lookup, Quantified, Read, Sort
 from model.language.terms.walking import children
 from model.prove.any_size.logic.ground import Ground, Pattern, is_ordering
-from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.terms import Candidate, key_of, numbered, replaced
 from model.prove.arithmetic import Formula
 
@@ -27,6 +27,8 @@ class Patterns:
 
     def literal(self, candidate: Candidate) -> Formula:
         """The assumption that switches ``candidate`` on."""
+        if isinstance(candidate, End):
+            return self.words.switch(candidate)
         if candidate not in self._literals:
             self._literals[candidate] = self.words.terms.condition(f"candidate {len(self._literals)}")
         return self._literals[candidate]
@@ -35,6 +37,8 @@ class Patterns:
         """Assert in ``ground`` that each candidate holds if its `literal` does."""
         by_symbols: dict[tuple[int, ...], list[Pattern]] = {}
         for candidate in candidates:
+            if isinstance(candidate, End):
+                continue  # `Ground` states it for each cell that it reads
             if candidate not in self._patterns:
                 self._patterns[candidate] = self._encode(candidate)
             if (pattern := self._patterns[candidate]) is None:

@@ -2,22 +2,19 @@
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Sequence
 from typing import Final
 
 import z3
 
-from model.language import Quantified, Read, Sort
-from model.prove.any_size.logic.effects import Goal, Step, between, in_range
+from model.language import Quantified, Sort
+from model.prove.any_size.logic.effects import Goal, Step
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.patterns import Patterns
+from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.terms import Candidate, numbered
-from model.prove.any_size.printing import state_of
-from model.prove.any_size.search.failures import Failure, failure_of, smallest
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
-from model.trace import NamedState
 
 # In z3's resource units, about half a minute. Without a limit, a product of variables can keep it busy forever.
 _MAX_WORK: Final = 100_000_000
@@ -27,8 +24,12 @@ _WIDENING: Final = 4
 
 
 class Query:
-    """The formulas for a ``step`` that fails one of ``goals``. With ``in_domains``, the step is assumed to be no fault.
-    If the count ``witnessed`` is positive, one of its elements is named. Raises TooLarge."""
+    """The formulas for a ``step`` that fails one of ``goals``. If the count ``witnessed`` is positive, one of its
+    elements is named. Raises TooLarge.
+
+    ``arguments`` has the terms of the step's arguments, and ``own`` the keys of the cells and counters that the step
+    and the goals mention.
+    """
 
     def __init__(
         self,
@@ -37,22 +38,21 @@ class Query:
         goals: Sequence[Goal],
         assumed: Sequence[Candidate],
         *,
-        in_domains: bool,
         witnessed: Quantified | None = None,
     ) -> None:
         # Deadlock freedom must find the arguments of a step, so there every positive sum gets a witness.
         self.ground: Final = Ground(patterns.words, witnesses=step.action is None and not step.is_start)
         self._step: Final = step
         self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
-        self._env: Final[dict[int, Formula]] = {}
+        self.arguments: Final[dict[int, Formula]] = {}
         self._model: z3.ModelRef | None = None
         self._take_step()
         self._fail(goals)
-        self._own: Final = {*self.ground.reads, *self.ground.counters}
+        self.own: Final = {*self.ground.reads, *self.ground.counters}
         if witnessed is not None:
             self.ground.witness(witnessed)
-        if in_domains and step.action is not None:
-            self._stay_in_domains()
+        if step.is_start:
+            self._start_in_ranges()
         for sort, elements in self.ground.elements.items():
             if not elements:  # no sort is empty
                 self.ground.element(sort, f"some {sort.__name__}")
@@ -65,14 +65,14 @@ class Query:
         ground = self.ground
         for number, symbol in enumerate(self._step.symbols):
             if isinstance(symbol, Sort):
-                self._env[symbol.uid] = ground.element(type(symbol), f"argument {number}")
+                self.arguments[symbol.uid] = ground.element(type(symbol), f"argument {number}")
             else:
-                self._env[symbol.uid], inside = ground.words.value(symbol)
+                self.arguments[symbol.uid], inside = ground.words.value(symbol)
                 ground.clauses.append(inside)
         for guard in self._step.guards:
-            ground.clauses.append(ground.truth(guard, self._env))
+            ground.clauses.append(ground.truth(guard, self.arguments))
         for symbols, body in self._step.known:
-            ground.holds_for_all(symbols, body, ground.words.terms.truth(True), self._env)
+            ground.holds_for_all(symbols, body, ground.words.terms.truth(True), self.arguments)
 
     def _fail(self, goals: Sequence[Goal]) -> None:
         """The goals share their failing elements, which may or may not be the step's arguments."""
@@ -81,26 +81,21 @@ class Query:
         kept = []
         for goal in goals:
             own = {uid: failing[place] for uid, place in numbered(goal.symbols).items()}
-            kept.append(self.ground.truth(goal.condition, self._env | own, "-"))
+            kept.append(self.ground.truth(goal.condition, self.arguments | own, "-"))
         self.ground.clauses.append(z3.Not(z3.And(kept)))
 
-    def _stay_in_domains(self) -> None:
-        """A step that leaves a domain is a fault and has no successor, so successors are within the domains."""
+    def _start_in_ranges(self) -> None:
+        """The start reads only cells that choose among initial values, which the language keeps in a fixed range."""
         words = self.ground.words
-        for variable in words.machine.variables:
-            ends = words.known.ends.get(variable.name)
-            is_bounded = ends is not None or variable.name not in words.open
-            if variable.name in self._step.written and is_bounded and isinstance(variable.domain, range):
-                symbols = tuple(sort(sort.__name__.lower()) for sort in variable.sorts)
-                value = self._step.after(Read(variable, symbols))
-                fits = in_range(value, variable.domain) if ends is None else between(value, ends)
-                self.ground.holds_for_all(symbols, fits, words.terms.truth(True), self._env)
+        for name, ends in words.ends.items():
+            if name not in words.open:
+                self.ground.clauses.extend(map(words.switch, ends))
 
     def core(self, preferred: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
         """A minimal set of the assumed candidates that rules the failure out, or None. It has as few as it can of those
         that are not ``preferred``. z3's own core minimisation can overflow the stack (5.4.1)."""
-        cheap = [candidate for candidate in self._literals if candidate in preferred]
-        others = [candidate for candidate in self._literals if candidate not in preferred]
+        cheap = [candidate for candidate in self._literals if isinstance(candidate, End) or candidate in preferred]
+        others = [candidate for candidate in self._literals if candidate not in cheap]
         core = self._refute([*cheap, *others], deadline)
         if core is None:
             return None
@@ -133,20 +128,13 @@ class Query:
         used = {literal.get_id() for literal in self._solver.unsat_core()}
         return [candidate for candidate in assumed if self._literals[candidate].get_id() in used]
 
-    def counterexample(self, deadline: Deadline) -> NamedState | None:
+    def model(self, deadline: Deadline) -> z3.ModelRef | None:
         """Part of a state that satisfies the assumed candidates, and from which the step fails."""
         self._refute(list(self._literals), deadline)
-        if self._model is None:
-            return None
-        self._model = smallest(self._model, self.ground, functools.partial(self._model_with, deadline))
-        return state_of(self._model, self.ground, self.ground.words.machine)
+        return self._model
 
-    def failure(self) -> Failure:
-        """The `counterexample` that was found."""
-        assert self._model is not None
-        return failure_of(self._model, self.ground, self._step, self._env, self._own)
-
-    def _model_with(self, deadline: Deadline, *bounds: Formula) -> z3.ModelRef | None:
+    def model_with(self, deadline: Deadline, *bounds: Formula) -> z3.ModelRef | None:
+        """A `model` that also satisfies ``bounds``, if one is found quickly."""
         try:
             with limited_work(self._solver.ctx, _MAX_WORK_TO_SHRINK):
                 return ask_also(self._solver, z3.And(bounds), deadline, list(self._literals.values()))[0]

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final, TypeAlias
 
 import z3
 
-from model.language import Expr, Machine, Quantified, Sort, Symbol
+from model.language import Const, Expr, Machine, Op, Quantified, Read, Sort, Symbol
+from model.language.terms.properties import IN_RANGE
 from model.language.terms.types import BOOL
-from model.language.terms.variables import Parameter
+from model.language.terms.variables import Parameter, VariableBase
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.logic.terms import Name, name_of
+from model.prove.any_size.logic.terms import Candidate, Name, name_of
 from model.prove.arithmetic import Formula, Integers
 from model.prove.solving import Deadline
 
@@ -39,6 +40,19 @@ class Known:
     ends: Mapping[str, Ends] = field(default_factory=dict)
 
 
+@dataclass(eq=False, kw_only=True)
+class End(Candidate):
+    """No cell of ``variable`` is beyond ``bound``, an end of its range.
+
+    The logic has unbounded integers, so a step that leaves a range happens like any other. An end is a candidate that
+    must be proved before a proof may use it. Otherwise ``used`` in ``range(quota + 1)`` would prove its own quota.
+    """
+
+    variable: VariableBase
+    bound: Expr
+    is_upper: bool
+
+
 class Words:
     """The z3 sorts and functions of one machine. Of the values of the constants in ``open``, and of the ranges of its
     variables, nothing is known but ``known``."""
@@ -53,6 +67,8 @@ class Words:
         self.machine: Final = machine
         self.open: Final = open
         self.known: Final = known or Known()
+        self.ends: Final = {variable.name: tuple(self._ends_of(variable)) for variable in machine.variables}
+        self._switches: Final[dict[End, Formula]] = {}
         self.deadline: Final = deadline or Deadline(None)
         self.terms: Final = Integers()
         self.sorts: Final = {sort: z3.DeclareSort(sort.__name__, self.terms.context) for sort in machine.sorts}
@@ -60,13 +76,32 @@ class Words:
         self._names: Final[dict[int, tuple[Expr, Name]]] = {}
         self._free: Final[dict[int, tuple[Expr, tuple[int, ...]]]] = {}
         self._called: Final[dict[int, str]] = {}
-        self.vanishing: Final[dict[tuple[object, ...], bool]] = {}
-        """Whether a universal fact makes a counter 0, for the pairs that `Ground` has asked about."""
+        self.vanishing: Final[dict[tuple[object, ...], Formula | None]] = {}
+        """The condition under which a universal fact makes a counter 0, for the pairs that `Ground` has asked about."""
         self.fresh: Final = itertools.count()
-        self.never_negative: Callable[[Quantified], bool] = lambda _: False
-        """Whether all summands of a counter are non-negative."""
+        self.never_negative: Callable[[Quantified], Formula | None] = lambda _: None
+        """The condition under which no summand of a counter is negative; see `Ground.refuted_if`."""
         self.split: Callable[[Quantified], Expr | None] = lambda _: None
         """A counter as a sum of finer counters, if it is one."""
+
+    def _ends_of(self, variable: VariableBase) -> Iterator[End]:
+        if not isinstance(variable.domain, range):
+            return
+        bounds: Ends = (Const(variable.domain.start), Const(variable.domain.stop - 1))
+        if variable.name in self.open:
+            bounds = self.known.ends.get(variable.name, (None, None))
+        symbols = tuple(sort(sort.__name__.lower()) for sort in variable.sorts)
+        reads = frozenset([variable.name])
+        for sign, bound in zip((">=", "<="), bounds, strict=True):
+            if bound is not None:
+                body = Op(sign, BOOL, Read(variable, symbols), bound)
+                yield End(symbols, body, IN_RANGE, reads, variable=variable, bound=bound, is_upper=sign == "<=")
+
+    def switch(self, end: End) -> Formula:
+        """The literal that assumes ``end``."""
+        if end not in self._switches:
+            self._switches[end] = self.terms.condition(f"end {len(self._switches)}")
+        return self._switches[end]
 
     def function(self, name: str, arguments: list[Formula], boolean: bool) -> Formula:
         """``name`` of ``arguments``, a number or a truth value."""

@@ -9,7 +9,7 @@ from typing import Any
 
 from model.language import After, Const, Expr, Ite, Location, Lookup, Op, Quantified, Read, Sort, Symbol
 from model.language.terms.types import BOOL, INT, Type
-from model.language.terms.walking import children
+from model.language.terms.walking import children, free_symbols, walk
 
 TRUE, FALSE, ZERO, ONE = Const(True), Const(False), Const(0), Const(1)
 
@@ -168,14 +168,24 @@ def same(a: Expr, b: Expr) -> Expr:
 
 
 def replaced(expr: Expr, by: Mapping[int, Expr]) -> Expr:
-    """``expr`` with the symbols of these uids replaced, simplified."""
+    """``expr`` with the symbols of these uids replaced where they are free, simplified. No quantifier captures a new
+    symbol: with k for j, ``sum(x[j, k] for k)`` becomes ``sum(x[k, k2] for k2)``."""
     if not by:
         return expr
     if isinstance(expr, Symbol):
         return by.get(expr.uid, expr)
+    if isinstance(expr, Quantified):
+        taken = {*by, *(symbol.uid for new in by.values() for symbol in free_symbols(new))}
+        if any(symbol.uid in taken for symbol in expr.symbols):
+            expr = freshened(expr)
     below = children(expr)
     parts = [replaced(each, by) for each in below]
     return expr if all(a is b for a, b in zip(below, parts, strict=True)) else rebuilt(expr, parts)
+
+
+def variables_in(expr: Expr) -> frozenset[str]:
+    """The names of the variables that ``expr`` reads."""
+    return frozenset(part.variable.name for part in walk(expr) if isinstance(part, Read))
 
 
 def elements(symbols: Iterable[Symbol]) -> tuple[Sort, ...]:

@@ -1,29 +1,121 @@
-"""A machine as the steps and obligations of a proof by induction."""
+"""A machine as the steps and obligations of a proof by induction, and the check that every proof must pass."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+import functools
+from collections.abc import Collection, Sequence
+from typing import Final
 
-from model.language import Expr
-from model.prove.any_size.logic.effects import (
-    Goal,
-    Step,
-)
-from model.prove.any_size.logic.invariant import Candidate
+from model.language import Expr, Machine, PropertyKind, Quantified
+from model.language.terms.properties import DEADLOCK_FREE, IN_RANGE, NO_FAULT, ONE_WRITE, Property
+from model.prove.any_size.logic.abstraction import with_simple_guards
+from model.prove.any_size.logic.effects import Goal, parts_of, start_of, staying, step_of, write_goals
+from model.prove.any_size.logic.invariant import Candidate, Keeping
+from model.prove.any_size.logic.obligations import Obligations
+from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Sums
+from model.prove.any_size.logic.terms import Unreadable, all_of, either, freshened, variables_in
 
 
-@dataclass(eq=False)
 class Translation:
-    """A machine as steps and obligations. ``steps`` have only their simple guards. ``candidates`` are the parts of
-    state invariants, and ``goals`` has each step's other obligations. ``unread`` gives the reason for each unsupported
-    property. ``some_step`` is deadlock freedom."""
+    """The machine of ``words`` and its properties in ``claims``. An unsupported step raises Unreadable.
 
-    words: Words
-    sums: Sums
-    steps: list[Step]
-    candidates: list[Candidate] = field(default_factory=list)
-    goals: list[dict[str, list[Goal]]] = field(default_factory=list)
-    unread: dict[str, str] = field(default_factory=dict)
-    some_step: Expr | None = None
+    ``steps`` are the start, and the actions with only their simple guards. ``candidates`` are the parts of state
+    invariants, among them the ``ends`` of the ranges. ``goals`` has each step's other obligations. ``implying`` has the
+    claims that must follow from the invariant alone, and ``unread`` the reason for each unsupported claim.
+    """
+
+    def __init__(self, words: Words, claims: Collection[str]) -> None:
+        machine = words.machine
+        self.words: Final = words
+        self.obligations: Final = Obligations(words, words.deadline)
+        self.sums: Final = Sums(self.obligations.prove, words.deadline.check, words.open)
+        self.patterns: Final = Patterns(words)
+        actions = [step_of(with_simple_guards(action), self.sums) for action in machine.actions]
+        self.steps: Final = [start_of(machine, self.sums, words.known.starts), *actions]
+        self.ends: Final = [end for ends in words.ends.values() for end in ends]
+        self.candidates: Final[list[Candidate]] = [*self.ends]
+        self.goals: Final = [{ONE_WRITE: write_goals(step)} for step in self.steps]
+        self.implying: Final[dict[str, Keeping]] = {}
+        self.unread: Final[dict[str, str]] = {}
+        self._claims: Final = {*NO_FAULT}
+        self._note_unknown_ends()
+        for claim in machine.properties:
+            if claim.name in claims and claim.kind.is_universal:
+                self._read_claim(claim)
+        if DEADLOCK_FREE in claims:
+            self._read_deadlock()
+        self.keeping: Final = [
+            Keeping(step, self.patterns, goals) for step, goals in zip(self.steps, self.goals, strict=True)
+        ]
+
+    def _note_unknown_ends(self) -> None:
+        cause = "a parameter in a way that is not known" if self.words.known.parameters else "a size"
+        for variable in self.words.machine.variables:
+            if isinstance(variable.domain, range) and len(self.words.ends[variable.name]) < 2:
+                self.unread[IN_RANGE] = f"{variable.at}: the range of {variable.label} depends on {cause}"
+
+    def _read_claim(self, claim: Property) -> None:
+        self._claims.add(claim.name)
+        parts = parts_of(freshened(claim.condition))
+        try:
+            if claim.kind is PropertyKind.ALWAYS:
+                bodies = [(symbols, self.sums.normal(body)) for symbols, body in parts]
+                self.candidates.extend(Candidate(s, body, claim.name, variables_in(body)) for s, body in bodies)
+                return
+            for step, goals in zip(self.steps[1:], self.goals[1:], strict=True):
+                goals[claim.name] = [Goal(symbols, step.across(body), claim.at) for symbols, body in parts]
+        except Unreadable as why:
+            self.unread[claim.name] = str(why)
+
+    def _read_deadlock(self) -> None:
+        self._claims.add(DEADLOCK_FREE)
+        try:
+            goal = Goal((), self.sums.normal(freshened(_some_step(self.words.machine))))
+            self.implying[DEADLOCK_FREE] = Keeping(staying(self.sums), self.patterns, {DEADLOCK_FREE: [goal]})
+        except Unreadable as why:
+            self.unread[DEADLOCK_FREE] = str(why)
+
+    @functools.cached_property
+    def keeping_with_all_guards(self) -> list[Keeping]:
+        """Like ``keeping``. The other guards are slow to translate, and most proofs do without them."""
+        found = [self.keeping[0]]
+        for action, simpler, goals in zip(self.words.machine.actions, self.keeping[1:], self.goals[1:], strict=True):
+            is_whole = simpler.step.action is action
+            found.append(simpler if is_whole else Keeping(step_of(action, self.sums), self.patterns, goals, simpler))
+        return found
+
+    def proves(self, claim: str, invariant: Sequence[Candidate]) -> bool:
+        """Whether ``invariant`` is inductive and implies ``claim``, wherever it came from. After a search this is
+        cheap, because each step remembers its proofs."""
+        if claim not in self._claims or claim in self.unread or not self.is_inductive(invariant):
+            return False
+        if claim in self.implying:
+            return self.implying[claim].core(claim, invariant, self.words.deadline) is not None
+        has_parts = all(part in invariant for part in self.candidates if part.claim == claim)
+        return has_parts and self._is_kept(claim, invariant)
+
+    def is_inductive(self, invariant: Sequence[Candidate]) -> bool:
+        """Whether ``invariant`` holds initially, and each step from it writes no cell twice and preserves it."""
+        return self._is_kept(ONE_WRITE, invariant) and all(self._is_kept(part, invariant) for part in invariant)
+
+    def _is_kept(self, goal: Candidate | str, invariant: Sequence[Candidate]) -> bool:
+        deadline = self.words.deadline
+        return all(
+            keeping.core(goal, invariant, deadline) is not None
+            or self.keeping_with_all_guards[number].core(goal, invariant, deadline) is not None
+            for number, keeping in enumerate(self.keeping)
+        )
+
+
+def _some_step(machine: Machine) -> Expr:
+    """Some action is enabled, or the state is terminal."""
+    options: list[Expr] = [t.condition for t in machine.terminals]
+    for action in machine.actions:
+        guard = all_of(g.condition for g in action.guards)
+        options.append(Quantified("any", action.symbols, guard) if action.symbols else guard)
+    found = options[0]
+    for option in options[1:]:
+        found = either(found, option)
+    return found

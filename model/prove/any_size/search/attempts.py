@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
-from model.language import Action, Expr, Quantified
+from model.language import Expr, Quantified
 from model.prove.any_size.logic.abstraction import is_simple
 from model.prove.any_size.logic.effects import (
-    Goal,
     Step,
-    step_of,
 )
 from model.prove.any_size.logic.invariant import Candidate, Keeping
-from model.prove.any_size.logic.patterns import Patterns
+from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.terms import name_of
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.printing import atoms_in
@@ -28,13 +26,12 @@ from model.prove.any_size.search.candidates import (
 
 def attempts(
     read: Translation,
-    patterns: Patterns,
     samples: Samples,
     is_open: Callable[[str | None], bool],
     tell: Callable[[str], None],
 ) -> Iterator[tuple[list[Keeping], list[Candidate]]]:
     """Steps and candidates to prove with, the cheapest first."""
-    keeping = [Keeping(step, patterns, goals) for step, goals in zip(read.steps, read.goals, strict=True)]
+    keeping = read.keeping
     simple = [c for c in read.candidates if is_simple(Quantified("all", c.symbols, c.body))]
     yield keeping, simple
 
@@ -51,9 +48,7 @@ def attempts(
     yield keeping, [*simple, *with_lemmas(*plain, *lasting_guards(read.steps, samples))]
 
     tell("looking for more lemmas, with all guards")
-    whole = [keeping[0]]
-    for action, simpler, goals in zip(read.words.machine.actions, keeping[1:], read.goals[1:], strict=True):
-        whole.append(_with_all_guards(action, simpler, patterns, goals))
+    whole = read.keeping_with_all_guards
     vocabulary = Vocabulary(_words_of(read, [kept.step for kept in whole], read.candidates))
     parts = [c for c in read.candidates if c in simple or is_open(c.claim)]
     yield whole, [*parts, *with_lemmas(*candidates(vocabulary, samples, read.words.deadline.check))]
@@ -64,18 +59,10 @@ def attempts(
 
 def _words_of(read: Translation, steps: Sequence[Step], parts: Sequence[Candidate]) -> Iterator[Expr]:
     """The expressions whose terms lemmas are made of: invariants, guards and assignments."""
-    yield from (part.body for part in parts)
+    yield from (part.body for part in parts if not isinstance(part, End))
     for variable in read.words.machine.variables:
         if start := read.words.known.starts.get(variable.name):
             yield start(tuple(sort(sort.__name__.lower()) for sort in variable.sorts))
     yield from (guard for step in steps for guard in step.guards)
     for action in read.words.machine.actions:
         yield from map(read.sums.normal, related_by(action))
-
-
-def _with_all_guards(
-    action: Action, simpler: Keeping, patterns: Patterns, goals: Mapping[str, Sequence[Goal]]
-) -> Keeping:
-    if simpler.step.action is action:
-        return simpler
-    return Keeping(step_of(action, simpler.step.sums), patterns, goals, simpler)

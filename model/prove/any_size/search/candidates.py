@@ -43,6 +43,7 @@ from model.prove.any_size.logic.terms import (
     plus,
     replaced,
     same,
+    variables_in,
 )
 
 _MAX_ATOMS = 12
@@ -55,11 +56,6 @@ Samples = Sequence[tuple[Machine, Column]]
 """States of some machines: raw values, shape (states, cells)."""
 
 Scope = tuple[Sort, ...]
-
-
-def variables_in(expr: Expr) -> frozenset[str]:
-    """The names of the variables that ``expr`` reads."""
-    return frozenset(e.variable.name for e in walk(expr) if isinstance(e, Read))
 
 
 class Vocabulary:

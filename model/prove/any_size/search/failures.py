@@ -6,6 +6,7 @@ numbers are a hint at the sizes and values that a real counterexample needs.
 
 from __future__ import annotations
 
+import functools
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -18,9 +19,12 @@ from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Parameter
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.invariant import Candidate, Keeping
 from model.prove.any_size.logic.terms import replaced
-from model.prove.any_size.printing import ElementNames
+from model.prove.any_size.printing import ElementNames, state_of
 from model.prove.arithmetic import Formula
+from model.prove.solving import Deadline
+from model.trace import NamedState
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +41,30 @@ class Failure:
     values: Mapping[str, tuple[int, ...]]
     counts: Mapping[str, int]
     largest: Mapping[str, int]
+
+
+@dataclass(frozen=True, slots=True)
+class Blocking:
+    """A partial counterexample to induction: values by the name of the cell or counter."""
+
+    step: Step
+    state: NamedState
+    failure: Failure
+
+
+def blocking(
+    keeping: Keeping, goal: Candidate | str, holding: Sequence[Candidate], deadline: Deadline
+) -> Blocking | None:
+    """A counterexample to induction for ``goal``."""
+    if keeping.core(goal, holding, deadline) is not None:
+        return None
+    query = keeping.query(goal, holding)
+    if query is None or (model := query.model(deadline)) is None:
+        return None
+    ground = query.ground
+    model = smallest(model, ground, functools.partial(query.model_with, deadline))
+    failure = failure_of(model, ground, keeping.step, query.arguments, query.own)
+    return Blocking(keeping.step, state_of(model, ground, ground.words.machine), failure)
 
 
 def smallest(model: z3.ModelRef, ground: Ground, solve: Callable[..., z3.ModelRef | None]) -> z3.ModelRef:

@@ -10,7 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from model.prove.any_size.logic.invariant import Blocking, Candidate, Keeping, houdini
+from model.language.terms.properties import ONE_WRITE
+from model.prove.any_size.logic.invariant import Candidate, Keeping
+from model.prove.any_size.logic.signature import End
+from model.prove.any_size.search.failures import Blocking, blocking
 from model.prove.solving import Deadline
 
 
@@ -20,6 +23,7 @@ class Support:
 
     def __init__(self, keeping: Sequence[Keeping], holding: Sequence[Candidate], deadline: Deadline) -> None:
         self.keeping: Final = keeping
+        self.tried: Final = tuple(holding)
         self.holding: Final = list(holding)
         self.implying: Final[dict[Candidate | str, Keeping]] = {}
         self._deadline: Final = deadline
@@ -27,33 +31,28 @@ class Support:
 
     def of(self, claim: str, candidates: Sequence[Candidate]) -> list[Candidate] | None:
         """The candidates that the proof of ``claim`` depends on, or None if there is no proof."""
-        return self._invariant(_goals(claim, candidates))
+        return self.invariant(_goals(claim, candidates))
 
     @property
     def chosen(self) -> list[Candidate]:
         """The candidates of the proofs so far."""
         return [c for c in self.holding if c in self._chosen]
 
-    def below(self, *of: Candidate) -> list[Candidate]:
-        """These candidates, which must have a proof, and their transitive dependencies."""
-        found = self._invariant(of)
-        assert found is not None, "a proved candidate has no proof"
-        return found
-
-    def fewer(self, claims: Sequence[str]) -> list[Candidate]:
+    def fewer(self, claims: Sequence[Candidate | str]) -> list[Candidate]:
         """Drop the chosen lemmas one by one, the last first, while the rest is inductive and implies ``claims``."""
         left = self.chosen
-        goals: list[Candidate | str] = [*claims, *(c for c in left if c.claim is not None)]
+        goals: list[Candidate | str] = [*claims, *(c for c in left if c.claim is not None and not isinstance(c, End))]
         for lemma in reversed(self.chosen):
             if lemma.claim is None and lemma in left:
                 without = Support(self.keeping, [c for c in left if c is not lemma], self._deadline)
-                found = without._invariant(goals)
+                found = without.invariant(goals)
                 left = left if found is None else found
         return left
 
-    def _invariant(self, goals: Sequence[Candidate | str]) -> list[Candidate] | None:
+    def invariant(self, goals: Sequence[Candidate | str]) -> list[Candidate] | None:
+        """An inductive set of candidates that proves ``goals``, or None."""
         while all(isinstance(goal, str) or goal in self.holding for goal in goals):
-            needed = list(goals)
+            needed = [*goals, ONE_WRITE]  # without it, the effect of a step is undefined
             failed = self._extend(needed)
             if isinstance(failed, str):
                 return None
@@ -61,8 +60,6 @@ class Support:
                 self.holding.remove(failed)
                 continue
             found = [c for c in self.holding if c in needed]
-            # The verdict does not rest on this search. The check is cheap, because each step remembers its proofs.
-            assert houdini(self.keeping, found, self._deadline, lambda _: None) == found, "not inductive"
             self._chosen.update(found)
             return found
         return None
@@ -87,10 +84,12 @@ class Support:
 
     def blockings(self, claim: str, candidates: Sequence[Candidate]) -> Iterator[Blocking]:
         """A `blocking` for each step that has one."""
-        assumed = [*self.holding, *(c for c in candidates if c.claim == claim and c not in self.holding)]
+        # A state outside the ranges would tell the user nothing, because no run gets there.
+        supposed = [c for c in candidates if c.claim == claim or isinstance(c, End)]
+        assumed = list(dict.fromkeys([*self.holding, *supposed]))
         for goal in _goals(claim, candidates):
             for keeping in self._steps_of(goal):
-                found = keeping.blocking(goal, assumed, self._deadline)
+                found = blocking(keeping, goal, assumed, self._deadline)
                 if found is not None:
                     yield found
 

@@ -63,7 +63,7 @@ class Real:
                 at = [values[type(s)][place] for s, place in zip(free, places, strict=True)]
                 value = self._semantics.evaluate(counter, self._state, env)
                 solver.add(words.function(words.name(counter).text, at, False) == value)
-        solver.add(*ground.clauses)
+        solver.add(*ground.clauses, *(words.switch(end) for ends in words.ends.values() for end in ends))
         return bool(solver.check() == z3.unsat)
 
 
@@ -152,10 +152,13 @@ def test_facts_about_sums_are_true_of_random_numbers(seed: int) -> None:
 
 def test_only_sums_of_non_negative_terms_are_assumed_non_negative() -> None:
     p = pods(2, 2)
-    obligations = Obligations(Words(p.machine), Deadline(60))
+    words = Words(p.machine)
+    obligations = Obligations(words, Deadline(60))
     a, n = App("a"), Node("n")
-    assert obligations.never_negative(Quantified("sum", (n,), p.held[a, n]))
-    assert not obligations.never_negative(Quantified("sum", (n,), p.debt[a, n]))
+    lower, _ = words.ends["held"]
+    condition = obligations.never_negative(Quantified("sum", (n,), p.held[a, n]))
+    assert z3.simplify(condition).eq(words.switch(lower))
+    assert obligations.never_negative(Quantified("sum", (n,), p.debt[a, n])) is None
 
 
 def test_a_claim_about_a_sum_that_is_false_is_refused() -> None:

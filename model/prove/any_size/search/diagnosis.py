@@ -1,0 +1,49 @@
+"""Finds out whether a proof fails only for want of a built-in property, and then names the variable and the action."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from model.language.terms.properties import IN_RANGE, ONE_WRITE
+from model.prove.any_size.logic.invariant import Keeping
+from model.prove.any_size.logic.signature import End
+from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.printing import expression_text
+from model.prove.any_size.search.failures import Blocking, blocking
+from model.prove.any_size.search.support import Support
+
+
+def missing_built_in(claim: str, support: Support, read: Translation) -> tuple[str, Blocking] | None:
+    """The reason for UNKNOWN and the step that fails, or None if ``claim`` has no proof for another reason."""
+    if claim != ONE_WRITE and support.invariant([]) is None and (found := support.blocking(ONE_WRITE, read.candidates)):
+        return f"needs {ONE_WRITE}, which is not proved: {found.step.name} may write a cell twice", found
+    unproved = [end for end in read.ends if support.invariant([end]) is None]
+    if claim != IN_RANGE:
+        if not unproved or not _follows_from(unproved, claim, support, read):
+            return None
+        for end in unproved[::-1]:
+            others = [other for other in unproved if other is not end]
+            if others and _follows_from(others, claim, support, read):
+                unproved = others
+    assumed = list(dict.fromkeys([*read.ends, *support.holding]))
+    for end in unproved:
+        for keeping in support.keeping:
+            if (found := blocking(keeping, end, assumed, read.words.deadline)) is not None:
+                beyond = f"{'above' if end.is_upper else 'below'} {expression_text(end.bound)}"
+                problem = "not inductive for any size" if claim == IN_RANGE else "needs a range that is not proved"
+                return f"{problem}: {found.step.name} may take {end.variable.label} {beyond}", found
+    return None
+
+
+def _follows_from(ends: Sequence[End], claim: str, support: Support, read: Translation) -> bool:
+    """Whether ``claim`` would have a proof if no step went beyond ``ends``."""
+    restricted = []
+    for keeping, goals in zip(support.keeping, read.goals, strict=True):
+        step = keeping.step
+        kept = [(end.symbols, step.after(end.body)) for end in ends if end.variable.name in step.written]
+        within = replace(step, known=(*step.known, *kept))
+        restricted.append(Keeping(within, read.patterns, goals, keeping) if kept else keeping)
+    supposing = Support(restricted, support.tried, read.words.deadline)
+    supposing.implying.update(support.implying)
+    return supposing.of(claim, read.candidates) is not None

@@ -1,0 +1,157 @@
+"""Explores the spec at ordinary sizes and values: for states from which to guess lemmas, and for violations."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any, Final
+
+import numpy as np
+
+from model.explain.evidence import with_evidence
+from model.explore import Exploration
+from model.export.columns import Column
+from model.language import Machine
+from model.language.terms.properties import IN_RANGE
+from model.language.terms.variables import Parameter
+from model.proof import Claimed, Method
+from model.prove.any_size.family.forms import Point
+from model.prove.any_size.family.sizes import Build, Family, built, format_values, resized, sorts_sized_by
+from model.prove.any_size.search.candidates import Samples
+from model.prove.any_size.search.counterexamples import Finder, Found
+from model.prove.any_size.search.failures import Failure
+from model.prove.any_size.search.points import Points, fixed_range_ends, thresholds_in
+from model.prove.solving import Deadline
+from model.trace import in_steps
+from model.verdict import PropertyVerdict
+
+_SMALL: Final = (1, 2, 3)
+_DEEPER: Final = 5
+"""Where a fault is likely, the search visits this many times the samples of a small size."""
+
+
+class Refuter:
+    """Searches the machines of ``build`` around the parameters ``given``, with ``max_states`` at a small size.
+
+    ``explored`` counts the states at each small size. ``failures`` are counterexamples to induction, the most
+    promising first. ``violated`` has the first violation of each property, selected or not.
+    """
+
+    def __init__(
+        self,
+        build: Build,
+        given: Point,
+        any_values: Sequence[str],
+        max_states: int,
+        deadline: Deadline,
+        tell: Callable[[str], None],
+    ) -> None:
+        self.explored: Final[dict[str, int]] = {}
+        self.failures: Final[list[Failure]] = []
+        self.violated: Final[dict[str, tuple[Found, PropertyVerdict, float]]] = {}
+        self.finder: Final = Finder(build, given, deadline, tell)
+        self._build: Final = build
+        self._given: Final = given
+        self._any_values: Final = any_values
+        self._max_states: Final = max_states
+        self._deadline: Final = deadline
+        self._tell: Final = tell
+        self._samples: Final[list[tuple[Machine, Column, Point]]] = []
+        self._family: Family | None = None
+
+    def explore(self, values: Point) -> None:
+        """Explore the machine at ``values`` for violations and sample states."""
+        machine = built(self._build, values)
+        if machine is None:
+            return
+        size = self._size_text(machine, values)
+        if size in self.explored:
+            return
+        deadline = self._deadline
+        deadline.check()
+        self._tell(f"exploring up to {self._max_states:,} states with {size}")
+        found = Exploration(machine, max_states=self._max_states, time_limit=deadline.left, stop=deadline.stop)
+        self.explored[size] = len(found.states)
+        self._note(self.finder.note(machine, values, found))
+        self._samples.append((machine, found.states, values))
+
+    def explore_small(self, family: Family) -> None:
+        """Explore the small machines of ``family``. Later searches stay within it."""
+        self._family = family
+        for size in _SMALL:
+            self.explore({**self._given, **dict.fromkeys(family.sizes, size)})
+        for point in family.samples:
+            self.explore(point)
+
+    def samples(self) -> Samples:
+        """The samples as states of the translated machine."""
+        assert self._family is not None
+        parameters = self._family.known.parameters
+        found = []
+        for other, states, values in self._samples:
+            if any(isinstance(values[name], tuple) and not table.sorts for name, table in parameters.items()):
+                continue  # the proof does not cover this tuple
+            machine = resized(
+                self._family.machine, {sort.__name__: declared.size for sort, declared in other.sorts.items()}
+            )
+            machine.tables = [*other.tables, *(_filled(table, values, machine) for table in parameters.values())]
+            found.append((machine, np.asfortranarray(states)))  # templates read whole columns
+        return found
+
+    def search(self, names: Sequence[str]) -> None:
+        """Look for a violation of each of these properties, at other sizes and values."""
+        if not names:
+            return
+        family = self._family
+        machine = family.machine if family else self._build(**self._given).finish()
+        thresholds = thresholds_in(machine, names, family.open if family else ())
+        points = self.points()
+        self._search(points.promising(self.failures, thresholds), names, _DEEPER * self._max_states)
+        self._search(points.ladder(), names, self._max_states)
+
+    def search_fixed_ranges(self) -> None:
+        """Look for a run that leaves a range such as ``range(8)``, which a large value may outgrow."""
+        if self._family is not None:
+            points = map(self.points().beyond, fixed_range_ends(self._family.machine, self._family.open))
+            self._search(itertools.chain.from_iterable(points), [IN_RANGE], _DEEPER * self._max_states)
+
+    def _search(self, points: Iterable[Point], names: Sequence[str], max_states: int) -> None:
+        for found in self.finder.search(points, [name for name in names if name not in self.violated], max_states):
+            self._note(found)
+
+    def points(self) -> Points:
+        """The sizes and values that may be searched."""
+        build, given, family = self._build, self._given, self._family
+        if family is not None:
+            values = [value.name for value in family.values if value.name not in family.sizes]
+            return Points(build, given, family.sizes, values, family.tuples)
+        machine = build(**given).finish()
+        numbers = [name for name, value in given.items() if type(value) is int]
+        sizes = {name: sorts for name in numbers if (sorts := sorts_sized_by(build, given, name, machine))}
+        return Points(build, given, sizes, [name for name in self._any_values if name not in sizes], {})
+
+    def _note(self, found: Found) -> None:
+        for violation in found.violations:
+            self.violated.setdefault(violation.name, (found, violation, self._deadline.spent))
+
+    def answer(self, name: str) -> Claimed:
+        """The result for a ``violated`` property."""
+        found, violation, seconds = self.violated[name]
+        size = self._size_text(found.machine, found.point)
+        how = f"violated after {in_steps(len(violation.trace or ()))}" + (f" with {size}" if size else "")
+        (told,) = with_evidence(found.machine, [replace(violation, how=how)])
+        return Claimed(told, Method.EXPLORED, seconds=seconds, found_by=found.search)
+
+    def _size_text(self, machine: Machine, values: Mapping[str, Any]) -> str:
+        size = ", ".join(f"{d.size} {sort.__name__}" for sort, d in machine.sorts.items())
+        opened = format_values({name: values[name] for name in self._any_values})
+        return " and ".join(filter(None, (size, opened)))
+
+
+def _filled(parameter: Parameter, values: Mapping[str, Any], machine: Machine) -> Parameter:
+    """``parameter`` with its value among ``values``."""
+    value = values[parameter.label]
+    positions = itertools.product(*map(machine.values, parameter.sorts))
+    entries = {position: value[position[0]] if isinstance(value, tuple) else value for position in positions}
+    return Parameter(parameter.label, parameter.sorts, entries)
