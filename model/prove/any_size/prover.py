@@ -1,4 +1,4 @@
-"""`prove_any_size`: proves safety properties for any number of elements, in runs of any length."""
+"""`prove_any_size`: proves properties for any number of elements, in runs of any length."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import contextlib
 import functools
 import itertools
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from model.argument import Argument
@@ -18,14 +19,17 @@ from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, IN_RANGE, N
 from model.language.terms.sizes import Opaque, Size
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
 from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Build, Family, family_of
+from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
+from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.invariant import Candidate
+from model.prove.any_size.logic.progress import proves_in_stages
 from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.printing import atoms_in, claim_text
 from model.prove.any_size.search.attempts import attempts
 from model.prove.any_size.search.diagnosis import missing_built_in
+from model.prove.any_size.search.progress import ProgressSearch, is_proved_in_stages
 from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.support import Support
 from model.prove.solving import Deadline, OutOfTime
@@ -34,6 +38,7 @@ from model.verdict import Outcome, PropertyVerdict
 SAMPLES: Final = 20_000
 """The number of states explored for lemmas at each small size."""
 _KINDS: Final = dict(zip(BUILT_IN, ("deadlock", "range", "write"), strict=True))
+_LIVENESS: Final = tuple(kind.value for kind in PropertyKind if kind.is_liveness)
 _CHEAP_ATTEMPTS: Final = 2
 """The later attempts can take minutes on a false property, so a search for a counterexample comes before them."""
 _MAX_FAILURES: Final = 3
@@ -59,8 +64,9 @@ def prove_any_size(
     the others stay fixed, except for those in ``any_values``, which `open_family` leaves open.
 
     A property is VIOLATED if some machine of the family violates it. It is UNKNOWN if it is
-    unsupported, not inductive, or open after ``time_limit`` seconds or at ``deadline``. Raises SpecError for a liveness
-    property and KeyError for an unknown one.
+    unsupported, not inductive, or open after ``time_limit`` seconds or at ``deadline``. Deadlock freedom and liveness
+    are proved only if selected. Raises SpecError for a `sometimes` or `possible` property, and KeyError for an
+    unknown one.
     """
     deadline = deadline or Deadline(time_limit)
 
@@ -113,11 +119,13 @@ class _Prover:
         self._inductive: Final[dict[Candidate, None]] = {}
         """The candidates of all proofs so far, in order."""
         self._counters = 0
+        self._staged: Final[dict[str, ProgressSearch]] = {}
 
     def _claims(self, properties: Collection[str]) -> dict[str, str]:
         """The names and kinds of the selected properties."""
         kinds = {p.name: p.kind.value for p in self._machine.properties if p.kind.is_universal}
         kinds |= _KINDS
+        kinds |= {p.name: p.kind.value for p in self._machine.properties if p.kind.is_liveness and p.name in properties}
         for name in properties:
             about_runs = next((p for p in self._machine.properties if p.name == name), None)
             if about_runs is not None and name not in kinds:
@@ -138,6 +146,8 @@ class _Prover:
             self._family = family = self._find_family()
             self._machine = family.machine
             refuter.explore_small(family)
+            if any(is_proved_in_stages(name, self._machine) for name in self._open):
+                refuter.explore_scarce()
             with standing_at(self._machine.actions[0].at):
                 self._read = self._translate(family)
                 self._induction(self._read)
@@ -148,6 +158,10 @@ class _Prover:
             refuter.search(self._undecided)
             if self._any_values and IN_RANGE not in (*self._wanted, *self._proved_built_in()):
                 refuter.search_fixed_ranges()
+        if IN_RANGE in refuter.violated:
+            for name in (name for name in self._proved if self._wanted[name] in _LIVENESS):
+                del self._answers[name]
+                self._unknown(name, "a run may stop at a step that leaves a range")
         # As in `check`, a faulty step is a violation whatever is selected.
         rows = dict.fromkeys([*self._wanted, *(name for name in NO_FAULT if name in refuter.violated)])
         return Proof(
@@ -178,7 +192,7 @@ class _Prover:
 
     def _build_in_time(self, **values: Any) -> Machine:
         self._deadline.check()
-        return self._build(**values)
+        return with_liveness(self._build(**values), self._wanted)
 
     def _any_size_result(self) -> AnySize | None:
         if self._family is None:
@@ -233,6 +247,11 @@ class _Prover:
         """Those of `_undecided` that have not been given up."""
         return [name for name in self._undecided if name not in self._answers]
 
+    @property
+    def _open_safety(self) -> list[str]:
+        """Those of `_open` that induction alone may prove."""
+        return [name for name in self._open if name != DEADLOCK_FREE and self._wanted[name] not in _LIVENESS]
+
     def _unknown(self, name: str, why: str, blocked: Blocked | None = None) -> None:
         told = PropertyVerdict(name, self._wanted[name], Outcome.UNKNOWN, why)
         self._answers.setdefault(name, Claimed(told, blocked=blocked, seconds=self._deadline.spent))
@@ -242,8 +261,9 @@ class _Prover:
     def _translate(self, family: Family) -> Translation:
         """An unsupported step raises Unreadable; an unsupported property is UNKNOWN."""
         self._tell("reading the steps")
-        if family.fewer and DEADLOCK_FREE in self._open:
-            self._unknown(DEADLOCK_FREE, f"at {family.fewer[0]} the spec has fewer actions")
+        for name in self._open:
+            if family.fewer and name not in self._open_safety:
+                self._unknown(name, f"at {family.fewer[0]} the spec has fewer actions")
         invariants = {claim.name for claim in self._machine.properties if claim.kind is PropertyKind.ALWAYS}
         words = Words(self._machine, self._deadline, family.open, family.known)
         read = Translation(words, {*self._open, *invariants.difference(self._refuter.violated)})
@@ -258,9 +278,10 @@ class _Prover:
         supports = []
         for keeping, tried in attempts(read, self._refuter.samples(), lambda name: name in self._open, self._tell):
             support = Support(keeping, tried, self._deadline)
-            support.implying.update(read.implying.items())
             supports.append(support)
             self._attempt(support, read.candidates)
+            if len(supports) > 1:  # the first attempt has no lemmas, without which most stages fail
+                self._attempt_stages(support)
             if self._open and len(supports) == _CHEAP_ATTEMPTS:
                 self._note_failures(support, read.candidates)
                 self._refuter.search(self._undecided)
@@ -283,19 +304,21 @@ class _Prover:
 
     def _note_failures(self, support: Support, parts: Sequence[Candidate]) -> None:
         self._tell("looking for the smallest sizes at which induction fails")
-        blockings = itertools.chain.from_iterable(support.blockings(name, parts) for name in self._open)
+        blockings = itertools.chain.from_iterable(support.blockings(name, parts) for name in self._open_safety)
+        stuck = (self._staged[name].blocking(support) for name in self._open if name in self._staged)
+        self._refuter.failures.extend(blocking.failure for blocking in stuck if blocking)
         self._refuter.failures.extend(blocking.failure for blocking in itertools.islice(blockings, _MAX_FAILURES))
 
     def _attempt(self, support: Support, parts: Sequence[Candidate]) -> None:
         """Answer each property as soon as it is proved, so that a time limit loses none. Then shorten the proofs."""
         proved = []
-        for name in self._open:
+        for name in self._open_safety:
             self._tell(f"proving {name} with {len(support.holding)} candidate lemmas")
             if (invariant := support.of(name, parts)) is not None:
                 self._holds(name, invariant)
                 proved.append(name)
             self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})
-        if self._open or DEADLOCK_FREE in proved:
+        if self._open:
             return
         self._tell("looking for the lemmas that are needed")
         about_steps = [name for name in proved if all(part.claim != name for part in parts)]
@@ -305,7 +328,27 @@ class _Prover:
             if (invariant := shorter.of(name, parts)) is not None:
                 self._holds(name, invariant)
 
+    @functools.cached_property
+    def _consequences(self) -> Consequences:
+        assert self._read is not None
+        return Consequences(self._read)
+
+    def _attempt_stages(self, support: Support) -> None:
+        for name in (name for name in self._open if is_proved_in_stages(name, self._machine)):
+            self._tell(f"proving {name} in stages, with {len(support.holding)} candidate lemmas")
+            try:
+                if name not in self._staged:
+                    self._staged[name] = ProgressSearch(self._consequences, name, self._refuter.samples())
+                known = max((search.stages for search in self._staged.values()), key=len)
+                if (argument := self._staged[name].attempt(support, known)) is not None:
+                    self._holds(name, list(self._staged[name].invariant), argument)
+            except Unreadable as why:
+                self._unknown(name, str(why))
+
     def _blocked_by(self, name: str, supports: Sequence[Support], read: Translation) -> None:
+        if name not in self._open_safety:
+            self._unknown(name, self._staged[name].reason)
+            return
         if (missing := missing_built_in(name, supports[-1], read)) is not None:
             how, blocking = missing
         elif own := next(filter(None, (each.blocking(name, read.candidates) for each in reversed(supports))), None):
@@ -321,13 +364,18 @@ class _Prover:
         )
         self._unknown(name, how, blocked)
 
-    def _holds(self, name: str, invariant: Sequence[Candidate]) -> None:
+    def _holds(self, name: str, invariant: Sequence[Candidate], staged: Argument | None = None) -> None:
         """Answer HOLDS if the logic confirms what the search has found."""
-        if self._read is None or not self._read.proves(name, invariant):
+        if staged is not None:
+            if not proves_in_stages(self._consequences, name, staged, invariant):
+                return
+        elif self._read is None or not self._read.proves(name, invariant):
             return
         self._inductive.update(dict.fromkeys(invariant))
         rests_on = [candidate for candidate in invariant if not isinstance(candidate, End)]
-        why = "implied by the invariant" if name == DEADLOCK_FREE else "inductive"
+        why = "inductive"
+        if staged is not None:
+            why = "implied by a rank and the invariant" if staged.rank else "implied by the invariant"
         lemmas = tuple(Lemma(claim_text(c.symbols, c.body), atoms_in(c.body)) for c in rests_on if c.claim is None)
         helpers = tuple(dict.fromkeys(c.claim for c in rests_on if c.claim is not None and c.claim != name))
         count = "1 lemma" if len(lemmas) == 1 else f"{len(lemmas)} lemmas"
@@ -335,9 +383,10 @@ class _Prover:
         if helpers and not lemmas:
             how += f", with {', '.join(helpers)}"
         told = PropertyVerdict(name, self._wanted[name], Outcome.HOLDS, how)
-        others = [c for c in rests_on if c.claim != name]
-        argument = Argument(
-            invariants=(name,) if self._wanted[name] == PropertyKind.ALWAYS.value else (),
+        others = [c for c in rests_on if staged or c.claim != name]
+        argument = replace(
+            staged or Argument(),
+            invariants=(name,) if self._wanted[name] == PropertyKind.ALWAYS.value and not staged else (),
             lemmas=tuple(Quantified("all", c.symbols, c.body) if c.symbols else c.body for c in others),
             ends=_ends_among(invariant),
         )

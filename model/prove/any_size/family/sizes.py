@@ -9,7 +9,7 @@ from __future__ import annotations
 import copy
 import itertools
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import partial
 from typing import Any, Final
@@ -180,7 +180,7 @@ def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
 
 
 def _text(opened: frozenset[str], machine: Machine) -> tuple[str, ...]:
-    """The text of all that a proof relies on: declarations, actions and safety properties, but no numbers of elements
+    """The text of all that a proof relies on: declarations, actions and properties, but no numbers of elements
     and no values of what is ``opened``."""
 
     def values(part: Table[Any] | VariableBase, known: object) -> object:
@@ -195,11 +195,18 @@ def _text(opened: frozenset[str], machine: Machine) -> tuple[str, ...]:
     return (*sorts, *tables, *variables, *behaviour_text(machine))
 
 
+def with_liveness(machine: Machine, names: Collection[str]) -> Machine:
+    """``machine`` without the liveness properties that are not in ``names``, so that those may differ between sizes."""
+    other = copy.copy(machine)
+    other.properties = [claim for claim in machine.properties if claim.name in names or not claim.kind.is_liveness]
+    return other
+
+
 def behaviour_text(machine: Machine) -> list[str]:
-    """The text of each action and safety property."""
-    safety = copy.copy(machine)
-    safety.properties = [claim for claim in machine.properties if claim.kind.is_universal]
-    lines = [line for line in describe(safety).splitlines() if not _DECLARATION.match(line)]
+    """The text of each action, and of each property that can be proved."""
+    provable = copy.copy(machine)
+    provable.properties = [claim for claim in machine.properties if claim.kind.is_universal or claim.kind.is_liveness]
+    lines = [line for line in describe(provable).splitlines() if not _DECLARATION.match(line)]
     return [f"m.{block.strip()}" for block in "\n".join(lines).split(_DECORATOR)]
 
 

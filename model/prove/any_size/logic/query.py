@@ -40,8 +40,7 @@ class Query:
         *,
         witnessed: Quantified | None = None,
     ) -> None:
-        # Deadlock freedom must find the arguments of a step, so there every positive sum gets a witness.
-        self.ground: Final = Ground(patterns.words, witnesses=step.action is None and not step.is_start)
+        self.ground: Final = Ground(patterns.words, witnesses=step.has_witnesses)
         self._step: Final = step
         self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
         self.arguments: Final[dict[int, Formula]] = {}

@@ -6,24 +6,24 @@ import functools
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from model.language import Expr, Machine, PropertyKind, Quantified
-from model.language.terms.properties import DEADLOCK_FREE, IN_RANGE, NO_FAULT, ONE_WRITE, Property
+from model.language import PropertyKind
+from model.language.terms.properties import IN_RANGE, NO_FAULT, ONE_WRITE, Property
 from model.prove.any_size.logic.abstraction import with_simple_guards
-from model.prove.any_size.logic.effects import Goal, parts_of, start_of, staying, step_of, write_goals
+from model.prove.any_size.logic.effects import Goal, parts_of, start_of, step_of, write_goals
 from model.prove.any_size.logic.invariant import Candidate, Keeping
 from model.prove.any_size.logic.obligations import Obligations
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Sums
-from model.prove.any_size.logic.terms import Unreadable, all_of, either, freshened, variables_in
+from model.prove.any_size.logic.terms import Unreadable, freshened, variables_in
 
 
 class Translation:
     """The machine of ``words`` and its properties in ``claims``. An unsupported step raises Unreadable.
 
     ``steps`` are the start, and the actions with only their simple guards. ``candidates`` are the parts of state
-    invariants, among them the ``ends`` of the ranges. ``goals`` has each step's other obligations. ``implying`` has the
-    claims that must follow from the invariant alone, and ``unread`` the reason for each unsupported claim.
+    invariants, among them the ``ends`` of the ranges. ``goals`` has each step's other obligations. ``unread`` has the
+    reason for each unsupported claim.
     """
 
     def __init__(self, words: Words, claims: Collection[str]) -> None:
@@ -37,15 +37,12 @@ class Translation:
         self.ends: Final = [end for ends in words.ends.values() for end in ends]
         self.candidates: Final[list[Candidate]] = [*self.ends]
         self.goals: Final = [{ONE_WRITE: write_goals(step)} for step in self.steps]
-        self.implying: Final[dict[str, Keeping]] = {}
         self.unread: Final[dict[str, str]] = {}
         self._claims: Final = {*NO_FAULT}
         self._note_unknown_ends()
         for claim in machine.properties:
             if claim.name in claims and claim.kind.is_universal:
                 self._read_claim(claim)
-        if DEADLOCK_FREE in claims:
-            self._read_deadlock()
         self.keeping: Final = [
             Keeping(step, self.patterns, goals) for step, goals in zip(self.steps, self.goals, strict=True)
         ]
@@ -69,14 +66,6 @@ class Translation:
         except Unreadable as why:
             self.unread[claim.name] = str(why)
 
-    def _read_deadlock(self) -> None:
-        self._claims.add(DEADLOCK_FREE)
-        try:
-            goal = Goal((), self.sums.normal(freshened(_some_step(self.words.machine))))
-            self.implying[DEADLOCK_FREE] = Keeping(staying(self.sums), self.patterns, {DEADLOCK_FREE: [goal]})
-        except Unreadable as why:
-            self.unread[DEADLOCK_FREE] = str(why)
-
     @functools.cached_property
     def keeping_with_all_guards(self) -> list[Keeping]:
         """Like ``keeping``. The other guards are slow to translate, and most proofs do without them."""
@@ -91,8 +80,6 @@ class Translation:
         cheap, because each step remembers its proofs."""
         if claim not in self._claims or claim in self.unread or not self.is_inductive(invariant):
             return False
-        if claim in self.implying:
-            return self.implying[claim].core(claim, invariant, self.words.deadline) is not None
         has_parts = all(part in invariant for part in self.candidates if part.claim == claim)
         return has_parts and self._is_kept(claim, invariant)
 
@@ -107,15 +94,3 @@ class Translation:
             or self.keeping_with_all_guards[number].core(goal, invariant, deadline) is not None
             for number, keeping in enumerate(self.keeping)
         )
-
-
-def _some_step(machine: Machine) -> Expr:
-    """Some action is enabled, or the state is terminal."""
-    options: list[Expr] = [t.condition for t in machine.terminals]
-    for action in machine.actions:
-        guard = all_of(g.condition for g in action.guards)
-        options.append(Quantified("any", action.symbols, guard) if action.symbols else guard)
-    found = options[0]
-    for option in options[1:]:
-        found = either(found, option)
-    return found

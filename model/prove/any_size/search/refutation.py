@@ -84,6 +84,11 @@ class Refuter:
         for point in family.samples:
             self.explore(point)
 
+    def explore_scarce(self) -> None:
+        """Make each open value in turn the tightest limit, because that is where runs get stuck."""
+        for name in self._any_values:
+            self.explore({**self._given, name: 1})
+
     def samples(self) -> Samples:
         """The samples as states of the translated machine."""
         assert self._family is not None

@@ -1,0 +1,72 @@
+"""Conditions on a state or a step that must follow from the invariant, and are no part of it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final, Literal
+
+from model.language import Expr, Quantified, Sort, Symbol
+from model.language.terms.walking import free_symbols
+from model.prove.any_size.logic.effects import Goal, Step, staying, step_of
+from model.prove.any_size.logic.invariant import Candidate, Keeping
+from model.prove.any_size.logic.terms import freshened, key_of
+from model.prove.any_size.logic.translation import Translation
+
+
+@dataclass(frozen=True, slots=True)
+class Consequence:
+    """The goal ``name`` of each of the ``ways``. Any one of them proves it, and the first is the cheapest."""
+
+    name: str
+    ways: tuple[Keeping, ...]
+
+
+class Consequences:
+    """Makes each consequence once, so that its proof is shared between claims, and with the final check."""
+
+    def __init__(self, read: Translation) -> None:
+        self.read: Final = read
+        self.start: Final = read.steps[0]
+        self.steps: Final = {action.name: step_of(action, read.sums) for action in read.words.machine.actions}
+        self._simpler: Final = dict(zip(self.steps, read.steps[1:], strict=True))
+        self._known: Final[dict[str, Consequence]] = {}
+
+    def in_state(self, symbols: tuple[Sort, ...], body: Expr) -> Consequence:
+        """``body`` holds for all ``symbols``."""
+        sums = self.read.sums
+        goal = Goal(symbols, sums.normal(freshened(body)))
+        return self._consequence(goal, staying(sums, witnesses=False), staying(sums))
+
+    def at_start(self, goal: Goal) -> Consequence:
+        """Initialisation establishes ``goal``."""
+        return self._consequence(goal, self.start)
+
+    def in_step(self, action: str, goal: Goal) -> Consequence:
+        """Each step of ``action`` establishes ``goal``."""
+        simpler, whole = self._simpler[action], self.steps[action]
+        if simpler.action is whole.action:
+            return self._consequence(goal, whole)
+        return self._consequence(goal, simpler, whole)
+
+    def _consequence(self, goal: Goal, *steps: Step) -> Consequence:
+        name = f"{steps[0].name}: {key_of(Quantified('all', goal.symbols, goal.condition))}"
+        if name not in self._known:
+            ways = tuple(Keeping(step, self.read.patterns, {name: [goal]}) for step in steps)
+            self._known[name] = Consequence(name, ways)
+        return self._known[name]
+
+    def follow(self, consequences: Sequence[Consequence], invariant: Sequence[Candidate]) -> bool:
+        """Whether ``invariant`` is inductive, and implies all ``consequences``."""
+        deadline = self.read.words.deadline
+        return self.read.is_inductive(invariant) and all(
+            any(way.core(consequence.name, invariant, deadline) is not None for way in consequence.ways)
+            for consequence in consequences
+        )
+
+
+def closed(kind: Literal["all", "any", "sum"], symbols: tuple[Symbol, ...], body: Expr) -> Expr:
+    """``body`` under a quantifier with fresh symbols. A free one could be taken for the argument of a step."""
+    found = freshened(Quantified(kind, symbols, body) if symbols else body)
+    assert not list(free_symbols(found)), f"{found!r} has a free symbol"
+    return found

@@ -1,0 +1,118 @@
+"""Reduces an `eventually` or `leads_to` property to conditions on single states and steps.
+
+`model.semantics.liveness` defines the meaning. Suppose that a fair run violates the property.
+
+1. Each step that changes the state lowers a rank, which cannot fall for ever. That includes the steps for which no
+   fairness is assumed. So from some point on, the run stays in one state.
+2. There, no action that the fairness names can change the state. Otherwise it would be enabled for ever and never
+   taken, which is unfair, whether weakly or strongly, alone or in a group. Other actions may be enabled, and it does
+   not matter whether the state is terminal.
+3. A condition ``waiting`` holds from the trigger, or the start, until the response. So it holds in that state, and the
+   response does not.
+4. `stages` shows that there is no such state.
+
+A step that leaves a range does not count for fairness, so a run may stop before it. The invariant must therefore
+include every end that is known. At an unknown end, the claim is about a variable without that bound.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Sequence
+
+from model.argument import Rank, RankTerm
+from model.language import Expr, Machine, Property, Quantified, Read
+from model.language.terms.types import BOOL
+from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
+from model.prove.any_size.logic.effects import Goal, Step
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.stages import Stuck
+from model.prove.any_size.logic.terms import (
+    FALSE,
+    ZERO,
+    all_of,
+    both,
+    either,
+    elements,
+    freshened,
+    minus,
+    no,
+    op_of,
+    plus,
+    same,
+    times,
+)
+
+
+def total(terms: Sequence[RankTerm]) -> Expr:
+    """The value of one level of a rank."""
+    return functools.reduce(plus, (times(term.weight, closed("sum", term.symbols, term.body)) for term in terms), ZERO)
+
+
+def growth(step: Step, number: Expr) -> Expr:
+    """By how much ``step`` raises ``number``. The sums that it leaves alone cancel out."""
+    before = step.sums.normal(number)
+    return linear(minus(step.after(before), before)).expr()
+
+
+def changes_nothing(step: Step, machine: Machine) -> Expr:
+    """Each cell keeps its value in ``step``."""
+    kept = []
+    for variable in machine.variables:
+        if variable.name in step.written:
+            symbols = tuple(sort(sort.__name__.lower()) for sort in variable.sorts)
+            cell = Read(variable, symbols)
+            is_kept = same(step.after(cell), cell)
+            kept.append(Quantified("all", symbols, is_kept) if symbols else is_kept)
+    return all_of(kept)
+
+
+def is_bounded(logic: Consequences, term: RankTerm) -> Consequence:
+    """``term`` is never negative."""
+    assert term.weight > 0, "a rank with a negative weight could fall for ever"
+    return logic.in_state(term.symbols, op_of(">=", BOOL, term.body, ZERO))
+
+
+def lowers(logic: Consequences, action: str, rank: Rank) -> Consequence:
+    """Each step of ``action`` lowers ``rank``, or changes nothing if the rank allows that."""
+    step = logic.steps[action]
+    falls: Expr = FALSE
+    for level in reversed(rank.levels):
+        change = growth(step, total(level))
+        falls = either(op_of("<", BOOL, change, ZERO), both(op_of("<=", BOOL, change, ZERO), falls))
+    if action in rank.idle:
+        falls = either(falls, changes_nothing(step, logic.read.words.machine))
+    return logic.in_step(action, Goal((), falls))
+
+
+def runs_are_finite(logic: Consequences, rank: Rank) -> list[Consequence]:
+    """Part 1 above."""
+    bounds = [is_bounded(logic, term) for level in rank.levels for term in level]
+    return [*bounds, *(lowers(logic, action, rank) for action in logic.steps)]
+
+
+def keeps_waiting(logic: Consequences, claim: Property, waiting: Expr) -> list[Consequence]:
+    """Part 3 above."""
+    symbols = elements(claim.parameters)
+    normal = logic.read.sums.normal
+    before = normal(freshened(both(waiting, no(claim.condition))))
+    after = normal(freshened(either(waiting, claim.condition)))
+    if claim.trigger is None:
+        found = [logic.at_start(Goal(symbols, logic.start.after(after)))]
+    else:
+        found = [logic.in_state(symbols, either(no(claim.trigger), after))]
+    for action, step in logic.steps.items():
+        found.append(logic.in_step(action, Goal(symbols, either(no(before), step.after(after)))))
+    return found
+
+
+def last_state(logic: Consequences, claim: Property, rank: Rank, waiting: Expr) -> Stuck:
+    """The state of parts 2 and 3 above. A step that lowers the rank changes the state."""
+    machine = logic.read.words.machine
+    fair = {action.name for fairness in claim.fairness for action in fairness.actions}
+    disabled = {}
+    for action in machine.actions:
+        if action.name in fair:
+            is_idle = changes_nothing(logic.steps[action.name], machine) if action.name in rank.idle else FALSE
+            disabled[action.name] = closed("all", action.symbols, either(no(action.guard), is_idle))
+    return Stuck(disabled, (closed("any", claim.parameters, both(waiting, no(claim.condition))),))

@@ -1,0 +1,32 @@
+"""The check that every proof in stages must pass, wherever it came from."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from model.argument import Argument
+from model.language import PropertyKind
+from model.language.terms.properties import DEADLOCK_FREE
+from model.prove.any_size.logic.consequences import Consequences
+from model.prove.any_size.logic.invariant import Candidate
+from model.prove.any_size.logic.liveness import keeps_waiting, last_state, runs_are_finite
+from model.prove.any_size.logic.stages import deadlock, never_stuck, violation
+
+
+def proves_in_stages(logic: Consequences, name: str, argument: Argument, invariant: Sequence[Candidate]) -> bool:
+    """Whether ``invariant``, with the stages, rank and waiting condition of ``argument``, proves the claim ``name``."""
+    machine = logic.read.words.machine
+    if name == DEADLOCK_FREE:
+        return logic.follow(never_stuck(logic, deadlock(machine), argument.stages), invariant)
+    (claim,) = (claim for claim in machine.properties if claim.name == name)
+    if claim.kind is PropertyKind.ALWAYS:
+        return logic.follow(never_stuck(logic, violation(claim), argument.stages), invariant)
+    rank, waiting = argument.rank, argument.waiting
+    if not claim.kind.is_liveness or rank is None or waiting is None:
+        return False
+    needed = [
+        *runs_are_finite(logic, rank),
+        *keeps_waiting(logic, claim, waiting),
+        *never_stuck(logic, last_state(logic, claim, rank, waiting), argument.stages),
+    ]
+    return all(end in invariant for end in logic.read.ends) and logic.follow(needed, invariant)

@@ -1,0 +1,136 @@
+"""Looks for the proofs that say that something can or must happen: deadlock freedom, liveness and their like."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from model.argument import Argument, Rank, Stage, disjuncts
+from model.language import Expr, Machine, Property, PropertyKind
+from model.language.terms.properties import DEADLOCK_FREE, IN_RANGE
+from model.prove.any_size.logic.abstraction import is_simple
+from model.prove.any_size.logic.consequences import Consequence, Consequences
+from model.prove.any_size.logic.invariant import Candidate
+from model.prove.any_size.logic.liveness import is_bounded, keeps_waiting, last_state, lowers
+from model.prove.any_size.logic.stages import Stuck, deadlock, violation
+from model.prove.any_size.logic.terms import TRUE, all_of, variables_in
+from model.prove.any_size.search.candidates import Samples
+from model.prove.any_size.search.failures import Blocking, blocking
+from model.prove.any_size.search.ranks import RankSearch
+from model.prove.any_size.search.stages import StageSearch
+from model.prove.any_size.search.support import Support
+from model.prove.any_size.search.waiting import waiting_conditions
+
+_MAX_STATES: Final = 4_000
+"""Each guard is evaluated on this many samples of a machine, for all arguments."""
+_MIN_DISJUNCTS: Final = 4
+"""An `always` with this many alternatives usually lists enabled actions, and is then hard to prove by induction."""
+
+
+def is_proved_in_stages(name: str, machine: Machine) -> bool:
+    """Whether stages are worth trying for the claim ``name``."""
+    for claim in machine.properties:
+        if claim.name == name and claim.kind is PropertyKind.ALWAYS:
+            return len(disjuncts(claim.condition)) >= _MIN_DISJUNCTS and not is_simple(claim.condition)
+        if claim.name == name:
+            return claim.kind.is_liveness
+    return name == DEADLOCK_FREE
+
+
+class ProgressSearch:
+    """Proves the claim ``name``. What one attempt has proved stays proved in the next, and ``invariant`` has the
+    candidates on which it rests."""
+
+    def __init__(self, logic: Consequences, name: str, samples: Samples) -> None:
+        self.invariant: Final[dict[Candidate, None]] = {}
+        self.stages: tuple[Stage, ...] = ()
+        self.reason = "no proof was tried"
+        """Why the last attempt failed."""
+        self._logic: Final = logic
+        self._claim: Final = next((p for p in logic.read.words.machine.properties if p.name == name), None)
+        self._samples: Final = [(machine, states[:: 1 + len(states) // _MAX_STATES]) for machine, states in samples]
+        self._missing: Consequence | None = None
+        self._rank: Rank | None = None
+
+    def attempt(self, support: Support, known: Sequence[Stage]) -> Argument | None:
+        """The stages, rank and waiting condition of a proof with the candidates of ``support``, or None. ``known``
+        are stages that have been proved, perhaps for another claim."""
+        claim = self._claim
+        if claim is None:
+            self.reason = "a state in which no action is enabled could not be ruled out"
+            return self._refute(deadlock(self._logic.read.words.machine), support, known)
+        if claim.kind is PropertyKind.ALWAYS:
+            return self._refute(violation(claim), support, known)
+        self._rank = self._rank or self._find_rank(support)
+        if self._rank is None or not self._prove_ends(support):
+            return None
+        waiting = self._find_waiting(claim, support)
+        self.reason = "every run comes to rest, but one that does so too early could not be ruled out"
+        found = self._refute(last_state(self._logic, claim, self._rank, waiting), support, known)
+        return found and replace(found, rank=self._rank, waiting=waiting)
+
+    def blocking(self, support: Support) -> Blocking | None:
+        """A state in which the last attempt fails."""
+        if self._missing is None:
+            return None
+        read = self._logic.read
+        assumed = list(dict.fromkeys([*read.ends, *support.holding]))
+        found = (blocking(way, self._missing.name, assumed, read.words.deadline) for way in self._missing.ways[::-1])
+        return next(filter(None, found), None)
+
+    def _prove(self, support: Support, consequence: Consequence) -> bool:
+        for way in consequence.ways:
+            support.implying[consequence.name] = way
+            if (invariant := support.invariant([consequence.name])) is not None:
+                self.invariant.update(dict.fromkeys(invariant))
+                return True
+        self._missing = consequence
+        return False
+
+    def _refute(self, stuck: Stuck, support: Support, known: Sequence[Stage]) -> Argument | None:
+        search = StageSearch(self._logic, stuck, self._samples, functools.partial(self._prove, support))
+        search.resume(known)
+        is_refuted = search.run()
+        self.stages = tuple(search.stages)
+        return Argument(stages=self.stages) if is_refuted else None
+
+    def _prove_ends(self, support: Support) -> bool:
+        for end in self._logic.read.ends:
+            if (invariant := support.invariant([end])) is None:
+                self.reason = f"needs the range of {end.variable.label}, which is not proved; see {IN_RANGE}"
+                self._missing = None
+                return False
+            self.invariant.update(dict.fromkeys(invariant))
+        return True
+
+    @functools.cached_property
+    def _ranks(self) -> RankSearch:
+        return RankSearch(self._logic, self._samples)
+
+    def _find_rank(self, support: Support) -> Rank | None:
+        logic = self._logic
+        unbounded: list[Expr] = []
+        while True:
+            rank, endless = self._ranks.guess(without=unbounded)
+            if endless:
+                break
+            terms = [term for level in rank.levels for term in level]
+            if failed := [term.body for term in terms if not self._prove(support, is_bounded(logic, term))]:
+                unbounded += failed
+                continue
+            endless = [action for action in logic.steps if not self._prove(support, lowers(logic, action, rank))]
+            break
+        self.reason = f"runs may go on for ever: found no rank that falls with {', '.join(endless)}"
+        return None if endless else rank
+
+    def _find_waiting(self, claim: Property, support: Support) -> Expr:
+        """The strongest guess that can be proved. The last one is True, which always can."""
+        likely = waiting_conditions(self._logic, claim, self._samples)
+        mentioned = variables_in(claim.condition if claim.trigger is None else claim.trigger)
+        for conditions in (likely, [condition for condition in likely if variables_in(condition) <= mentioned]):
+            waiting = all_of(conditions)
+            if all(self._prove(support, needed) for needed in keeps_waiting(self._logic, claim, waiting)):
+                return waiting
+        return TRUE

@@ -1,0 +1,190 @@
+"""Guesses a rank from sample steps, one level at a time, by linear programming.
+
+Suppose that `take` gives a waiting gang a slot, `start` runs the gang, and `finish` takes its slots away. The first
+level is twice the waiting gangs plus the running ones: `start` and `finish` lower it, and `take` leaves it alone. The
+second level then has only `take` to account for, and is the number of slots that the gangs lack.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+import numpy as np
+import z3
+
+from model.argument import Rank, RankTerm
+from model.export.columns import Column, Columns
+from model.language import Const, Expr, Op, Sort, Symbol
+from model.language.terms.types import BOOL, INT, EnumType
+from model.language.terms.walking import free_symbols, operands
+from model.prove.any_size.logic.consequences import Consequences
+from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.liveness import changes_nothing, growth, total
+from model.prove.any_size.logic.terms import (
+    ONE,
+    ZERO,
+    all_of,
+    elements,
+    ite_of,
+    minus,
+    name_of,
+    no,
+    op_of,
+    plus,
+    same,
+    variables_in,
+)
+from model.prove.any_size.search.candidates import Samples, values_in
+from model.prove.any_size.search.stages import cells_of, generalized
+from model.prove.solving import limited, limited_work
+
+_MAX_WORK: Final = 20_000_000
+"""In z3's resource units, several seconds. YuniKorn's levels take a small fraction of that."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Move:
+    """The steps of ``action`` that change each term in the same direction. The smallest of ``changes`` is first."""
+
+    action: str
+    changes: tuple[tuple[int, ...], ...]
+
+
+class RankSearch:
+    """The terms of which a rank may consist, and how the sample steps change them."""
+
+    def __init__(self, logic: Consequences, samples: Samples) -> None:
+        self._words: Final = logic.read.words
+        counts = _distinct(_counts(logic))
+        amounts = _distinct(_amounts(logic))
+        self._terms: Final = [*counts, *amounts, *_distinct(_rooms(logic, samples))]
+        self._tiers: Final = (len(counts), len(counts) + len(amounts), len(self._terms))
+        self._moves: Final[list[_Move]] = []
+        self._idle: Final[set[str]] = set()
+        for action, step in logic.steps.items():
+            self._words.deadline.check()
+            self._sample(action, step, samples)
+
+    def _sample(self, action: str, step: Step, samples: Samples) -> None:
+        measures = [changes_nothing(step, self._words.machine), *(growth(step, total([term])) for term in self._terms)]
+        by_direction: dict[tuple[int, ...], set[tuple[int, ...]]] = {}
+        for columns, states, env in sample_steps(step, samples):
+            table = np.stack([columns.value(measure, states, env) for measure in measures], axis=1)
+            for is_idle, *change in (np.frombuffer(row, np.int64).tolist() for row in set(map(bytes, table))):
+                if is_idle:
+                    self._idle.add(action)
+                else:
+                    by_direction.setdefault(tuple(np.sign(change).tolist()), set()).add(tuple(change))
+        for _, changes in sorted(by_direction.items()):
+            self._moves.append(_Move(action, tuple(sorted(changes, key=lambda row: (sum(map(abs, row)), row)))))
+
+    def guess(self, without: Collection[Expr]) -> tuple[Rank, list[str]]:
+        """A rank with none of the bodies in ``without``, and the actions that have a step which does not lower it."""
+        usable = [n for n, term in enumerate(self._terms) if not any(term.body is body for body in without)]
+        # Counts depend on no value, and a level that a whole action lowers depends on no rare case.
+        tiers = [[number for number in usable if number < end] for end in self._tiers]
+        choices = list(itertools.product((True, False), tiers))
+        levels = []
+        moves = self._moves
+        while moves:
+            tries = (self._weights(moves, numbers, by_action) for by_action, numbers in choices)
+            if (weights := next(filter(None, tries), None)) is None:
+                break
+            levels.append(tuple(replace(self._terms[number], weight=weight) for number, weight in weights.items()))
+            moves = [move for move in moves if sum(move.changes[0][n] * weight for n, weight in weights.items()) == 0]
+        return Rank(tuple(levels), frozenset(self._idle)), list(dict.fromkeys(move.action for move in moves))
+
+    def _weights(self, moves: Sequence[_Move], numbers: Sequence[int], by_action: bool) -> dict[int, int]:
+        """Positive weights of some of the terms ``numbers``. No move raises their sum, and as many as possible lower
+        it. ``by_action`` counts only the actions of which all moves do."""
+        context = z3.Context()
+        zero = z3.IntVal(0, context)
+        weights = {number: z3.Int(f"weight {number}", context) for number in numbers}
+        solver = z3.Optimize(ctx=context)
+        solver.add([weight >= 0 for weight in weights.values()])
+        falls: dict[str | _Move, list[z3.BoolRef]] = {}
+        for move in moves:
+            rows = dict.fromkeys(tuple((n, change[n]) for n in numbers if change[n]) for change in move.changes)
+            smallest, *others = (z3.Sum(zero, *(amount * weights[n] for n, amount in row)) for row in rows)
+            # An amount that varies in the samples may be of any size, so no fixed weight can make up for it.
+            solver.add(smallest <= 0, *(other <= smallest for other in others))
+            falls.setdefault(move.action if by_action else move, []).append(smallest < 0)
+        for together in falls.values():
+            solver.add_soft(z3.And(together))
+        # The later terms are the more complex ones.
+        solver.minimize(z3.Sum(zero, *((len(self._terms) + n) * weight for n, weight in weights.items())))
+        with limited(context, self._words.deadline), limited_work(context, _MAX_WORK):
+            answer = solver.check()
+        self._words.deadline.check()
+        if answer != z3.sat:
+            return {}
+        found = {n: solver.model().eval(weight, model_completion=True).as_long() for n, weight in weights.items()}
+        return {number: weight for number, weight in found.items() if weight}
+
+
+def sample_steps(
+    step: Step, samples: Samples, others: Sequence[Symbol] = ()
+) -> Iterator[tuple[Columns, Column, dict[int, int]]]:
+    """For each choice of arguments, and of the ``others``, the samples in which ``step`` is enabled."""
+    symbols = (*step.symbols, *others)
+    for machine, states in samples:
+        columns = Columns(machine)
+        for values in itertools.product(*(machine.values(symbol.domain) for symbol in symbols)):
+            env = {symbol.uid: value for symbol, value in zip(symbols, values, strict=True)}
+            enabled = states
+            for guard in step.guards:
+                if len(enabled):
+                    enabled = enabled[columns.value(guard, enabled, env) != 0]
+            if len(enabled):
+                yield columns, enabled, env
+
+
+def _distinct(bodies: Iterator[Expr]) -> list[RankTerm]:
+    found = {name_of(body).text: body for body in bodies}
+    return [RankTerm(1, *generalized(body)) for body in found.values()]
+
+
+def _counts(logic: Consequences) -> Iterator[Expr]:
+    """Whether a cell has a certain member of an enum, or truth value."""
+    for cell in cells_of(logic.read.words):
+        if isinstance(cell.type, EnumType):
+            yield from (ite_of(same(cell, Const(member)), ONE, ZERO) for member in cell.type.members)
+        elif cell.type == BOOL:
+            yield from (ite_of(case, ONE, ZERO) for case in (cell, no(cell)))
+
+
+def _amounts(logic: Consequences) -> Iterator[Expr]:
+    """How far a number is above the start of its range."""
+    words = logic.read.words
+    for cell in cells_of(words):
+        if cell.type == INT:
+            yield minus(cell, next((end.bound for end in words.ends[cell.variable.name] if not end.is_upper), ZERO))
+
+
+def _rooms(logic: Consequences, samples: Samples) -> Iterator[Expr]:
+    """How far a number is from the end of its range, or from the limit at which a guard stops it."""
+    words = logic.read.words
+    for cell in cells_of(words):
+        if cell.type == INT:
+            yield from (linear(minus(end.bound, cell)).expr() for end in words.ends[cell.variable.name] if end.is_upper)
+    for step in logic.steps.values():
+        for guard in operands(all_of(step.guards), "&"):
+            room = _room(guard)
+            symbols = tuple(free_symbols(guard))
+            if room is not None and variables_in(room) & step.written and all(isinstance(s, Sort) for s in symbols):
+                is_natural = values_in(room, elements(symbols), samples).min() >= 0
+                yield room if is_natural else ite_of(op_of(">", BOOL, room, ZERO), room, ZERO)
+
+
+def _room(guard: Expr) -> Expr | None:
+    """A number that is positive exactly if ``guard`` holds."""
+    match guard:
+        case Op(op="<", args=(low, high)) | Op(op=">", args=(high, low)) if low.type == INT:
+            return minus(high, low)
+        case Op(op="<=", args=(low, high)) | Op(op=">=", args=(high, low)) if low.type == INT:
+            return plus(minus(high, low), ONE)
+    return None

@@ -1,0 +1,187 @@
+"""Guesses the stages of `logic.stages` from sample states.
+
+If no gang runs in any sample in which `finish` is disabled, that is a likely stage. Once it is proved, only the samples
+without a running gang remain, and the next fact needs to hold only in those. Facts with few premises come first.
+"""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import operator
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+import numpy as np
+
+from model.argument import Stage
+from model.language import Const, Expr, Lookup, Read, Sort
+from model.language.terms.types import BOOL, EnumType
+from model.language.terms.walking import free_symbols, walk
+from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.stages import Stuck, stage_follows
+from model.prove.any_size.logic.sums import ghosts
+from model.prove.any_size.logic.terms import FALSE, ZERO, either, elements, name_of, no, op_of, replaced, same
+from model.prove.any_size.search.candidates import Samples, values_in
+
+_MAX_PREMISES: Final = 3
+"""The sets of premises to try grow with this power. A fact that needs more gets all of them."""
+_MAX_TRIES: Final = 8
+"""A stage that fails has tried every candidate lemma, which takes a second in a large spec."""
+_MAX_LAST_RESORTS: Final = 3
+"""With a witness for each sum, it takes about five times as long."""
+
+_Guess = tuple[Stage, tuple[int, ...]]
+"""A fact, and the numbers of its premises."""
+
+
+class StageSearch:
+    """Looks for stages that refute ``stuck``. A set of samples is an integer with a bit for each."""
+
+    def __init__(
+        self, logic: Consequences, stuck: Stuck, samples: Samples, prove: Callable[[Consequence], bool]
+    ) -> None:
+        self.stages: Final[list[Stage]] = []
+        self._logic: Final = logic
+        self._prove: Final = prove
+        self._stuck: Final = stuck
+        self._contradiction: Final = Stage((), FALSE)
+        premises = [*stuck.disabled.values(), *stuck.conditions]
+        facts = [self._contradiction, *_facts(logic, premises, samples)]
+        denied = [no(closed("all", fact.symbols, fact.body)) for fact in facts]
+        sets = _true_in([*premises, *denied], samples)
+        self._failing: Final = {fact: found for fact, found in zip(facts, sets[len(premises) :], strict=True) if found}
+        """For each fact that is still to prove, the samples in which it is false."""
+        self._left = self._failing[self._contradiction]
+        """The samples in which all stages so far hold."""
+        self._allowed: Final = {
+            chosen: functools.reduce(operator.and_, (sets[number] for number in chosen), self._left)
+            for chosen in _choices(premises, len(stuck.disabled))
+        }
+        """For each choice of premises, the samples in which they hold."""
+
+    def resume(self, stages: Sequence[Stage]) -> None:
+        """Begin with those ``stages`` of another claim that apply here too. Their proofs are remembered."""
+        facts = {name_of(fact.body).text: fact for fact in self._failing}
+        actions = list(self._stuck.disabled)
+        for stage in stages:
+            fact = facts.get(name_of(stage.body).text)
+            if fact is None or stage.conditions or not set(stage.disabled).issubset(actions):
+                return
+            if not self._add(fact, tuple(map(actions.index, stage.disabled)), with_witnesses=True):
+                return
+
+    def run(self) -> bool:
+        """Add stages, and return whether the last is False."""
+        tried: set[_Guess] = set()
+        while self._contradiction in self._failing:
+            likely = list(self._likely())
+            for guess in [guess for guess in likely if guess not in tried][:_MAX_TRIES]:
+                tried.add(guess)
+                if self._add(*guess, with_witnesses=False):
+                    break
+            else:
+                if not any(self._add(*guess, with_witnesses=True) for guess in self._last_resorts(likely)):
+                    return False
+        return True
+
+    def _likely(self) -> Iterator[_Guess]:
+        """Each fact that the samples support, with the fewest premises that it seems to need."""
+        failing = {fact: found & self._left for fact, found in self._failing.items()}
+        for chosen, allowed in self._allowed.items():
+            for fact in [fact for fact, found in failing.items() if not found & allowed]:
+                del failing[fact]
+                yield fact, chosen
+
+    def _last_resorts(self, likely: Sequence[_Guess]) -> Iterator[_Guess]:
+        """An action that only large values enable seems needless in the samples, so all premises get a try."""
+        everything = tuple(range(len(self._stuck.disabled) + len(self._stuck.conditions)))
+        yield from likely[:_MAX_LAST_RESORTS]
+        yield from ((fact, everything) for fact, _ in likely[:_MAX_LAST_RESORTS])
+        yield self._contradiction, everything
+
+    def _add(self, fact: Stage, chosen: Sequence[int], *, with_witnesses: bool) -> bool:
+        stage = self._stage(fact, chosen)
+        needed = stage_follows(self._logic, self._stuck, self.stages, stage)
+        if not self._prove(needed if with_witnesses else replace(needed, ways=needed.ways[:1])):
+            return False
+        self.stages.append(stage)
+        self._left &= ~self._failing.pop(fact)
+        return True
+
+    def _stage(self, fact: Stage, chosen: Sequence[int]) -> Stage:
+        actions = list(self._stuck.disabled)
+        disabled = tuple(actions[number] for number in chosen if number < len(actions))
+        conditions = tuple(number - len(actions) for number in chosen if number >= len(actions))
+        return replace(fact, disabled=disabled, conditions=conditions)
+
+
+def _choices(premises: Sequence[Expr], actions: int) -> Iterator[tuple[int, ...]]:
+    """Sets of premises, the smallest first. Those about ``actions`` alone are preferred, as other claims share them."""
+    sizes = [len(list(walk(premise))) for premise in premises]
+
+    def cost(chosen: tuple[int, ...]) -> tuple[bool, int]:
+        return any(number >= actions for number in chosen), sum(sizes[number] for number in chosen)
+
+    for count in range(_MAX_PREMISES + 1):
+        yield from sorted(itertools.combinations(range(len(premises)), count), key=cost)
+
+
+def _true_in(conditions: Sequence[Expr], samples: Samples) -> list[int]:
+    """For each condition, the set of samples in which it holds. Samples that agree on all conditions count once."""
+    table = np.stack([values_in(condition, (), samples) != 0 for condition in conditions])
+    return [int.from_bytes(np.packbits(row).tobytes()) for row in np.unique(table, axis=1)]
+
+
+def _facts(logic: Consequences, premises: Sequence[Expr], samples: Samples) -> list[Stage]:
+    """What may hold everywhere in a stuck state: a cell is at rest, or a sum that a guard reads is empty."""
+    words = logic.read.words
+    bodies = []
+    for cell in cells_of(words):
+        bodies += cases_of(cell)
+        if isinstance(cell.variable.domain, range) and len(cell.indices) == 1:
+            bodies.append(either(same(cell, ZERO), same(cell, _whole(cell, words, samples))))
+    for premise in premises:
+        for counter in ghosts(logic.read.sums.normal(premise)):
+            bodies.append(same(counter.body, ZERO))
+            if words.free(counter):
+                bodies.append(same(counter, ZERO))
+    distinct = {name_of(body).text: body for body in bodies}
+    return [Stage(*generalized(body)) for body in distinct.values()]
+
+
+def _whole(cell: Read, words: Words, samples: Samples) -> Expr:
+    """The parameter or constant that ``cell`` counts up to, such as the size of its gang."""
+    symbols = elements(free_symbols(cell))
+    values = values_in(cell, symbols, samples)
+    tables = [*words.known.parameters.values(), *(table for table in words.machine.tables if not table.is_open)]
+    limits: list[Expr] = [
+        Lookup(t, cell.indices if t.sorts else ()) for t in tables if t.sorts in ((), cell.variable.sorts)
+    ]
+    limits.append(Const(int(values.max())))
+    rooms = [(values_in(limit, symbols, samples) - values, limit) for limit in limits]
+    reached = [(np.count_nonzero(room), limit) for room, limit in rooms if room.min() == 0]
+    return min(reached, key=operator.itemgetter(0))[1]
+
+
+def generalized(body: Expr) -> tuple[tuple[Sort, ...], Expr]:
+    """New symbols for the free ones of ``body``, which belong to some action, and ``body`` in terms of those."""
+    new = {symbol.uid: type(symbol)(symbol.name) for symbol in elements(free_symbols(body))}
+    return tuple(new.values()), replaced(body, new)
+
+
+def cells_of(words: Words) -> Iterator[Read]:
+    """An arbitrary cell of each variable."""
+    for variable in words.machine.variables:
+        names = [sort.__name__.lower() for sort in variable.sorts]
+        distinct = [name if names.count(name) == 1 else f"{name}{number}" for number, name in enumerate(names, 1)]
+        yield Read(variable, tuple(sort(name) for sort, name in zip(variable.sorts, distinct, strict=True)))
+
+
+def cases_of(cell: Read) -> list[Expr]:
+    """Simple conditions on ``cell``."""
+    if isinstance(cell.type, EnumType):
+        return [op_of("!=", BOOL, cell, Const(member)) for member in cell.type.members]
+    return [cell, no(cell)] if cell.type == BOOL else [same(cell, ZERO), op_of(">", BOOL, cell, ZERO)]
