@@ -230,7 +230,9 @@ class SearchJson(TypedDict):
 class ClaimJson(PropertyJson):
     """The proof of one property. It also uses the properties in helped_by; atoms counts all its comparisons.
 
-    For any size, found_by is the search that found a violation, and command repeats it.
+    For any size, found_by is the search that found a violation, and command repeats it. stages are facts about a state
+    that would violate the property, the last of which is false. A liveness property has a statement of what is proved,
+    and the levels of a rank that each step lowers.
     """
 
     method: str | None
@@ -241,6 +243,9 @@ class ClaimJson(PropertyJson):
     blocked_by: InductionFailureJson | None
     found_by: SearchJson | None
     command: str | None
+    stages: list[str]
+    statement: str | None
+    rank: list[str]
     seconds: float
 
 

@@ -107,6 +107,12 @@ class Claimed:
     """For any size, the search that found the violation."""
     command: str | None = field(default=None, kw_only=True)
     """The command, or the call in Python, that repeats that search."""
+    stages: tuple[str, ...] = field(default=(), kw_only=True)
+    """For any size, facts about a state that would violate the property. Each follows from the earlier ones."""
+    statement: str | None = field(default=None, kw_only=True)
+    """What is proved of a liveness property, with its fairness."""
+    rank: tuple[str, ...] = field(default=(), kw_only=True)
+    """For a liveness property: each step that changes the state lowers one of these, and raises no earlier one."""
     argument: Argument | None = field(default=None, kw_only=True, repr=False, compare=False)
     """For any size, what a certificate needs of the proof."""
 
@@ -141,6 +147,9 @@ class Claimed:
             },
             "found_by": None if self.found_by is None else self.found_by.to_json(),
             "command": self.command,
+            "stages": list(self.stages),
+            "statement": self.statement,
+            "rank": list(self.rank),
             "seconds": round(self.seconds, 3),
         }
 

@@ -160,14 +160,21 @@ def _any_size(
         proof = without_slice(proof, f"refinement was not checked: {unchecked}")
     elif report is not None and not report.is_slice:
         proof = without_slice(proof)
+    elif report is not None:
+        progress_claims = [c.verdict.name for c in proof.claimed if c.statement or c.verdict.kind == "deadlock"]
+        proof = without_slice(proof, "the spec may lack steps of its slice; use --any", only=progress_claims)
     proof = with_commands(proof, family.instance or instance, family)
     return Proved(**fields_of(proof), family=family, refinement=report, changes=family.machine.changes_in_force)
 
 
-def without_slice(proof: Proof, why: str = "the spec does not refine the slice") -> Proof:
+def without_slice(
+    proof: Proof, why: str = "the spec does not refine the slice", *, only: Collection[str] | None = None
+) -> Proof:
     """Turn HOLDS into UNKNOWN, because a proof about the slice does not carry over to the spec."""
 
     def unknown(each: Claimed) -> Claimed:
+        if only is not None and each.verdict.name not in only:
+            return each
         verdict = replace(each.verdict, outcome=Outcome.UNKNOWN, how=f"holds for the slice, but {why}")
         return Claimed(verdict, seconds=each.seconds) if each.verdict.outcome is Outcome.HOLDS else each
 

@@ -120,7 +120,20 @@ def _listed(items: Sequence[str]) -> str:
 def basis_text(family: SpecFamily, report: SliceReport | None, proof: Proof, *, in_python: bool = False) -> list[str]:
     """Return the lines about what was proved in place of the spec, what was searched, and what stays fixed."""
     design = ["", paragraph(f"This is about {family.design}.", indent="  ")] if family.design else []
-    return [*design, *_sliced(family, report), *_basis(family, proof, in_python), *searches_text(proof)]
+    return [
+        *_liveness(proof),
+        *design,
+        *_sliced(family, report),
+        *_basis(family, proof, in_python),
+        *searches_text(proof),
+    ]
+
+
+def _liveness(proof: Proof) -> Iterator[str]:
+    """Say what each liveness property means, because a name such as "every gang ends" may suggest more."""
+    for claimed in proof.claimed:
+        if claimed.statement is not None:
+            yield from ("", paragraph(f"{claimed.verdict.name}: {claimed.statement}", indent="  "))
 
 
 def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:

@@ -131,7 +131,8 @@ class _Prover:
     def _refuse(self, name: str) -> None:
         for p in self._machine.properties:
             if p.name == name:
-                raise SpecError(f"{name} is of kind {p.kind.value}, which cannot be proved; use `check`", p.at)
+                unless = " without --any or --any-size" if p.kind.is_liveness else ""
+                raise SpecError(f"{name} is of kind {p.kind.value}, which cannot be proved{unless}; use `check`", p.at)
         raise KeyError(
             f"{self._machine.name} has no property {name!r}; it has {', '.join(c.name for c in self._claims)}"
         )

@@ -27,6 +27,7 @@ from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.printing import atoms_in, claim_text
+from model.prove.any_size.progress_text import with_progress_text
 from model.prove.any_size.search.attempts import attempts
 from model.prove.any_size.search.diagnosis import missing_built_in
 from model.prove.any_size.search.progress import ProgressSearch, is_proved_in_stages
@@ -344,6 +345,7 @@ class _Prover:
                     self._holds(name, list(self._staged[name].invariant), argument)
             except Unreadable as why:
                 self._unknown(name, str(why))
+            self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})
 
     def _blocked_by(self, name: str, supports: Sequence[Support], read: Translation) -> None:
         if name not in self._open_safety:
@@ -391,7 +393,8 @@ class _Prover:
             ends=_ends_among(invariant),
         )
         spent = self._deadline.spent
-        self._answers[name] = Claimed(told, Method.ANY_SIZE, 1, lemmas, helpers, seconds=spent, argument=argument)
+        claimed = Claimed(told, Method.ANY_SIZE, 1, lemmas, helpers, seconds=spent, argument=argument)
+        self._answers[name] = with_progress_text(claimed, argument, self._machine)
 
 
 def _ends_among(candidates: Iterable[Candidate]) -> frozenset[NamedEnd]:

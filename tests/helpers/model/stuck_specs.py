@@ -1,0 +1,244 @@
+"""Versions of one scheduler that may deadlock or run for ever, and the comparison of their proofs with the explorer.
+
+`python -m tests.helpers.model.stuck_specs 200` judges that many generated ones, and prints the counts.
+"""
+
+from __future__ import annotations
+
+import itertools
+import linecache
+import random
+import sys
+from collections import Counter
+from collections.abc import Callable
+from unittest import mock
+
+from model.explore import Exploration
+from model.language import Machine
+from model.proof import Proof
+from model.prove.any_size import prove_any_size
+from model.prove.any_size.family.sizes import built
+from model.prove.any_size.search.refutation import Refuter
+from model.verdict import Outcome
+
+DEFAULTS = {"jobs": 2, "size": 2, "quota": 3}
+DEADLOCK_FREE, ENDS = CLAIMS = ("deadlock_free", "every_job_ends")
+
+TEMPLATE = """
+import enum
+from model.language import *
+
+class Job(Sort):
+    pass
+
+class Phase(enum.Enum):
+    NEW = 0
+    ADMITTED = 1
+    RUNNING = 2
+    DONE = 3
+    REJECTED = 4
+
+NEW, ADMITTED, RUNNING, DONE, REJECTED = Phase
+
+def spec(jobs=2, size=2, quota=3):
+    m = Machine("stuck")
+    m.sort(Job, jobs, ordered=True)
+    need = m.constant("need", Job, size)
+    phase = m.variable("phase", Job, Phase, init=NEW)
+    granted = m.variable("granted", Job, by_size(lambda: range(quota + 1)), init=0)
+    pods = m.variable("pods", Job, {pods}, init=0)
+    retried = m.variable("retried", Job, bool, init=False)
+
+    @m.action(must_fire=False)
+    def reject(j: Job):
+        require(phase[j] == NEW, {too_large})
+        phase[j] = REJECTED
+
+    @m.action
+    def admit(j: Job):
+        require(phase[j] == NEW, sum_(granted[k] for k in Job) + need[j] <= quota, {turn})
+        phase[j] = ADMITTED
+        granted[j] = need[j]
+
+    @m.action
+    def bind(j: Job):
+        require(phase[j] == ADMITTED, pods[j] < granted[j])
+        pods[j] += {bound}
+
+    @m.action
+    def start(j: Job):
+        require(phase[j] == ADMITTED, {whole})
+        phase[j] = RUNNING
+
+    @m.action
+    def restart(j: Job):
+        require(phase[j] == RUNNING, ~retried[j])
+        phase[j] = ADMITTED
+        pods[j] = 0
+        retried[j] = {retried}
+
+    @m.action
+    def finish(j: Job):
+        require(phase[j] == RUNNING)
+        phase[j] = {finished}
+        pods[j] = 0
+        granted[j] = {kept}
+
+    {extra}
+
+    @m.terminal
+    def all_are_over():
+        return {terminal}
+
+    @m.{kind}(fairness={fairness})
+    def every_job_ends(j: Job):
+        return {claim}
+
+    return m
+"""
+
+FIFO = "all_(implies(k < j, phase[k] != NEW) for k in Job)"
+RIGHT = {
+    "pods": "by_size(lambda: range(quota + 1))",
+    "too_large": "need[j] > quota",
+    "turn": FIFO,
+    "bound": "1",
+    "whole": "pods[j] >= granted[j]",
+    "retried": "True",
+    "finished": "DONE",
+    "kept": "0",
+    "extra": "",
+    "terminal": "all_(among(phase[j], DONE, REJECTED) for j in Job)",
+    "kind": "leads_to",
+    "fairness": "[m.progress()]",
+    "claim": "phase[j] == ADMITTED, phase[j] == DONE",
+}
+
+
+def faults(large: int) -> dict[str, tuple[str, dict[str, str]]]:
+    """Faults that need a size or a number of jobs of ``large``: the property that fails, and the changed parts."""
+    is_large = f"(need[j] >= {large})"
+    return {
+        "never_rejected": (DEADLOCK_FREE, {"too_large": f"(need[j] > quota) & ~{is_large}"}),
+        "never_starts": (DEADLOCK_FREE, {"whole": f"(pods[j] >= granted[j]) & ~{is_large}"}),
+        "leaks_quota": (DEADLOCK_FREE, {"kept": f"ite({is_large}, 1, 0)"}),
+        "all_give_way": (
+            DEADLOCK_FREE,
+            {"turn": f"all_(implies((k < j) | ((k != j) & {is_large}), phase[k] != NEW) for k in Job)"},
+        ),
+        "long_queue_blocks": (DEADLOCK_FREE, {"turn": f"{FIFO}, count_(phase[k] == NEW for k in Job) < {large}"}),
+        "restarts_for_ever": (ENDS, {"retried": f"~{is_large}"}),
+        "is_queued_again": (ENDS, {"finished": f"ite({is_large}, NEW, DONE)"}),
+        "binds_nothing": (ENDS, {"bound": f"ite(pods[j] == {large - 1}, 0, 1)"}),
+        "loses_a_pod": (ENDS, {"bound": f"ite(pods[j] == {large - 1}, -1, 1)"}),
+        "is_rejected_late": (ENDS, {"finished": f"ite({is_large}, REJECTED, DONE)"}),
+    }
+
+
+FAULTS = faults(40)
+
+
+def action(guard: str, write: str) -> str:
+    """The source of a further action, for the part ``extra``."""
+    return f"@m.action(must_fire=False)\n    def other(j: Job):\n        require({guard})\n        {write}"
+
+
+_numbers = itertools.count()
+
+
+def spec_with(**changes: str) -> Callable[..., Machine]:
+    """The right design, with other source text for some of its parts."""
+    source = TEMPLATE.format_map(RIGHT | changes)
+    file = f"<stuck spec {next(_numbers)}>"
+    linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)
+    namespace = {"__name__": "stuck_spec"}
+    exec(compile(source, file, "exec"), namespace)  # noqa: S102
+    return namespace["spec"]
+
+
+def proved(spec: Callable[..., Machine], *properties: str) -> Proof:
+    return prove_any_size(spec, DEFAULTS, properties=properties or CLAIMS, any_values=("size", "quota"), samples=1_000)
+
+
+def proved_blindly(spec: Callable[..., Machine], *properties: str) -> Proof:
+    """The prover learns of no violation, so only its logic stands between a fault and HOLDS."""
+    with mock.patch.object(Refuter, "_note"), mock.patch.object(Refuter, "_search"):
+        return proved(spec, *properties)
+
+
+_LARGE = 6
+"""Beyond the prover's samples, and within the explorer's reach."""
+_CHOICES = {
+    "turn": [
+        FIFO,
+        "~retried[j]",
+        "~any_(phase[k] == ADMITTED for k in Job)",
+        "count_(phase[k] == RUNNING for k in Job) < 2",
+    ],
+    "bound": ["1", "granted[j] - pods[j]", "ite(retried[j], granted[j] - pods[j], 1)"],
+    "whole": ["pods[j] >= granted[j]", "pods[j] == granted[j]", "2 * pods[j] >= granted[j]"],
+    "extra": [
+        "",
+        action("phase[j] != NEW", "retried[j] = True"),
+        action("phase[j] == NEW", "phase[j] = REJECTED"),
+        action("phase[j] == RUNNING, pods[j] > 0", "pods[j] -= 1"),
+        action("phase[j] == DONE", "for k in Job:\n            retried[k] = True"),
+        action("phase[j] == ADMITTED", "retried[j] = retried[j] | choose(bool)"),
+    ],
+    "fairness": [
+        "[m.progress()]",
+        "[m.progress(but=[restart])]",
+        "[weak(reject, admit), weak(each(bind), each(start)), strong(each(finish))]",
+    ],
+}
+_CLAIMS = [
+    {},
+    {"claim": "phase[j] == ADMITTED, phase[j] == RUNNING"},
+    {"claim": "pods[j] > 0, pods[j] == 0"},
+    {"kind": "eventually", "claim": "among(phase[j], DONE, REJECTED)"},
+    {"kind": "eventually", "claim": "phase[j] != NEW"},
+]
+_RISKS = [
+    *(changes for _, changes in faults(_LARGE).values()),
+    *({"fairness": f"[m.progress(but=[{name}])]"} for name in ("reject", "admit", "bind", "start", "finish")),
+    {"fairness": "[]"},
+    {"terminal": "all_(phase[j] == DONE for j in Job)"},
+    {"terminal": "any_(phase[j] != NEW for j in Job)", "whole": "pods[j] > 0"},
+    {"kind": "eventually", "claim": "phase[j] == DONE"},
+    {"kind": "leads_to", "claim": "phase[j] == DONE, phase[j] == RUNNING"},
+    {"extra": action("phase[j] == ADMITTED", "retried[j] = False")},
+    {"extra": action(f"phase[j] == ADMITTED, pods[j] >= {_LARGE - 1}", "pods[j] = 0")},
+]
+_POINTS = [(1, 0, 0), (2, 2, 1), (3, (2, 1, 3), 3), (2, _LARGE, _LARGE), (2, (1, _LARGE), 2), (_LARGE, 1, 1)]
+
+
+def generated(seed: int) -> dict[str, str]:
+    """The parts of a design. Two in five have a change that may break it."""
+    rng = random.Random(seed)
+    parts = {name: rng.choice(options) for name, options in _CHOICES.items()} | rng.choice(_CLAIMS)
+    return parts | (rng.choice(_RISKS) if rng.random() < 0.4 else {})
+
+
+def violated_at(spec: Callable[..., Machine], *points: tuple[object, ...]) -> set[str]:
+    """The properties that the explorer refutes at some of the ``points``, which give jobs, size and quota."""
+    found = set()
+    for point in points:
+        verdict = Exploration(built(spec, dict(zip(DEFAULTS, point, strict=True)))).verdict
+        assert verdict.coverage.complete
+        found |= {claim.name for claim in verdict.properties if claim.outcome is Outcome.VIOLATED}
+    return found
+
+
+def judge(seed: int) -> Counter[tuple[str, str]]:
+    """Count each claim as proved, violated or open. Fails if it is both proved and violated."""
+    spec = spec_with(**generated(seed))
+    holding = {claim.name for claim in proved_blindly(spec).properties if claim.outcome is Outcome.HOLDS}
+    violated = violated_at(spec, *_POINTS)
+    assert not holding & violated, generated(seed)
+    return Counter(
+        (name, "proved" if name in holding else "violated" if name in violated else "open") for name in CLAIMS
+    )
+
+
+if __name__ == "__main__":
+    print(sorted(sum(map(judge, range(int(sys.argv[1]))), Counter()).items()))
