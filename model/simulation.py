@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from gangproof._notebook import Viewed
@@ -46,6 +46,8 @@ class Simulation(Viewed):
     seed: int
     seen: Seen
     stopped: str | None = None
+    about: str = field(default="", kw_only=True, repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
 
     @property
     def outcome(self) -> Outcome:

@@ -166,6 +166,11 @@ def typed(value: object) -> str:
     return ",".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
 
 
+def with_subject(heading: str, subject: str) -> str:
+    """Add what a spec models to its heading, if that is known."""
+    return f"{heading} ({subject})" if subject else heading
+
+
 def assignment(name: str, value: object) -> str:
     """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
     return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={typed(value)}"
@@ -250,6 +255,8 @@ class Verdict(Displayed):
     """With the option ``scopes``, the verdicts of which this one is merged."""
     unchecked_scopes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """Without that option, the names of the scopes that the spec declares."""
+    about: str = field(default="", kw_only=True, repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
     changes: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """The changes in force, if notebook cells without IDs have made them."""
 
@@ -364,6 +371,7 @@ class Verdict(Displayed):
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         others = [f"  {p.name}: {p.outcome.name}" for p in self.properties if p.outcome is not Outcome.HOLDS]
         headline = f"{self.spec}: {self.outcome.name}, {self.coverage.distinct_states:,} states"
+        headline = with_subject(headline, self.about) + (f". {self.caution}" if self.caution else "")
         violation = self.leading_violation
         run = [] if violation is None else ["", str(violation.trace)]
         printer.text("\n".join([headline, *others, *run, *changes_text(self.changes), *self.warnings]))

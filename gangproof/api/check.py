@@ -28,6 +28,7 @@ from model.language.terms.properties import BUILT_IN
 from model.merging import merged
 from model.simulation import Simulation
 from model.verdict import Outcome, PropertyVerdict, Verdict, is_true_with_warning
+from specs._support.subjects import subject_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -150,7 +151,7 @@ def check(
         )
         verdict = with_vacuity(verdict, found)
     written = saving.path if saving and saving.written is not None else None
-    verdict = replace(verdict, strict=strict, warnings=(*verdict.warnings, *notes))
+    verdict = replace(verdict, about=subject_of(built), strict=strict, warnings=(*verdict.warnings, *notes))
     verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
     verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if html is not None:
@@ -210,4 +211,4 @@ def simulate(
     found = model.explore.simulate(
         built, walks=walks, steps=steps, seed=seed, time_limit=time_limit, threads=threads, progress=progress
     )
-    return replace(found, properties=_explained(built, found.properties))
+    return replace(found, about=subject_of(built), properties=_explained(built, found.properties))

@@ -18,6 +18,7 @@ from model.difference.observing import RefinementMapping
 from model.difference.scopes import difference_in_scopes
 from model.explore import Progress
 from model.language.terms.components import DEFAULT_SCOPE
+from specs._support.subjects import subject_of
 
 
 @shows_progress(states)
@@ -75,6 +76,8 @@ def diff(
     )
     if selected:
         found = restricted_difference(found, selected)
+    found = replace(found, old=replace(found.old, about=subject_of(machines[0])))
+    found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
     names = names_of(sides, machines)
     found = replace(found, names=names, scopes=tuple(replace(part, names=names) for part in found.scopes))
     if html is not None:

@@ -18,6 +18,7 @@ from gangproof.api.clusters.inputs import RAY
 from gangproof.api.comparison.decision_order import decision_order
 from gangproof.api.hypothesis_home import hypothesis_in_cache
 from gangproof.api.options.arguments import StrPath, with_checked_limits
+from gangproof.api.options.policy_grid import one_setting
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from reference.cluster import Cluster
@@ -140,6 +141,7 @@ def fuzz(
         raise UsageError("`resources_only` cannot be combined with `exhaustive`")
     if exhaustive and clusters is not None:
         raise UsageError("`clusters` cannot be combined with `exhaustive`")
+    policy, options = one_setting(policy, options)
     if policy == RAY:
         raise UsageError("`policy` ray launches nodes and places no pods, so it cannot be fuzzed")
     if output is not None:

@@ -15,7 +15,9 @@ from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, policy_name, reading
+from gangproof.api.clusters.setups import CONFIG, Setups, without_config
 from gangproof.api.options.arguments import with_checked_limits
+from gangproof.api.options.policy_grid import one_setting
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy, release_of
 from gangproof.systems.ray.demand import RayAnalysis
@@ -89,6 +91,7 @@ def explain_pending(
 
     Without ``gang``, give the cause for every pending gang. Files for Ray's autoscaler are detected.
     """
+    policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
     if alone and (gang is None or policy or options):
         raise UsageError("`alone` needs a gang, and cannot be combined with `policy` or `options`")
@@ -102,6 +105,9 @@ def explain_pending(
         warnings, release = tuple(map(str, files.warnings)), release_of(RAY, request.release)
         return replace(report, caveats=(*files.caveats, *report.caveats), warnings=warnings, release=release)
     with reading(cluster, system, gang_seed) as loaded:
+        if CONFIG in (options or ()):
+            loaded = Setups(cluster, loaded, system, gang_seed).of(policy, options)
+            options = without_config(policy or default_policy(loaded.cluster), options)
         if alone and gang is not None:
             report = fit_alone(loaded.cluster, gang, time_limit)
         else:

@@ -31,6 +31,7 @@ from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, is_true_with_warning
 from specs._support.families import SpecFamily, family_of
 from specs._support.slices.check import SliceReport
+from specs._support.subjects import subject_of
 from specs.registry import SHIPPED
 
 _METHODS = {"induction": Method.INDUCTION, "spacer": Method.SPACER}
@@ -48,6 +49,8 @@ class Proved(Proof, Viewed):
     """The check that the spec refines this slice, if it finished."""
     changes: tuple[str, ...] = field(default=(), repr=False, compare=False)
     """The changes in force, if the IDs of a notebook's cells cannot tell an edit."""
+    about: str = field(default="", repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
 
     def __bool__(self) -> bool:
         return is_true_with_warning(self.outcome)
@@ -125,7 +128,12 @@ def prove(
     proof = replace(proof, warnings=(*proof.warnings, *built.notes))
     left = None if time_limit is None else max(time_limit - proof.seconds, 0)
     written = None if certificate is None else write_certificate(built, proof, Path(certificate), left)
-    return Proved(**fields_of(proof), certified=len(written.claims) if written else 0, changes=built.changes_in_force)
+    return Proved(
+        **fields_of(proof),
+        certified=len(written.claims) if written else 0,
+        changes=built.changes_in_force,
+        about=subject_of(built),
+    )
 
 
 def _any_size(
@@ -164,7 +172,13 @@ def _any_size(
         progress_claims = [c.verdict.name for c in proof.claimed if c.statement or c.verdict.kind == "deadlock"]
         proof = without_slice(proof, "the spec may lack steps of its slice; use --any", only=progress_claims)
     proof = with_commands(proof, family.instance or instance, family)
-    return Proved(**fields_of(proof), family=family, refinement=report, changes=family.machine.changes_in_force)
+    return Proved(
+        **fields_of(proof),
+        family=family,
+        refinement=report,
+        changes=family.machine.changes_in_force,
+        about=subject_of(family.machine),
+    )
 
 
 def without_slice(

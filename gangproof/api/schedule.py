@@ -15,6 +15,7 @@ from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, policy
 from gangproof.api.clusters.setups import CONFIG, Setups, without_config
 from gangproof.api.clusters.usage import Usage, usage
 from gangproof.api.options.arguments import StrPath
+from gangproof.api.options.policy_grid import one_setting
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy, release_of, run_scheduler, scheduler_of
 from gangproof.systems.releases import Release
@@ -96,6 +97,7 @@ def schedule(
 
     Files with node types and demand of Ray get the policy ``ray`` and return `Autoscaled`.
     """
+    policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
     with pipes_read_once():
         if asks_ray(cluster, system, policy):

@@ -19,6 +19,7 @@ from gangproof.api.clusters.inputs import Input, policy_name
 from gangproof.api.clusters.setups import unread_settings, without_config
 from gangproof.api.clusters.simulation_input import SimulationInput, check_outputs, read_input, trace_warnings
 from gangproof.api.options.arguments import StrPath, value_text, with_checked_limits
+from gangproof.api.options.policy_grid import one_setting
 from gangproof.errors import UsageError
 from gangproof.files import write_text
 from gangproof.spreadsheet import csv_lines
@@ -142,6 +143,7 @@ def simulate_cluster(
     """
     if isinstance(policy, list | tuple):
         raise UsageError("simulate_cluster runs one policy; use compare_over_time for several")
+    policy, options = one_setting(policy, options)
     policy = policy_name(policy, *OVER_TIME)
     if time_limit is not None and policy != OPTIMAL:
         raise UsageError("`time_limit` applies only to the policy optimal")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import EllipsisType
 
 from gangproof.api.specs import Spec, current_machine, machine
@@ -10,11 +11,13 @@ from model.explain.listing import Listing, listing
 from model.explain.stepping import Run
 from model.trace import Trace
 from model.verdict import PropertyVerdict
+from specs._support.subjects import subject_of
 
 
 def show(spec: Spec, /, **parameters: object) -> Listing:
     """List a spec as it is built: parameters and the branches on them are resolved, and helpers keep their names."""
-    return listing(machine(spec, **parameters))
+    built = machine(spec, **parameters)
+    return replace(listing(built), about=subject_of(built))
 
 
 def run(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import Any
 
 import click
@@ -35,11 +36,21 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
 
     Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
     """
-    from gangproof.api.specs import Instance
+    from gangproof.api.specs import Instance, check_properties
     from gangproof.render.explain import explained_text
 
+    instance = Instance.parse(spec, [word for word in parameters if "=" in word])
+    names = [word for word in parameters if "=" not in word]
+    if (
+        options["state"] is None
+        and options["action"] is None
+        and (name := options["property"] or next(iter(names), None))
+    ):
+        check_properties(instance.machine, [name])
+        check = shlex.join(["gangproof", "check", *instance.words, "--only", name])
+        raise click.UsageError(f"explain needs --state or --action. For the verdict of a property, run {check}")
     with Bar() as bar:
-        result = gangproof.explain(Instance.parse(spec, parameters), **options, progress=bar.update)
+        result = gangproof.explain(instance.given(parameters), **options, progress=bar.update)
     if as_json:
         print_answer(result)
     else:

@@ -73,13 +73,27 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """
     has_policy = options["policy"] is not None
     if not has_policy and not (options["spec"] and options["driver"]):
-        raise UsageError("give `policy`, or both --spec and `driver`")
+        raise UsageError("give `policy`, or both --spec and `driver`" + _guessed(options["spec"], parameters))
     for name in _OF_DRIVER if has_policy else _OF_POLICY:
         if options.pop(name):
             raise UsageError(f"`{name}` cannot be combined with `{'policy' if has_policy else 'driver'}`")
     if has_policy and parameters:
         raise UsageError(f"unexpected argument {parameters[0]!r}; a policy takes --option NAME=VALUE")
     return _test_policy(as_json, options) if has_policy else _test_driver(parameters, as_json, **options)
+
+
+def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
+    """Return the commands that ``fuzz NAME`` may mean. A name such as yunikorn is both a policy and a spec."""
+    from reference.framework.registry import is_external, policy_names
+    from specs.registry import SOURCE_DESIGNS
+
+    name, *parameters = (spec, *words) if spec else words or ("",)
+    advice = ""
+    if not spec and (name in policy_names() or is_external(name)):
+        advice += f"; to test placements, run gangproof fuzz --policy {shlex.quote(name)}"
+    if name in SOURCE_DESIGNS:
+        advice += f"; to test steps, run gangproof fuzz --spec {shlex.join([name, *parameters])} --driver reference"
+    return advice
 
 
 def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: str, **options: Any) -> int:
@@ -113,8 +127,10 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
 
 def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
     from gangproof.api.fuzz import contents, saved
+    from gangproof.api.options.policy_grid import one_setting
     from gangproof.render.fuzz import fuzz_text
 
+    options["policy"], options["options"] = one_setting(options["policy"], options["options"])
     with Bar() as bar:
         result = gangproof.fuzz(**options, progress=lambda count: bar.show(f"{count:,} clusters"))
     if result.failure and not result.file:

@@ -16,6 +16,8 @@ from gangproof.render.catalogue import overview_text, spec_text
 )
 def command(name: str | None, as_json: bool) -> int:
     """List the bundled specs, or explain the spec NAME and each of its parameters."""
+    if name in ("policy", "policies", "schedulers"):
+        raise click.ClickException("this command lists specs; for the policies, run gangproof schedule --help")
     if as_json:
         print_answer(gangproof.list_specs(name))
     elif name is None:

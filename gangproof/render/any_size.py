@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING
 from gangproof.render.counterexample import command_text, searches_text
 from gangproof.render.proof import blocked_text, lemmas_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
-from gangproof.render.verdict import also_violated, instance_text, trace_text, warnings_text
+from gangproof.render.verdict import also_violated, heading, trace_text, warnings_text
 from model.proof import AnySize, OpenValue, Proof, assumptions
 from model.verdict import Outcome, assignment
+from specs._support.subjects import subject_of
 
 if TYPE_CHECKING:
     from specs._support.families import SpecFamily
@@ -24,7 +25,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
     same = _same_reason(proof)
     rows = [(c.verdict.name, c.verdict.kind, c.verdict.outcome.value, same or c.verdict.how) for c in proof.claimed]
     parts = [
-        paragraph(instance_text(proof.spec, proof.parameters), indent="  "),
+        heading(proof.spec, proof.parameters, subject_of(family.machine)),
         paragraph(_headline(family, report, proof), indent="  "),
         *([paragraph(f"Nothing can be proved: {proof.claimed[0].verdict.how}", indent="  ")] if same else []),
         "",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import Enum
+from typing import Final
 
 from gangproof.api.specs import SpecInfo, summary_of
 from gangproof.render.text import counted, paragraph, table
@@ -14,6 +15,15 @@ from specs._support.meanings import meanings
 from specs._support.parameters import Parameter, shown
 from specs.registry import SHIPPED, SOURCE_DESIGNS
 
+_BEYOND_THE_DESIGN: Final = {
+    "yunikorn": "The same rules, with capacity=2 instead of 3.",
+    "ray": "The code of Ray 2.60, with timeouts, lost instances and crashes, and with 2 instances and jobs, not 3.",
+    "volcano": "No preemption and no change of quotas.",
+    "predicate_cache": "The same rules and sizes.",
+    "kubernetes": "The code of Kubernetes 1.37.2, with a binding that fails.",
+}
+"""How each name, without parameters, differs from its design.py."""
+
 
 def overview_text() -> str:
     """Return a line or two for each spec."""
@@ -22,12 +32,17 @@ def overview_text() -> str:
         table([title, "about"], [(name, summary_of(name)) for name in names])
         for title, names in (("source design", SOURCE_DESIGNS), ("other spec", others))
     ]
+    differences = [(f"{name}:design", text) for name, text in _BEYOND_THE_DESIGN.items()]
+    tables.append(table(["its design.py", "how the name alone differs"], differences))
     return "\n\n".join([*tables, "`gangproof list NAME` explains a spec and its parameters."])
 
 
 def spec_text(entry: SpecInfo) -> str:
     """Return the parameters of a spec, and the commands that show its other parts."""
-    lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  "), "", "Parameters:"]
+    lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  ")]
+    if difference := _BEYOND_THE_DESIGN.get(entry.name):
+        lines += ["", paragraph(f"Compared with its design.py, which is {entry.name}:design: {difference}")]
+    lines += ["", "Parameters:"]
     editions = {m.value: spelled(m) for p in entry.parameters if p.name == EDITION for m in type(p.default)}
     parameters = {parameter.name: parameter for parameter in entry.parameters}
     for names, meaning in meanings(entry.name):

@@ -6,15 +6,20 @@ import textwrap
 
 from gangproof.api.conform import Conformed
 from gangproof.render.text import WIDTH, counted, paragraph
+from gangproof.render.verdict import heading
 from model.conform import Conformance, Divergence, Ending
 from model.language import Machine
+from specs._support.subjects import subject_of
 
 _MAX_EXPECTED = 12
 
 
 def conformed_text(result: Conformed, *, show_run: bool = False) -> str:
     """Return the text of ``conform``."""
-    return conformance_text(result.machine, result, show_run=show_run)
+    text = conformance_text(result.machine, result, show_run=show_run)
+    if not result.parameters:  # the log may have been audited without a machine
+        return text
+    return text + "\n\n" + heading(f"spec: {result.spec}", {}, subject_of(result.machine))
 
 
 def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:

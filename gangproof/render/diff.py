@@ -49,7 +49,8 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
 
 def _side(side: str, name: str, verdict: Verdict) -> str:
     states = counted(verdict.coverage.distinct_states, "state")
-    return paragraph(f"{side}: {instance_text(name, verdict.changed_parameters)} ({states})", indent="     ")
+    about = f"{states}; {verdict.about}" if verdict.about else states
+    return paragraph(f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})", indent="     ")
 
 
 def _scope(part: Difference) -> list[str]:

@@ -11,7 +11,9 @@ from gangproof.api.drivers.untaken import Untaken
 from gangproof.api.drivers.vocabulary import call_text
 from gangproof.render.explain import explanation_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
+from gangproof.render.verdict import heading
 from model.trace import NamedState, show
+from specs._support.subjects import subject_of
 
 _MAX_ROWS = 40
 _FEW = 10
@@ -136,5 +138,6 @@ def driver_text(result: FuzzedDriver) -> str:
         table(head, glued).replace("\0", " ") if rows else "",
         cause(result.failure) if result.failure else "",
         "\n".join(paragraph(note, indent="  ") for note in notes(result)),
+        heading(f"spec: {result.machine.name}", {}, subject_of(result.machine)),
     ]
     return "\n\n".join(filter(None, parts))

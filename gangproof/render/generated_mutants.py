@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
 from gangproof.render.text import WIDTH, counted, paragraph, table
-from gangproof.render.verdict import instance_text, warnings_text
+from gangproof.render.verdict import heading, warnings_text
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
 from model.trace import in_steps
@@ -26,7 +26,7 @@ UNTESTED: Final = "These guards never decide anything, so they are untested at t
 
 def report_text(report: MutationReport) -> str:
     """Return the number of each fate, the survivors with their runs, and the untested guards."""
-    lines = [paragraph(instance_text(report.spec, report.parameters), indent="  "), paragraph(summary(report)), ""]
+    lines = [heading(report.spec, report.parameters, report.about), paragraph(summary(report)), ""]
     lines.append(table(["mutants", "fate"], counts(report)))
     for remark in remarks(report):
         lines += ["", paragraph(remark)]

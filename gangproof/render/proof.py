@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from gangproof.render.text import counted, paragraph
-from gangproof.render.verdict import also_violated, instance_text, properties_text, trace_text, warnings_text
+from gangproof.render.verdict import also_violated, heading, properties_text, trace_text, warnings_text
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
 from model.verdict import CHECKS_NOTHING, Outcome, assignment, changed, typed
+from specs._support.subjects import subject_of
 
 _MAX_LEMMAS = 20
 _MAX_CELLS = 30
@@ -21,7 +22,7 @@ _SMALL_SIZE = 3
 def proof_text(machine: Machine, proof: Proof) -> str:
     """Return the verdict, a violation, the properties, the lemmas, and a failed induction step."""
     parts = [
-        paragraph(instance_text(proof.spec, changed(proof.parameters, machine.defaults)), indent="  "),
+        heading(proof.spec, changed(proof.parameters, machine.defaults), subject_of(machine)),
         paragraph(_headline(proof), indent="  "),
     ]
     violated = proof.leading_violation

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from gangproof.render.coverage import never_taken
 from gangproof.render.text import counted, paragraph, table
-from gangproof.render.verdict import also_violated, instance_text, trace_text
+from gangproof.render.verdict import also_violated, heading, trace_text
 from model.language import Machine
 from model.simulation import Simulation
 from model.verdict import Outcome, changed
@@ -14,7 +14,7 @@ def simulation_text(machine: Machine, answer: Simulation, shown: str | None = No
     """Return the verdict, the trace of ``shown`` or of the violation, the properties, and the coverage."""
     seen = answer.seen
     parts = [
-        paragraph(instance_text(answer.spec, changed(answer.parameters, machine.defaults)), indent="  "),
+        heading(answer.spec, changed(answer.parameters, machine.defaults), answer.about),
         paragraph(_headline(answer), indent="  "),
     ]
     trace_of = answer[shown] if shown else answer.leading_violation

@@ -19,6 +19,7 @@ from model.verdict import (
     Verdict,
     assignment,
     changes_text,
+    with_subject,
 )
 from specs._support.design_rules import cited_rules, is_bundled
 
@@ -75,7 +76,7 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict | None) -> list[str]:
 
 
 def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:
-    parts = [paragraph(instance_text(verdict.spec, parameters), indent="  "), paragraph(headline(verdict), indent="  ")]
+    parts = [heading(verdict.spec, parameters, verdict.about), paragraph(headline(verdict), indent="  ")]
     if verdict.scopes:
         parts += ["", table(["scope", "verdict", "states", "what it tests"], verdict.scope_rows)]
     return parts
@@ -121,6 +122,11 @@ def _left_out_text(verdict: Verdict) -> list[str]:
     if violated := [result.name for result in verdict.left_out if result.outcome is Outcome.VIOLATED]:
         words.append(f"Violated among them: {', '.join(violated)}.")
     return [paragraph(" ".join(words))]
+
+
+def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
+    """Return the first line of an answer, which says what it is about."""
+    return paragraph(with_subject(instance_text(spec, parameters), subject), indent="  ")
 
 
 def instance_text(spec: str, parameters: Mapping[str, object]) -> str:

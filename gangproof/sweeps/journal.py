@@ -25,8 +25,8 @@ _HEADER: Final = b'{"gangproof": "sweep/v1"}\n'
 
 
 def _fields(point: Point) -> dict[str, object]:
-    """``earlier_spec`` is left out, because it depends on the release that reads the file."""
-    return {name: value for name, value in asdict(point).items() if name != "earlier_spec"}
+    """Leave out what depends on the release that reads the file."""
+    return {name: value for name, value in asdict(point).items() if name not in ("earlier_spec", "about")}
 
 
 _TYPES: Final = {name: type(value) for name, value in _fields(Point({}, "", "")).items()}

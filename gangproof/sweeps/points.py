@@ -23,6 +23,7 @@ from model.language.storage.lineage import Stamp, present_release
 from model.lowering.trivial import is_audited
 from model.verdict import Outcome
 from specs._support.loading import SpecLoadError
+from specs._support.subjects import subject_of
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
@@ -66,6 +67,8 @@ class Point:
     release: str = field(default="", metadata={"json": False})
     """With the two before it, the fields of a `Stamp`. Only the results file has them."""
     earlier_spec: str | None = None
+    about: str = field(default="", compare=False)
+    """What the spec models, in words."""
 
     @property
     def states_text(self) -> str:
@@ -183,6 +186,7 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         stamp.changes,
         stamp.wording,
         stamp.release,
+        about=subject_of(machine),
     )
 
 

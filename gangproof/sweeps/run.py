@@ -25,6 +25,7 @@ from model.language.machine.versions import earlier_spec_warning
 from specs._support.legacy import LEGACY
 from specs._support.loading import Instance, SpecLoadError
 from specs._support.parameters import parameters_of
+from specs._support.subjects import subject_of
 
 _MAX_NAMED: Final = 10
 
@@ -45,6 +46,11 @@ class Sweep(Viewed):
     def worst(self) -> Point:
         """The first of the points with the worst verdict."""
         return min(self.points, key=lambda point: list(EXIT_STATUS).index(point.verdict))
+
+    @property
+    def about(self) -> str:
+        """What the spec models. A parameter such as ``edition`` makes that differ between the points."""
+        return "; ".join(dict.fromkeys(point.about for point in self.points if point.about))
 
     def to_json(self) -> dict[str, Any]:
         """Return the output of ``gangproof sweep --json``."""
@@ -76,7 +82,7 @@ def sweep(
     function = instance.function
     with instance.reading_parameters():
         grid = read_grid(parameters_of(function), assignments)
-    source, wanted = source_of(instance), grid.points()
+    source, wanted = source_of(instance.spec), grid.points()
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
         found = list(_reusable(journal.points if journal else [], source, wanted, options))
@@ -125,7 +131,7 @@ def _reusable(
         except SpecLoadError:
             continue  # a worker will report it as invalid
         if (stored := stored_point(machine, options, by_digest)) is not None:
-            yield replace(stored, parameters=parameters)
+            yield replace(stored, parameters=parameters, about=subject_of(machine))
             continue
         # A point that was stored with legacy=true answers only that question.
         unforced = {digest: each for digest, each in by_digest.items() if each.parameters.get(LEGACY) != "true"}

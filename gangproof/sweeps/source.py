@@ -13,7 +13,7 @@ from pathlib import Path
 
 from gangproof._user_files import INSTALLED
 from model.language import Machine, SpecError
-from specs._support.loading import Instance, SpecLoadError, load_spec, spec_builder
+from specs._support.loading import SpecLoadError, load_spec, spec_builder, split_name
 
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()
@@ -61,12 +61,14 @@ class Source:
             del sys.modules[module]
 
 
-def source_of(spec: str | Callable[..., Machine] | Instance) -> Source:
-    """Return the source of a spec."""
-    instance = Instance.parse(spec)
-    if instance.file is None:
-        return Source(instance.name, function=None if isinstance(instance.spec, str) else instance.spec)
-    path = instance.file.resolve()
+def source_of(spec: str | Callable[..., Machine]) -> Source:
+    """Return the source of a spec, without running it."""
+    if not isinstance(spec, str):
+        return Source(spec.__name__, function=spec)
+    file, function = split_name(spec)
+    if not file.endswith(".py"):
+        return Source(spec)
+    path = Path(file).resolve()
     files: dict[str, bytes] = {}
     todo = [Path(path.name)]
     while todo:
@@ -74,7 +76,7 @@ def source_of(spec: str | Callable[..., Machine] | Instance) -> Source:
         if each.as_posix() not in files and (path.parent / each).is_file():
             files[each.as_posix()] = content = (path.parent / each).read_bytes()
             todo += _imported(each, content)
-    return Source(f"{path.name}:{instance.selector}", path.parent, files)
+    return Source(f"{path.name}:{function}", path.parent, files)
 
 
 def _imported(file: Path, content: bytes) -> Iterator[Path]:

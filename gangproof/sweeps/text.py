@@ -10,6 +10,7 @@ from gangproof.spreadsheet import csv_lines
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.points import Point
 from gangproof.sweeps.run import Sweep
+from model.verdict import with_subject
 
 
 def sweep_text(found: Sweep, symmetry: bool = False) -> str:
@@ -24,7 +25,7 @@ def sweep_text(found: Sweep, symmetry: bool = False) -> str:
         lines.append(paragraph(f"Only {', '.join(found.only)} and the built-in checks count."))
     if found.worst.verdict != "holds":
         lines.append(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}")
-    return "\n".join(lines)
+    return "\n".join([paragraph(with_subject(found.spec, found.about), indent="  "), *lines])
 
 
 def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...] = ()) -> str:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.render.text import counted
 from gangproof.views import figures
 from gangproof.views.blocks import Block, Details, Preformatted, Status, Table, figure, report
-from model.verdict import Outcome, PropertyVerdict, changes_text
+from model.verdict import Outcome, PropertyVerdict, changes_text, with_subject
 
 if TYPE_CHECKING:
     from gangproof.api.conform import Conformed
@@ -69,15 +69,22 @@ def _claim(result: Proved, proved: int) -> str:
 
     if result.family is None:
         total = counted(len(result.properties), "property", "properties")
-        return f"{result.spec}: {proved} of {total} proved"
-    subject = result.spec if result.family.full is None else f"the slice of {result.family.full.name}"
+        return f"{with_subject(result.spec, result.about)}: {proved} of {total} proved"
+    subject = (
+        with_subject(result.spec, result.about)
+        if result.family.full is None
+        else f"the slice of {result.family.full.name}"
+    )
     return f"{subject}: {claim_text(result.family, result.refinement, result)}"
 
 
 def walks(result: Simulation) -> Iterator[Block]:
     """Yield the result of random walks."""
     seen = f"{counted(result.seen.walks, 'walk')} with {counted(result.seen.steps, 'step')}, seed {result.seed}"
-    yield Status(result.outcome.value, f"{result.spec}: {seen}" + (f" ({result.stopped})" if result.stopped else ""))
+    yield Status(
+        result.outcome.value,
+        f"{with_subject(result.spec, result.about)}: {seen}" + (f" ({result.stopped})" if result.stopped else ""),
+    )
     yield from _counterexample(result.leading_violation)
     yield from _properties(result.properties)
     yield Details("Actions taken", [Table(("action", "taken"), list(result.seen.actions.items()), limit=None)])
@@ -197,7 +204,8 @@ def export(result: Exported) -> Iterator[Block]:
 def sweep(result: Sweep) -> Iterator[Block]:
     """Yield the verdicts as a heat map, and as a table with the reasons."""
     axes = result.grid.axes
-    yield Status(result.worst.verdict, f"{result.spec}: the worst verdict of {counted(len(result.points), 'point')}")
+    spec = with_subject(result.spec, result.about)
+    yield Status(result.worst.verdict, f"{spec}: the worst verdict of {counted(len(result.points), 'point')}")
     if result.only:
         yield f"Only {', '.join(result.only)} and the built-in checks count."
     if little := sum(point.verdict == "holds" and bool(point.reason) for point in result.points):

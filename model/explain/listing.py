@@ -6,7 +6,7 @@ import enum
 import re
 import textwrap
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from gangproof.errors import UnknownKeyError
@@ -19,7 +19,7 @@ from model.language.terms.types import describe_domain
 from model.language.terms.variables import BooleanTable
 from model.notebook import Displayed
 from model.trace import show
-from model.verdict import assignment
+from model.verdict import assignment, with_subject
 
 _INDENT = "  "
 
@@ -34,6 +34,8 @@ class Listing(Displayed):
     parameters: Mapping[str, Any]
     parts: tuple[Part, ...]
     warnings: tuple[str, ...] = ()
+    about: str = field(default="", kw_only=True, repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
 
     def __repr__(self) -> str:
         return self.text()
@@ -50,9 +52,8 @@ class Listing(Displayed):
 
     def text(self, width: int = 80) -> str:
         """Return the listing within ``width`` columns."""
-        lines = wrapped(
-            " ".join([self.spec, *(assignment(name, value) for name, value in self.parameters.items())]), width
-        )
+        words = [self.spec, *(assignment(name, value) for name, value in self.parameters.items())]
+        lines = wrapped(with_subject(" ".join(words), self.about), width)
         before = ""
         for part in self.parts:
             if part.kind != before or part.lines:

@@ -53,7 +53,10 @@ def is_external(name: str) -> bool:
 
 def unknown_policy(name: str, *more: str) -> InputError:
     """Return the error for a policy that does not exist. ``more`` are other names that the caller accepts."""
-    return unknown_name("policy", name, [*dict.fromkeys((*_LOCATIONS, *more)), "FILE.py:NAME", "exec:COMMAND"])
+    error = unknown_name("policy", name, [*dict.fromkeys((*_LOCATIONS, *more)), "FILE.py:NAME", "exec:COMMAND"])
+    if name == "greedy":
+        error.message += ". Many of these are greedy; for the simplest, write --policy first-fit"
+    return error
 
 
 def get_policy(name: PolicyLike) -> Policy:

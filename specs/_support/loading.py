@@ -65,8 +65,6 @@ class Instance:
     keywords: Mapping[str, Any] | None = field(default=None, compare=False)
     """The parameters as Python values, if they were given so."""
     file: Path | None = None
-    selector: str = ""
-    """The FUNCTION of ``FILE.py:FUNCTION``."""
     bundled: str | None = None
     """The name, if ``spec`` is just that of a bundled spec."""
 
@@ -80,14 +78,14 @@ class Instance:
             return instance(spec)
         if spec in SHIPPED:
             return instance(spec_function(spec), bundled=spec)
-        name, _, part = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
+        name, part = split_name(spec)
         if name in SHIPPED and part == "slice":
             return instance(_slice(name).small)
         if name in SOURCE_DESIGNS and part == "design":
             return instance(varied_design(name))
         if name.endswith(".py"):
-            return instance(_function_in(name, part), file=Path(name), selector=part)
-        raise SpecLoadError(f"no spec is named {spec!r}: {advice_on_name(spec)}")
+            return instance(_function_in(name, part), file=Path(name))
+        raise SpecLoadError(f"no spec is named {spec!r}: {_advice_on_name(spec)}")
 
     @property
     def name(self) -> str:
@@ -205,7 +203,13 @@ def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Mach
     return found, full.machine, small.machine
 
 
-def advice_on_name(spec: str) -> str:
+def split_name(spec: str) -> tuple[str, str]:
+    """Return the file or the bundled name, and what follows its colon."""
+    name, _, part = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
+    return name, part
+
+
+def _advice_on_name(spec: str) -> str:
     """Say what to write for an unknown name. That of a policy, such as yunikorn-current, is a likely guess."""
     spelled = spec.lower().replace("-", "_").replace(":", "_")
     name, _, edition = spelled.rpartition("_")

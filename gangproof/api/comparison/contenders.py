@@ -7,12 +7,11 @@ from dataclasses import dataclass, replace
 
 from gangproof.api.clusters.inputs import RAY, policy_name
 from gangproof.api.clusters.setups import CONFIG, config_of
-from gangproof.api.options.arguments import names_of
 from gangproof.api.options.policy_grid import PolicyWithOptions, setting_text, settings_of
 from gangproof.errors import UsageError
 from reference.cluster import Cluster
 from reference.framework import PolicyLike, get_policy, policy_names
-from reference.framework.registry import EXEC, is_external
+from reference.framework.registry import is_external
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,9 +59,9 @@ def _label(policy: str, options: Mapping[str, object]) -> str:
 
 
 def listed_policies(policies: PolicyWithOptions | Sequence[PolicyWithOptions]) -> list[PolicyWithOptions]:
-    """Return the policies of an argument that may be one policy, or names separated by commas."""
+    """Return the policies of an argument that may be one policy or several."""
     if isinstance(policies, str):
-        return [policies] if policies.startswith(EXEC) or "=" in policies else list(names_of(policies))
+        return [policies] if policies else []
     if isinstance(policies, tuple) and len(policies) == 2 and isinstance(policies[1], Mapping):
         return [policies]
     return list(policies) if hasattr(policies, "__iter__") else [policies]

@@ -20,6 +20,7 @@ from model.language import Machine
 from model.mutants.judging import Jury
 from model.mutants.result import JudgedMutant, MutantFate, MutationKind
 from model.verdict import Outcome
+from specs._support.subjects import subject_of
 from specs._support.trials import end_with
 
 _SECONDS_ALONE: Final = 2.0
@@ -41,6 +42,8 @@ class MutationReport(Viewed):
     """With the option ``scopes``, their names."""
     caught_nothing: tuple[str, ...] = ()
     """The other properties that no mutant violated. The search of a mutant ends soon after any check notices it."""
+    about: str = ""
+    """What the spec models, in words."""
 
     def with_fate(self, fate: MutantFate) -> tuple[JudgedMutant, ...]:
         """Return the mutants that have this fate."""
@@ -106,6 +109,7 @@ def try_generated_mutants(
         failing=tuple(name for name in dict.fromkeys(failing) if name not in can_catch),
         warnings=jury.judges[0].verdict.warnings,
         seconds=time.time() - started,
+        about=subject_of(built),
         scopes=tuple(machines) if scopes else (),
         caught_nothing=tuple(name for name in dict.fromkeys(declared) if name in can_catch - have_caught),
     )

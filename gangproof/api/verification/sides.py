@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import inspect
+import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from gangproof.api.options.arguments import value_text
 from gangproof.api.specs import Instance, Spec, check_spec, machine
 from gangproof.api.verification.spec_functions import base_of, how_to_pass, name_in_source, needs_a_function
 from gangproof.errors import UsageError
 from model.language import Machine, SpecError
 from model.language.terms.components import Scope
 from model.language.variations.variation import UNNAMED
-from specs._support.loading import SpecLoadError, find_function
+from specs._support.loading import SpecLoadError
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,20 +24,27 @@ class Side:
     spec: Spec
     accepts: tuple[str, ...]
     given: Mapping[str, object]
+    instance: Instance | None
+    """None if the parameters of ``spec`` are fixed."""
 
     def build(self, scope: Scope | None = None) -> Machine:
         """Build the machine. The given values override those of ``scope``."""
         of_scope = {name: value for name, value in scope.parameters.items() if name in self.accepts} if scope else {}
-        return machine(self.spec, **{**of_scope, **self.given})
+        values = {**of_scope, **self.given}
+        return self.instance.given(keywords=values).build() if self.instance else machine(self.spec, **values)
 
 
 def sides_of(specs: list[tuple[Spec, Mapping[str, object] | None]], shared: Mapping[str, object]) -> list[Side]:
     """Return a side for each spec and its own parameters. A ``shared`` parameter goes to each spec that has it."""
     sides = []
     for spec, own in specs:
-        accepts = _parameter_names(spec)
+        instance = None
+        if not isinstance(spec, Machine | Instance):
+            check_spec(spec)
+            instance = Instance.parse(spec)
+        accepts = tuple(inspect.signature(instance.function).parameters) if instance else ()
         given = {name: value for name, value in shared.items() if name in accepts}
-        sides.append(Side(spec, accepts, {**given, **(own or {})}))
+        sides.append(Side(spec, accepts, {**given, **(own or {})}, instance))
     known = dict.fromkeys(name for side in sides for name in side.accepts)
     for name in shared:
         if name not in known:
@@ -47,20 +56,20 @@ def sides_of(specs: list[tuple[Spec, Mapping[str, object] | None]], shared: Mapp
     return sides
 
 
-def _parameter_names(spec: Spec) -> tuple[str, ...]:
-    """Return the parameters that can still be given to ``spec``."""
-    if isinstance(spec, Machine | Instance):
-        return ()
-    check_spec(spec)
-    return tuple(inspect.signature(find_function(spec)).parameters)
-
-
 def machines_of(sides: list[Side], scope: Scope | None = None) -> tuple[Machine, Machine]:
     """Return the old and the new machine. A variation alone is compared with its base."""
     built = [side.build(scope) for side in sides]
     old = built[0] if len(built) == 2 else base_of(built[0])
     if old is None:
-        raise UsageError(f"{built[0].name} is not a variation of another spec, so give both specs")
+        cause = f"{built[0].name} is not a variation of another spec, so give both specs"
+        if sides[0].given and isinstance(sides[0].spec, str):
+            flags = [
+                word for name, value in sides[0].given.items() for word in ("--new", f"{name}={value_text(value)}")
+            ]
+            cause += (
+                f". To see what the parameters change, run {shlex.join(['gangproof', 'diff', sides[0].spec, *flags])}"
+            )
+        raise UsageError(cause)
     return old, built[-1]
 
 
@@ -117,5 +126,5 @@ def _as_given(spec: Spec) -> str:
     if isinstance(spec, Machine):
         return name_in_source(spec)
     if isinstance(spec, Instance):
-        return spec.words[0]
+        return spec.name
     return spec if isinstance(spec, str) else spec.__name__

@@ -53,9 +53,12 @@ class CheckAnswer(VerdictJson):
     trace is the shortest counterexample; a lasso repeats the steps after loop_start. checkpoint is the file that this
     run wrote for --resume. manifests is the result of --manifests. left_out has the properties that --only excludes.
     With --scopes, the answer is merged from scopes, the counts are sums, and trace_scope names the scope of trace.
+    about says in words what the spec models. caution says so if little was checked.
     """
 
     checkpoint: str | None
+    about: NotRequired[str]
+    caution: NotRequired[str | None]
     manifests: NotRequired[ManifestsJson | None]
     left_out: NotRequired[list[PropertyJson]]
     scopes: NotRequired[list[ScopeJson]]
@@ -67,6 +70,8 @@ def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
     traced = result.scope_of(result[shown] if shown else result.first_violation)
     return {
         **result.to_json(shown),
+        "about": result.about,
+        "caution": result.caution or None,
         "checkpoint": None if result.checkpoint is None else str(result.checkpoint),
         "manifests": None if result.manifests is None else result.manifests.to_json(),
         "left_out": properties_json(result.left_out),

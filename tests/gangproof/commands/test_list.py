@@ -19,7 +19,7 @@ def test_each_spec_has_a_line_or_two_and_the_source_designs_come_first(capsys):
     lines = capsys.readouterr().out.splitlines()
     names = [line.split(" ")[0] for line in lines if line.split(" ")[0] in SHIPPED]
     assert (names[:5], sorted(names)) == (list(SOURCE_DESIGNS), sorted(SHIPPED))
-    assert len(lines) <= 2 * len(SHIPPED) + 8
+    assert len(lines) <= 2 * len(SHIPPED) + 2 * len(SOURCE_DESIGNS) + 8
 
 
 @pytest.mark.parametrize("name", SHIPPED)

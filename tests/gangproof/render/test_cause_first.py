@@ -27,9 +27,9 @@ def test_the_values_and_the_first_step_are_on_the_first_screen(arguments, capsys
 
 
 def test_only_changed_parameters_are_shown_unless_all_are_asked_for(capsys):
-    assert printed(capsys, "gang", "quota=2", "apps=2")[0] == "gang quota=2"
+    assert printed(capsys, "gang", "quota=2", "apps=2")[0] == "gang quota=2 (models no particular scheduler)"
     verbose = printed(capsys, "gang", "quota=2", "--verbose")
-    assert verbose[0] == "gang apps=2 size=2 nodes=2 capacity=2 quota=2"
+    assert verbose[0] == "gang apps=2 size=2 nodes=2 capacity=2 quota=2 (models no particular scheduler)"
     assert any(line.startswith("node_capacity") for line in verbose)
 
 
