@@ -75,7 +75,7 @@ def command(
 ) -> int:
     """Check the properties of SPEC in every reachable state.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. A file with one public function needs no :FUNCTION.
 
     Ctrl-C or SIGTERM stops the search with UNKNOWN and writes a checkpoint: to the file of --checkpoint or --resume, or
     else to SPEC-DIGEST.checkpoint. A second Ctrl-C exits at once. Building the trace of a deep violation can exceed the

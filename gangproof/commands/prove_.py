@@ -99,7 +99,8 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
     given sizes only.
 
     --any also leaves the named parameters open, such as a quota or a gang size. If SPEC is the name of one of the five
-    designs, its design.py is proved.
+    designs, its design.py is proved, with the variations that your parameters select. Other commands call that
+    NAME:design.
 
     --method spacer gets invariants from z3's Horn clause engine and checks them again. --k, --strengthen and --samples
     apply only to induction.

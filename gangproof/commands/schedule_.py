@@ -26,7 +26,8 @@ from reference.framework import policy_names
 @single_option(
     "--policy",
     metavar="POLICY",
-    help=f"FILE.py:NAME, exec:COMMAND, or one of {', '.join(policy_names())}, ray.  "
+    help=f"FILE.py:NAME, exec:COMMAND, or one of {', '.join(policy_names())}, ray. "
+    "Options may follow, as in volcano:config=+pack.  "
     "[default: the cluster's own scheduler]",
 )
 @policy_options

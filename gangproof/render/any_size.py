@@ -39,7 +39,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
     violated = proof.leading_violation
     if violated is not None:
         parts += ["", *trace_text(family.machine.with_auxiliary(), violated), *command_text(proof)]
-    return "\n".join([*parts, *also_violated(proof.properties, violated)])
+    return "\n".join([*parts, *also_violated(proof.properties, violated, "--only")])
 
 
 def _same_reason(proof: Proof) -> str:

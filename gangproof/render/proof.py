@@ -27,7 +27,11 @@ def proof_text(machine: Machine, proof: Proof) -> str:
     ]
     violated = proof.leading_violation
     if violated is not None:
-        parts += ["", *trace_text(machine.with_auxiliary(), violated), *also_violated(proof.properties, violated)]
+        parts += [
+            "",
+            *trace_text(machine.with_auxiliary(), violated),
+            *also_violated(proof.properties, violated, "--only"),
+        ]
     parts += ["", properties_text(c.verdict for c in proof.claimed)]
     if proof.left_out:
         about = "liveness and reachability (use `gangproof check`)"
@@ -95,7 +99,7 @@ def blocked_text(proof: Proof, *, in_python: bool = False) -> Iterator[str]:
         yield from _induction_failure(claimed)
     if len(blocked) > 1:
         others = ", ".join(c.verdict.name for c in blocked[1:])
-        option = "properties=[NAME]" if in_python else "--property NAME"
+        option = "only=NAME" if in_python else "--only NAME"
         yield paragraph(f"Induction also fails for {others}; {option} shows why.", indent="  ")
 
 

@@ -146,10 +146,12 @@ def warnings_text(warnings: Sequence[str]) -> list[str]:
     return ["", *(paragraph(f"warning: {each}", indent="  ") for each in warnings)] if warnings else []
 
 
-def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None) -> list[str]:
+def also_violated(
+    properties: Sequence[PropertyVerdict], told: PropertyVerdict | None, option: str = "--property"
+) -> list[str]:
     """Name the violated properties other than ``told``, whose trace is shown."""
     others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
-    return ["", paragraph(f"Also violated: {', '.join(others)}; --property NAME shows the trace.")] if others else []
+    return ["", paragraph(f"Also violated: {', '.join(others)}; {option} NAME shows the trace.")] if others else []
 
 
 def headline(verdict: Verdict) -> str:

@@ -74,9 +74,7 @@ def write_certificate(machine: Machine, proof: Proof, path: Path, time_limit: fl
     if written.lemmas > MAX_LEMMAS:
         raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MAX_LEMMAS:,}")
     if len(data := written.text.encode()) > LARGEST:
-        raise FileError(
-            f"{path}: the certificate exceeds {LARGEST // 2**20} MiB; select fewer properties with --property"
-        )
+        raise FileError(f"{path}: the certificate exceeds {LARGEST // 2**20} MiB; select fewer properties with --only")
     part = path.with_name(f"{path.name}.{os.getpid()}.part")
     try:
         try:

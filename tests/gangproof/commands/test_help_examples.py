@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from pathlib import Path
 
@@ -59,3 +60,20 @@ def test_examples_run_in_order(
             for each in examples(name, capsys):
                 status = run(["own-cluster" if word == "cluster.json" else word for word in each])
                 assert status in (0, 1, 3), (each, capsys.readouterr().err)
+
+
+@pytest.mark.extended
+def test_the_commands_in_messages_use_existing_options() -> None:
+    accepted = {name: {flag for p in cli.get_command(CONTEXT, name).params for flag in p.opts} for name in COMMANDS}
+    root = Path(__file__).parents[3]
+    packages = ("gangproof", "model", "reference", "solver_placement", "specs")
+    files = [file for package in packages for file in (root / package).rglob("*") if file.suffix in (".py", ".j2")]
+    printed = {
+        (name, flag)
+        for file in files
+        for name, arguments in re.findall(r"gangproof ([a-z-]+) ([^`\";,<\n]*)", file.read_text("utf-8"))
+        for flag in re.findall(r"--[a-z-]+", arguments)
+        if name in accepted and flag != "--help"
+    }
+    assert printed
+    assert [(name, flag) for name, flag in printed if flag not in accepted[name]] == []
