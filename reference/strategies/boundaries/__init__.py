@@ -47,7 +47,8 @@ def shapes(
     """Draw the argument of ``build``, which has none of the aspects in ``without``."""
     seed = sum(draw(_BIT) << bit for bit in range(_SEED_BITS))
     aspects = [aspect for aspect in Aspect if aspect not in without]
-    kinds = (*aspects, *(each for each in Feature if each in features & GENERATED_FEATURES))
+    optional = [feature for feature in Feature if feature in features & GENERATED_FEATURES]
+    kinds: list[Aspect | Feature] = [*aspects, *optional]
     return Shape(seed, frozenset(kind for kind in kinds if draw(_BIT) and (kind in _FREQUENT or draw(_BIT))))
 
 
