@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Final
 
 import numpy as np
@@ -16,7 +16,7 @@ from model.semantics import Semantics
 
 Column = NDArray[np.int64]
 
-_OPERATORS: Final[Mapping[str, Callable[[Column, Column], NDArray[np.generic]]]] = {
+OPERATORS: Final[Mapping[str, np.ufunc]] = {
     "+": np.add,
     "-": np.subtract,
     "*": np.multiply,
@@ -32,7 +32,7 @@ _OPERATORS: Final[Mapping[str, Callable[[Column, Column], NDArray[np.generic]]]]
     "|": np.bitwise_or,
     "=>": np.less_equal,
 }
-_FOLDS: Final[Mapping[str, Callable[[Column, Column], NDArray[np.generic]]]] = {
+FOLDS: Final[Mapping[str, np.ufunc]] = {
     "sum": np.add,
     "count": np.add,
     "all": np.bitwise_and,
@@ -69,7 +69,7 @@ class Columns:
             case Op(op="~", args=(arg,)):
                 return 1 - self.value(arg, states, env)
             case Op(op=op, args=(left, right)):
-                return _OPERATORS[op](self.value(left, states, env), self.value(right, states, env)).astype(np.int64)
+                return OPERATORS[op](self.value(left, states, env), self.value(right, states, env)).astype(np.int64)
             case Quantified(kind=kind, symbols=symbols, body=body):
                 ranges = (self._machine.values(s.domain) for s in symbols)
                 uids = [s.uid for s in symbols]
@@ -77,7 +77,7 @@ class Columns:
                     self.value(body, states, {**env, **dict(zip(uids, values, strict=True))})
                     for values in itertools.product(*ranges)
                 )
-                return functools.reduce(lambda a, b: _FOLDS[kind](a, b).astype(np.int64), parts)
+                return functools.reduce(lambda a, b: FOLDS[kind](a, b).astype(np.int64), parts)
             case Let(definition=definition) if definition.is_encoding:
                 return self.value(definition.body, states, expr.environment(env))
             case Let():  # the interpreter computes each named value once

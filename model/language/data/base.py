@@ -56,6 +56,8 @@ class View:
     holder: Holder | None = None
     is_element: bool = False
     is_queue: bool = False
+    consistent: Callable[[Indices], Expr] | None = None
+    """Returns the invariant of the variables of the channel at an index."""
 
 
 class ReadOnly:

@@ -11,6 +11,8 @@ from model.language.data.base import Derived, elements_of, sorts_of
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr, Lookup, Symbol
 from model.language.terms.indexing import ComputedElement, Selection
+from model.language.terms.sized import revealed
+from model.language.terms.sizes import Opaque
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import closed
 from model.language.terms.variables import Table
@@ -39,13 +41,18 @@ class FixedMapping(Derived, Generic[I, S]):
             raise SpecError(f"{name} maps one sort to another, found {index!r} and {sort!r}", where())
         machine._declare(name, sorts)
         count, names = machine.sorts[sorts[0]].size, machine.sorts[sorts[1]].names
+        given = values
+        values = revealed(given)
         if not isinstance(values, list | tuple) or len(values) != count:
             raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
         targets = [_position(name, each, names) for each in values]
-        pairs: dict[tuple[int, ...], int] = {
+        pairs: dict[tuple[int, ...], Any] = {
             (i, j): int(j == target) for i, target in enumerate(targets) for j in range(len(names))
         }
+        if isinstance(given, Opaque):  # a proof covers every map, and must notice a spec that reads one back
+            pairs = {pair: Opaque(given._name, entry, given._record) for pair, entry in pairs.items()}
         self.table = MappingTable(name, sorts, pairs)
+        self.table.is_open = given is not values
         machine.tables.append(self.table)
 
     def __getitem__(self, index: I | ComputedElement[I]) -> ComputedElement[S]:

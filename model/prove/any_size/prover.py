@@ -40,8 +40,6 @@ SAMPLES: Final = 20_000
 """The number of states explored for lemmas at each small size."""
 _KINDS: Final = dict(zip(BUILT_IN, ("deadlock", "range", "write"), strict=True))
 _LIVENESS: Final = tuple(kind.value for kind in PropertyKind if kind.is_liveness)
-_CHEAP_ATTEMPTS: Final = 2
-"""The later attempts can take minutes on a false property, so a search for a counterexample comes before them."""
 _MAX_FAILURES: Final = 3
 """Each counterexample to induction costs about twenty queries, and several points of that search."""
 
@@ -276,21 +274,22 @@ class _Prover:
     def _induction(self, read: Translation) -> None:
         if not self._open:
             return
-        supports = []
-        for keeping, tried in attempts(read, self._refuter.samples(), lambda name: name in self._open, self._tell):
+        supports: list[Support] = []
+
+        def is_still_open() -> bool:
+            self._note_failures(supports[-1], read.candidates)
+            self._refuter.search(self._undecided)
+            return bool(self._open) and not any(name in self._refuter.violated for name in NO_FAULT)
+
+        samples = self._refuter.samples()
+        for keeping, tried in attempts(read, samples, lambda name: name in self._open, self._tell, is_still_open):
             support = Support(keeping, tried, self._deadline)
             supports.append(support)
             self._attempt(support, read.candidates)
             if len(supports) > 1:  # the first attempt has no lemmas, without which most stages fail
                 self._attempt_stages(support)
-            if self._open and len(supports) == _CHEAP_ATTEMPTS:
-                self._note_failures(support, read.candidates)
-                self._refuter.search(self._undecided)
-            is_faulty = any(name in self._refuter.violated for name in NO_FAULT)
-            if not self._open or (is_faulty and len(supports) >= _CHEAP_ATTEMPTS):
+            if not self._open:
                 break
-        else:
-            supports.pop()  # the queries of the last resort are often too large to show a state
         for name in self._open:
             self._blocked_by(name, supports, read)
         if self._proved:

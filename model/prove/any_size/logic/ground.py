@@ -8,16 +8,17 @@ state.
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
 import z3
 
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
+from model.language.data.mappings import MappingTable
 from model.language.terms.types import BOOL, SortType, Type, domain_type
 from model.language.terms.variables import Parameter
-from model.language.terms.walking import walk
+from model.language.terms.walking import operands, walk
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.logic.terms import TRUE, Unreadable, no
@@ -85,12 +86,15 @@ class Ground:
         self.counters: Final[dict[str, tuple[Formula, Quantified, Env]]] = {}
         self.parameters: Final[dict[int, tuple[Formula, str]]] = {}
         """The terms of open parameters that occur, by id, each with the parameter's name."""
+        self.unknowns: Final[list[Formula]] = []
+        """The elements and named subformulas that this instance has introduced."""
         self._opaque: Final = opaque
         self._known: Final[dict[tuple[int | str, tuple[int, ...], str], tuple[Expr, Env, Formula]]] = {}
         self._universals: Final[list[Universal]] = []
         self._done: Final[list[set[tuple[int, ...]]]] = []
         self._counted_at: Final[dict[str, int]] = {}
         self._everywhere: Final[list[tuple[Formula, Quantified, Env]]] = []
+        self._images: Final[set[int]] = set()
         self._generation = 0
 
     def extended(self, witnesses: bool = False) -> Ground:
@@ -106,6 +110,7 @@ class Ground:
         if not witnesses:
             other._counted_at.update(self._counted_at)
         other._everywhere.extend(self._everywhere)
+        other._images.update(self._images)
         return other
 
     # ---- elements
@@ -114,7 +119,34 @@ class Ground:
         """A new element, which may equal an existing one."""
         found = self.words.element(name, sort)
         self.elements[sort].append((found, generation))
+        self.unknowns.append(found)
         return found
+
+    def summed(self, sort: type[Sort]) -> list[Formula]:
+        """The elements whose terms are taken out of sums. A witness inside a term is none, or there would be no end."""
+        return [element for element, generation in self.elements[sort] if generation < MAX_GENERATIONS]
+
+    def _image(self, table: MappingTable, source: Formula) -> Formula:
+        """The element to which ``table`` maps ``source``. `FixedMapping` gives every element exactly one."""
+        domain, target = table.sorts
+        name = f"{table.name} of {source.decl().name()}"
+        image = self.words.element(name, target)
+        if not any(image.eq(element) for element, _ in self.elements[target]):
+            generation = next((g for element, g in self.elements[domain] if element.eq(source)), 0)
+            # Maps may form a cycle, so an image of an image is one generation later.
+            self.element(target, name, generation + (source.get_id() in self._images))
+            self._images.add(image.get_id())
+            self.clauses.append(image == z3.Function(table.name, source.sort(), image.sort())(source))
+        return image
+
+    def leaves(self) -> list[Formula]:
+        """The terms whose values determine those of all clauses."""
+        found = [term for expr, _, term in self._known.values() if isinstance(expr, Read | Lookup | Quantified)]
+        found += [term for expr, _, term in self._known.values() if is_ordering(expr)]
+        found += [term for _, _, env in self.counters.values() for term in env.values() if z3.is_int(term)]
+        for pool in self.elements.values():
+            found += [first == second for (first, _), (second, _) in itertools.combinations(pool, 2)]
+        return list({term.get_id(): term for term in found}.values())
 
     def tuples(self, symbols: tuple[Symbol, ...], newest: int = MAX_GENERATIONS) -> Iterator[tuple[Env, int]]:
         """All elements for ``symbols``, and the latest generation among them."""
@@ -218,6 +250,11 @@ class Ground:
     def _lookup(self, lookup: Lookup, env: Env) -> Formula:
         """Each element may have any of the constant's values."""
         table = lookup.table
+        if isinstance(table, MappingTable):
+            source, target = (self.number(index, env) for index in lookup.indices)
+            mapped = z3.Function(table.name, source.sort(), target.sort())(source)
+            self._image(table, source)
+            return z3.If(mapped == target, 1, 0)
         found = self.words.function(table.name, [self.number(i, env) for i in lookup.indices], False)
         if table.name not in self.words.open:
             self.clauses.append(z3.Or([found == value for value in sorted(set(table.values.values()))]))
@@ -264,6 +301,7 @@ class Ground:
         generation = self._generation
         if expr.kind in ("min", "max"):
             found = self.words.terms.variable(f"{expr.kind}!{next(self.words.fresh)}")
+            self.unknowns.append(found)
             value = self.number(expr.body, self._witness(expr, env, generation))
             self.clauses.append(found == value)
             universal = Universal(
@@ -278,6 +316,7 @@ class Ground:
             self._universal(universal)
             return found
         found = self.words.terms.condition(f"{expr.kind}!{next(self.words.fresh)}")
+        self.unknowns.append(found)
         every_ = expr.kind == "all"
         if sign != "-":
             if every_:
@@ -382,15 +421,18 @@ class Ground:
 
     def _counted(self) -> bool:
         """A sum of non-negative terms is at least the total of any distinct elements or, over several sorts, rows."""
-        # A witness inside a summand does not become a summand, or instantiation would not terminate.
         self._generation = MAX_GENERATIONS - 1
-        counted, size = self._counted_at, sum(map(len, self.elements.values()))
-        fresh = [key for key in self.counters if counted.get(key) != size]
+        counted = self._counted_at
+        pools = {sort: len(self.summed(sort)) for sort in self.elements}
+        sizes = {key: sum(pools[_sort(s)] for s in expr.symbols) for key, (_, expr, _) in self.counters.items()}
+        fresh = [key for key, size in sizes.items() if counted.get(key) != size]
         for key in fresh:
             found, expr, env = self.counters[key]
             if key not in counted and (total := self.words.split(expr)) is not None:
                 self.clauses.append(found == self.number(total, env))
-            counted[key] = size
+            if key not in counted:
+                self._at_image(found, expr, env)
+            counted[key] = sizes[key]
             if (never_negative := self.words.never_negative(expr)) is None:
                 continue
             self.clauses.append(z3.Implies(never_negative, found >= 0))
@@ -403,6 +445,15 @@ class Ground:
                     self._at_least(found, (symbol,), ghost(rest, expr.body), env, never_negative)
         self._generation = 0
         return bool(fresh)
+
+    def _at_image(self, whole: Formula, counter: Quantified, env: Env) -> None:
+        """A sum whose terms are 0 except at an image, such as ``limit[queue_of[j]]``, equals its term there."""
+        match counter:
+            case Quantified(symbols=(symbol,), body=Ite(condition=condition, otherwise=Const(raw=0))):
+                for table, source, target in _links(condition):
+                    if target.uid == symbol.uid != source.uid:
+                        there = {**env, symbol.uid: self._image(table, env[source.uid])}
+                        self.clauses.append(whole == self.number(counter.body, there))
 
     def _vanishing(self) -> None:
         """A counter is 0 if a universal fact makes each of its summands 0."""
@@ -444,20 +495,33 @@ class Ground:
             self.clauses.append(z3.Implies(found > 0, self.number(expr.body, inner) > 0))
 
     def _at_least(self, whole: Formula, symbols: tuple[Symbol, ...], part: Expr, env: Env, where: Formula) -> None:
-        repeated = {key: again for symbol in symbols for key, again in self._repeated(_sort(symbol)).items()}
-        terms = []
-        for inner, _ in self.tuples(symbols, 1):
-            self._check_budget()
-            value = self.number(part, {**env, **inner})
-            again = [equal for element in inner.values() for equal in repeated[element.get_id()]]
-            terms.append(z3.If(z3.Or(again), 0, value) if again else value)
-        if terms:
-            self.clauses.append(z3.Implies(where, whole >= z3.Sum(terms)))
+        named = {sort: self.summed(sort) for sort in self.elements}
+        self.clauses.append(z3.Implies(where, whole >= self.total(symbols, part, env, named)))
 
-    def _repeated(self, sort: type[Sort]) -> dict[int, list[Formula]]:
-        """For each element that may be a summand, by id, the equalities with those before it."""
-        summed = [element for element, generation in self.elements[sort] if generation <= 1]
-        return {element.get_id(): [element == other for other in summed[:i]] for i, element in enumerate(summed)}
+    def total(
+        self, symbols: tuple[Symbol, ...], part: Expr, env: Env, named: Mapping[type[Sort], Sequence[Formula]]
+    ) -> Formula:
+        """The sum of ``part`` over the ``named`` elements. Those that are equal count once."""
+        pools = [named[_sort(symbol)] for symbol in symbols]
+        repeated = [[(each, [each == other for other in pool[:i]]) for i, each in enumerate(pool)] for pool in pools]
+        terms = []
+        for chosen in itertools.product(*repeated):
+            self._check_budget()
+            inner = {symbol.uid: element for symbol, (element, _) in zip(symbols, chosen, strict=True)}
+            value = self.number(part, {**env, **inner})
+            again = [equal for _, equalities in chosen for equal in equalities]
+            terms.append(z3.If(z3.Or(again), 0, value) if again else value)
+        return z3.Sum(terms) if terms else self.words.terms.constant(0)
+
+
+def _links(condition: Expr) -> Iterator[tuple[MappingTable, Symbol, Symbol]]:
+    """The map, source and target of each conjunct such as ``queue_of[j] == q``."""
+    for conjunct in operands(condition, "&"):
+        match conjunct:
+            case Op(op="==", args=(Lookup(table=MappingTable() as table, indices=indices), Const(raw=1))):
+                source, target = indices
+                if isinstance(source, Symbol) and isinstance(target, Symbol):
+                    yield table, source, target
 
 
 def is_ordering(expr: Expr) -> bool:

@@ -14,6 +14,7 @@ from model.prove.any_size.logic.query import Query
 from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.sums import ghosts
 from model.prove.any_size.logic.terms import Candidate, variables_in
+from model.prove.any_size.logic.termwise import Combination
 from model.prove.solving import Deadline
 
 
@@ -41,24 +42,36 @@ def elements_for(
 
 class Keeping:
     """Checks which candidates one step preserves. ``goals`` are its other obligations, by property name. ``simpler`` is
-    the same step with fewer guards, which is tried first."""
+    the same step with fewer guards, which is tried first. ``termwise`` is passed to each `Query`, and may change."""
 
     def __init__(
-        self, step: Step, assumed: Patterns, goals: Mapping[str, Sequence[Goal]], simpler: Keeping | None = None
+        self,
+        step: Step,
+        assumed: Patterns,
+        goals: Mapping[str, Sequence[Goal]],
+        simpler: Keeping | None = None,
+        *,
+        termwise: bool = False,
     ) -> None:
         self.step: Final = step
+        self.termwise = termwise
         self._patterns: Final = assumed
         self._goals: Final = goals
         self._simpler: Final = simpler
         self._counters: Final[set[str]] = set()
         self._to_keep: Final[dict[Candidate, list[Goal]]] = {}
         self._proofs: Final[dict[Candidate | str, list[list[Candidate]]]] = {}
-        self._failures: Final[dict[Candidate | str, list[set[Candidate]]]] = {}
+        self._combinations: Final[dict[Candidate | str, list[Combination]]] = {}
+        self._failures: Final[dict[tuple[Candidate | str, bool], list[set[Candidate]]]] = {}
 
     @property
     def counters(self) -> set[str]:
         """The counters in the formulas, by name."""
         return self._counters | (self._simpler.counters if self._simpler else set())
+
+    def combinations(self, goal: Candidate | str) -> list[Combination]:
+        """The sums that the proofs of ``goal`` have compared term by term."""
+        return [*self._combinations.get(goal, ()), *(self._simpler.combinations(goal) if self._simpler else ())]
 
     def not_kept(
         self, holding: Sequence[Candidate], wanted: Sequence[Candidate], deadline: Deadline
@@ -99,7 +112,7 @@ class Keeping:
     def _prove(
         self, goal: Candidate | str, assumed: Sequence[Candidate], preferred: Sequence[Candidate], deadline: Deadline
     ) -> list[Candidate] | None:
-        if any(failed.issuperset(assumed) for failed in self._failures.get(goal, ())):
+        if any(failed.issuperset(assumed) for failed in self._failures.get((goal, self.termwise), ())):
             return None
         query = self.query(goal, assumed)
         if query is None:
@@ -107,13 +120,14 @@ class Keeping:
         found = query.core(preferred, deadline)
         # Naming an element that the goal counts lets other candidates speak of it, but multiplies the query's size.
         has_others = sum(not isinstance(candidate, End) for candidate in assumed) > 1
-        if found is None and has_others and (count := self._first_count(goal)) is not None:
+        if found is None and has_others and not self.termwise and (count := self._first_count(goal)) is not None:
             query = self.query(goal, assumed, count) or query
             found = query.core(preferred, deadline)
         if found is None:
-            self._failures.setdefault(goal, []).append(set(assumed))
+            self._failures.setdefault((goal, self.termwise), []).append(set(assumed))
         else:
             self._proofs.setdefault(goal, []).append(found)
+            self._combinations.setdefault(goal, []).extend(query.combinations(found, deadline))
             self._counters.update(term.decl().name() for term, _, _ in query.ground.counters.values())
         return found
 
@@ -142,6 +156,7 @@ class Keeping:
                 self._obligations(goal),
                 () if step.is_start else assumed,  # nothing holds before the start
                 witnessed=witnessed,
+                termwise=self.termwise,
             )
         except TooLarge:
             return None

@@ -6,13 +6,14 @@ uninterpreted functions.
 
 from __future__ import annotations
 
+import contextlib
 from typing import Final
 
 import z3
 
 from model.language import Expr, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.ground import Env, Ground, TooLarge
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Obligation, by_member, ghost
 from model.prove.any_size.logic.terms import ZERO, Unreadable, key_of, plus, times
@@ -34,7 +35,13 @@ class Obligations:
 
     def prove(self, obligation: Obligation) -> None:
         """Raise Unreadable if the obligation is false, or OutOfTime if it is undecided."""
-        ground = Ground(self._words, opaque=True)
+        # The second try is for a rewriting that has looked inside a quantifier.
+        if not self._holds(obligation, opaque=True) and not self._holds(obligation, opaque=False):
+            raise Unreadable(f"the sum of {obligation.summand!r} is not what its parts are", obligation.summand.at)
+        self.proved += 1
+
+    def _holds(self, obligation: Obligation, *, opaque: bool) -> bool:
+        ground = Ground(self._words, opaque=opaque)
         exprs = [obligation.summand]
         for piece in obligation.pieces:
             exprs += [piece.atom, piece.condition, *(s for pair in piece.fixed for s in pair)]
@@ -45,9 +52,11 @@ class Obligations:
             there = terms.every([*here, ground.truth(piece.condition, env, "=")])
             parts.append(piece.coefficient * z3.If(there, ground.number(piece.atom, env), 0))
         claimed = z3.Sum(parts) if parts else terms.constant(0)
-        if self._model(ground, ground.number(obligation.summand, env) != claimed) is not None:
-            raise Unreadable(f"the sum of {obligation.summand!r} is not what its parts are", obligation.summand.at)
-        self.proved += 1
+        wrong = ground.number(obligation.summand, env) != claimed
+        if not opaque:
+            with contextlib.suppress(TooLarge):  # the clauses so far are true too
+                ground.close()
+        return self._model(ground, wrong) is None
 
     def never_negative(self, counter: Quantified) -> Formula | None:
         """The ends of ranges under which no summand of ``counter`` is negative, or None if one may be."""

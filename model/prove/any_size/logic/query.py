@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 import z3
 
 from model.language import Quantified, Sort
 from model.prove.any_size.logic.effects import Goal, Step
-from model.prove.any_size.logic.ground import Ground
+from model.prove.any_size.logic.ground import Ground, TooLarge
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.terms import Candidate, numbered
+from model.prove.any_size.logic.termwise import Combination, comparisons
+from model.prove.any_size.search.weights import Weights
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 
@@ -25,7 +27,7 @@ _WIDENING: Final = 4
 
 class Query:
     """The formulas for a ``step`` that fails one of ``goals``. If the count ``witnessed`` is positive, one of its
-    elements is named. Raises TooLarge.
+    elements is named. ``termwise`` compares sums term by term if there is no proof without that. Raises TooLarge.
 
     ``arguments`` has the terms of the step's arguments, and ``own`` the keys of the cells and counters that the step
     and the goals mention.
@@ -39,12 +41,15 @@ class Query:
         assumed: Sequence[Candidate],
         *,
         witnessed: Quantified | None = None,
+        termwise: bool = False,
     ) -> None:
         self.ground: Final = Ground(patterns.words, witnesses=step.has_witnesses)
         self._step: Final = step
         self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
         self.arguments: Final[dict[int, Formula]] = {}
         self._model: z3.ModelRef | None = None
+        self._termwise: Final = termwise
+        self._laws: Final[list[tuple[Formula, Combination]]] = []
         self._take_step()
         self._fail(goals)
         self.own: Final = {*self.ground.reads, *self.ground.counters}
@@ -95,7 +100,7 @@ class Query:
         that are not ``preferred``. z3's own core minimisation can overflow the stack (5.4.1)."""
         cheap = [candidate for candidate in self._literals if isinstance(candidate, End) or candidate in preferred]
         others = [candidate for candidate in self._literals if candidate not in cheap]
-        core = self._refute([*cheap, *others], deadline)
+        core = self._refute_termwise([*cheap, *others], deadline)
         if core is None:
             return None
         allowed = _WIDENING**2
@@ -115,10 +120,42 @@ class Query:
                 core = core if smaller is None else smaller
         return core
 
+    def combinations(self, core: Sequence[Candidate], deadline: Deadline) -> list[Combination]:
+        """The comparisons of sums that the proof from ``core`` uses."""
+        if not self._laws or self._refute(core, deadline) is None:
+            return []
+        used = {literal.get_id() for literal in self._solver.unsat_core()}
+        return [combination for literal, combination in self._laws if literal.get_id() in used]
+
+    def _switches(self, assumed: Iterable[Candidate]) -> list[Formula]:
+        return [*(self._literals[candidate] for candidate in assumed), *(literal for literal, _ in self._laws)]
+
+    def _refute_termwise(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
+        """Like `_refute`, but apply the law of `termwise` for as long as a model contradicts it."""
+        core = self._refute(assumed, deadline)
+        if self._model is None or not self._termwise or not self.ground.counters:
+            return core
+        ground = self.ground.extended()
+        try:
+            compared = comparisons(ground, self._step.sums.normal)
+        except TooLarge:
+            return None
+        self._solver.add(*ground.clauses)
+        search = Weights(ground, compared, self._switches(assumed))
+        while (core := self._refute(assumed, deadline)) is None and self._model is not None:
+            chosen = search.against(self._model)
+            if not chosen:
+                break
+            for comparison, weights in chosen:
+                literal = ground.words.terms.condition(f"law {len(self._laws)}")
+                self._laws.append((literal, comparison.combination(weights)))
+                self._solver.add(z3.Implies(literal, comparison.law(weights)))
+        return core
+
     def _refute(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
         try:
             with limited_work(self._solver.ctx, _MAX_WORK):
-                self._model = ask(self._solver, deadline, [self._literals[candidate] for candidate in assumed])
+                self._model = ask(self._solver, deadline, self._switches(assumed))
         except OutOfTime:
             deadline.check()
             return None  # z3 gave up, which proves nothing
@@ -129,14 +166,14 @@ class Query:
 
     def model(self, deadline: Deadline) -> z3.ModelRef | None:
         """Part of a state that satisfies the assumed candidates, and from which the step fails."""
-        self._refute(list(self._literals), deadline)
+        self._refute_termwise(list(self._literals), deadline)
         return self._model
 
     def model_with(self, deadline: Deadline, *bounds: Formula) -> z3.ModelRef | None:
         """A `model` that also satisfies ``bounds``, if one is found quickly."""
         try:
             with limited_work(self._solver.ctx, _MAX_WORK_TO_SHRINK):
-                return ask_also(self._solver, z3.And(bounds), deadline, list(self._literals.values()))[0]
+                return ask_also(self._solver, z3.And(bounds), deadline, self._switches(self._literals))[0]
         except OutOfTime:
             deadline.check()
             return None  # the counterexample is only less small

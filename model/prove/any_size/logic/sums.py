@@ -15,8 +15,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.language import Const, Expr, Ite, Lookup, Quantified, Read, Sort, Symbol
-from model.language.terms.types import BOOL, EnumType
+from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
+from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.walking import children, free_symbols, walk
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.terms import (
@@ -28,11 +28,13 @@ from model.prove.any_size.logic.terms import (
     decided,
     either,
     equalities,
+    freshened,
     is_const,
     ite_of,
     key_of,
     minus,
     no,
+    op_of,
     plus,
     rebuilt,
     replaced,
@@ -108,7 +110,20 @@ class Sums:
             return Const(values.pop()) if len(values) == 1 and expr.table.name not in self._open else expr
         below = children(expr)
         parts = [self.normal(each) for each in below]
+        if isinstance(expr, Op) and expr.op == "*":
+            for factor, other in (parts, parts[::-1]):
+                if _is_parameter(factor) and list(ghosts(other)):
+                    return functools.reduce(plus, (times(c, self._scaled(factor, a)) for c, a in linear(other)), ZERO)
         return expr if all(a is b for a, b in zip(below, parts, strict=True)) else rebuilt(expr, parts)
+
+    def _scaled(self, factor: Expr, atom: Expr) -> Expr:
+        """``factor * atom``. By linearity, ``size * count(c)`` is ``sum(size if c else 0)``, which has no product."""
+        match freshened(atom):  # so that no sum binds a symbol of the factor
+            case Quantified(kind="sum", symbols=symbols, body=body):
+                return self.sum_of(symbols, self._scaled(factor, body))
+            case Ite(condition=condition, then=then, otherwise=Const(raw=0)):
+                return ite_of(condition, self._scaled(factor, then), ZERO)
+        return op_of("*", INT, factor, atom)
 
     def sum_of(self, bound: tuple[Symbol, ...], summand: Expr) -> Expr:
         """The sum of ``summand``, which is in normal form, over ``bound``."""
@@ -135,6 +150,10 @@ class Sums:
             inner = piece.atom
             return self.sum_of((*piece.rest, *inner.symbols), inner.body)
         return ghost(piece.rest, piece.atom)
+
+
+def _is_parameter(expr: Expr) -> bool:
+    return not isinstance(expr, Const) and not any(isinstance(part, Read | Quantified) for part in walk(expr))
 
 
 def _assert_apart(bound: tuple[Symbol, ...], piece: Piece) -> None:

@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from typing import Final
 
-from model.language import Expr, Quantified
+from model.language import Expr, Machine, Quantified
+from model.language.terms.definitions import expressions_of
+from model.language.terms.properties import BUILT_IN
+from model.language.terms.walking import walk
 from model.prove.any_size.logic.abstraction import is_simple
 from model.prove.any_size.logic.effects import (
     Step,
@@ -19,9 +23,14 @@ from model.prove.any_size.search.candidates import (
     Vocabulary,
     candidates,
     lasting_guards,
-    ordered_sums,
     related_by,
 )
+from model.prove.any_size.search.guesses import Guesses
+
+Attempt = tuple[list[Keeping], list[Candidate]]
+
+# In subexpressions. The bundled designs are larger, and templates prove them before random runs would have ended.
+_MAX_SMALL: Final = 200
 
 
 def attempts(
@@ -29,12 +38,54 @@ def attempts(
     samples: Samples,
     is_open: Callable[[str | None], bool],
     tell: Callable[[str], None],
-) -> Iterator[tuple[list[Keeping], list[Candidate]]]:
-    """Steps and candidates to prove with, the cheapest first."""
-    keeping = read.keeping
+    before_costly: Callable[[], bool] = lambda: True,
+) -> Iterator[Attempt]:
+    """Steps and candidates to prove with, the cheapest first. The later attempts can take minutes on a false property,
+    so ``before_costly`` may look for a counterexample. It returns whether to go on."""
     simple = [c for c in read.candidates if is_simple(Quantified("all", c.symbols, c.body))]
-    yield keeping, simple
+    yield read.keeping, simple
+    templates = _from_templates(read, samples, simple, is_open, tell)
+    runs = _from_random_runs(read, samples, is_open, tell)
+    if _size(read.words.machine) <= _MAX_SMALL:
+        yield from runs
+    yield next(templates)
+    if before_costly():
+        yield from templates
+        yield from runs
 
+
+def _size(machine: Machine) -> int:
+    return sum(1 for action in machine.actions for _ in walk(action.guard, *expressions_of(action.updates)))
+
+
+def _from_random_runs(
+    read: Translation, samples: Samples, is_open: Callable[[str | None], bool], tell: Callable[[str], None]
+) -> Iterator[Attempt]:
+    tell("looking for lemmas in random runs")
+    guesses = Guesses(read, samples)
+    parts = [part for part in read.candidates if guesses.is_plausible(part)]
+    broken = {part.claim for part in read.candidates if part not in parts}
+    claims = {*(claim.name for claim in read.words.machine.properties), *BUILT_IN} - broken
+    tried = {name_of(part.body).text: part for part in parts}
+    steps = [*read.keeping, *read.keeping_with_all_guards]
+    for keeping in steps:
+        keeping.termwise = True
+    for group in (guesses.likely, guesses.further):
+        if any(map(is_open, claims)):
+            for lemma in group():
+                tried.setdefault(name_of(lemma.body).text, lemma)
+            yield read.keeping_with_all_guards, list(dict.fromkeys([*parts, *tried.values()]))
+    for keeping in steps:
+        keeping.termwise = False  # many templates are false, and each would cost a search for weights
+
+
+def _from_templates(
+    read: Translation,
+    samples: Samples,
+    simple: Sequence[Candidate],
+    is_open: Callable[[str | None], bool],
+    tell: Callable[[str], None],
+) -> Iterator[Attempt]:
     tell("looking for lemmas")
     vocabulary = Vocabulary(_words_of(read, read.steps, simple))
     lemmas: dict[str, Candidate] = {}
@@ -45,16 +96,13 @@ def attempts(
         return sorted(lemmas.values(), key=lambda lemma: (atoms_in(lemma.body), len(lemma.reads)))
 
     plain = candidates(vocabulary, samples, read.words.deadline.check, pairs=False)
-    yield keeping, [*simple, *with_lemmas(*plain, *lasting_guards(read.steps, samples))]
+    yield read.keeping, [*simple, *with_lemmas(*plain, *lasting_guards(read.steps, samples))]
 
     tell("looking for more lemmas, with all guards")
     whole = read.keeping_with_all_guards
     vocabulary = Vocabulary(_words_of(read, [kept.step for kept in whole], read.candidates))
     parts = [c for c in read.candidates if c in simple or is_open(c.claim)]
     yield whole, [*parts, *with_lemmas(*candidates(vocabulary, samples, read.words.deadline.check))]
-
-    # These add counters and witnesses, which slow down every query, so they are a last resort.
-    yield whole, [*read.candidates, *with_lemmas(*ordered_sums(vocabulary, samples, read.sums))]
 
 
 def _words_of(read: Translation, steps: Sequence[Step], parts: Sequence[Candidate]) -> Iterator[Expr]:

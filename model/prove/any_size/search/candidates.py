@@ -23,7 +23,7 @@ from model.language.terms.walking import children, free_symbols, walk
 from model.prove.any_size.logic.abstraction import witnesses
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.linear import Linear, linear
-from model.prove.any_size.logic.sums import Sums, ghost
+from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.logic.terms import (
     ONE,
     TRUE,
@@ -31,7 +31,6 @@ from model.prove.any_size.logic.terms import (
     all_of,
     both,
     either,
-    elements,
     freshened,
     is_const,
     ite_of,
@@ -48,7 +47,6 @@ from model.prove.any_size.logic.terms import (
 
 _MAX_ATOMS = 12
 _MAX_SYMBOLS = 3
-_MAX_SURPLUS = 8
 # The sets to try grow with this power. Four is enough for a pod that is pending, parked, placed or leaving.
 _MAX_COVER = 4
 
@@ -207,32 +205,6 @@ def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidat
                     body = _where(is_set, guard)
                     if values_in(body, (), samples).all():
                         yield Candidate((), body, None, variables_in(body))
-
-
-def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: Sums) -> Iterator[Candidate]:
-    """For two sums that are ordered element by element, yield that order and a count that equals their difference.
-
-    "running <= admitted" is not inductive by itself. "admitted - running is the number of admitted jobs that do not
-    run" is, and needs no further law of sums.
-    """
-    for scope, atoms in vocabulary.atoms.items():
-        counters = [a for a in atoms.values() if isinstance(a, Quantified)][:_MAX_ATOMS]
-        for small, large in itertools.permutations(counters, 2):
-            if [s.domain for s in small.symbols] != [s.domain for s in large.symbols]:
-                continue
-            bound = elements(large.symbols)
-            less = replaced(small.body, {s.uid: b for s, b in zip(small.symbols, bound, strict=True)})
-            surplus = minus(large.body, less)
-            seen = values_in(surplus, (*scope, *bound), samples)
-            if seen.min() < 0 or not 0 < seen.max() <= _MAX_SURPLUS:
-                continue
-            most = int(seen.max())
-            each = both(op_of("<=", BOOL, less, large.body), op_of("<=", BOOL, surplus, Const(most)))
-            yield Candidate((*scope, *bound), each, None, variables_in(each))
-            counts = (Quantified("count", bound, op_of(">", BOOL, surplus, Const(k))) for k in range(most))
-            parts: list[Expr] = [small, *counts]
-            whole = sums.normal(same(large, functools.reduce(plus, parts)))
-            yield Candidate(scope, whole, None, variables_in(whole))
 
 
 class _InScope:
@@ -442,4 +414,4 @@ def _distinct(exprs: Sequence[Expr], scope: Scope, samples: Samples) -> list[tup
     return found
 
 
-__all__ = ["Samples", "Scope", "Vocabulary", "candidates", "ordered_sums", "values_in", "variables_in"]
+__all__ = ["Samples", "Scope", "Vocabulary", "candidates", "values_in", "variables_in"]

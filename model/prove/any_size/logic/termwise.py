@@ -1,0 +1,119 @@
+"""Compares sums term by term.
+
+The law: if a weighted total of sums over one sort is positive, then so is the weighted total of their terms at some
+element. The reason is that the total is itself one finite sum, and a sum without a positive term is not positive. It is
+applied to the rest of each sum, which leaves out the elements that the query names, so that it works for a step that
+treats those differently.
+
+For example, let ``pods[j] <= reserved[j]`` for all jobs, and let a step add a pod to a job a that has room. With the
+weights 1 and -1, the law says that if the other jobs have more pods than reservations, then one of them does. The lemma
+rules that out, and so ``sum(pods) + 1 <= sum(reserved)``.
+
+The law holds for all weights, so `search.weights` may choose them freely.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+import z3
+
+from model.language import Expr, Quantified, Sort
+from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.sums import ghost
+from model.prove.any_size.logic.terms import elements, replaced
+from model.prove.arithmetic import Formula
+
+Sorts = tuple[type[Sort], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Combination:
+    """One use of the law: sums over ``sorts``, each with its weight. Equal free symbols are the same element."""
+
+    sorts: Sorts
+    parts: tuple[tuple[int, Expr], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class _Sum:
+    """``counter`` in ``env``, as the sum of ``term`` over ``symbols``. ``rest`` leaves out the named elements."""
+
+    counter: Quantified
+    env: Env
+    symbols: tuple[Sort, ...]
+    term: Expr
+    rest: Formula
+
+
+class Comparison:
+    """The sums over ``sorts``. ``terms`` has their terms at one new element, or tuple, of which ``facts`` are true.
+    ``is_unnamed`` says that it belongs to the ``rests``."""
+
+    def __init__(self, ground: Ground, sorts: Sorts, sums: Sequence[_Sum], named: Sequence[Sequence[Formula]]) -> None:
+        self._words: Final = ground.words
+        self._sorts: Final = sorts
+        self._sums: Final = sums
+        self.rests: Final = [total.rest for total in sums]
+        beyond = ground.extended()
+        new = [beyond.element(sort, f"term {number}", generation=1) for number, sort in enumerate(sorts)]
+        self.terms: Final = [beyond.number(total.term, _bind(total, new)) for total in sums]
+        beyond.close()
+        is_named = [z3.Or([element == other for other in pool]) for element, pool in zip(new, named, strict=True)]
+        self.is_unnamed: Final = z3.Not(z3.And(is_named))
+        self.facts: Final = self._words.terms.every(beyond.clauses)
+        self._unknowns: Final = beyond.unknowns
+
+    def law(self, weights: Sequence[int]) -> Formula:
+        """The law for ``weights``. Each use has its own element, and its own copy of all that depends on it."""
+        has_positive_term = z3.And(self.is_unnamed, weighted(weights, self.terms) > 0, self.facts)
+        number = next(self._words.fresh)
+        copies = [(old, z3.Const(f"{old.decl().name()}!{number}", old.sort())) for old in self._unknowns]
+        return z3.Implies(weighted(weights, self.rests) > 0, z3.substitute(has_positive_term, *copies))
+
+    def combination(self, weights: Sequence[int]) -> Combination:
+        """``weights`` with their sums, independent of this query."""
+        shared: dict[int, Expr] = {}
+        parts = []
+        for weight, total in zip(weights, self._sums, strict=True):
+            if weight:
+                free = elements(self._words.name(total.counter).free)
+                by = {s.uid: shared.setdefault(total.env[s.uid].get_id(), type(s)(s.name)) for s in free}
+                parts.append((weight, replaced(total.counter, by)))
+        return Combination(self._sorts, tuple(parts))
+
+
+def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparison]:
+    """One comparison for each sort, or tuple of sorts, that the closed ``ground`` sums over. It adds the terms of the
+    named elements to ``ground``. Raises TooLarge."""
+    named = {sort: ground.summed(sort) for sort in ground.elements}
+    sums: dict[Sorts, list[_Sum]] = {}
+    done: set[str] = set()
+    # The term of a named element may be a further sum, which is smaller.
+    while new := [key for key in ground.counters if key not in done]:
+        done.update(new)
+        for whole, counter, env in map(ground.counters.__getitem__, new):
+            for symbols, term in _readings(counter, normal):
+                rest = whole - ground.total(symbols, term, env, named)
+                sums.setdefault(tuple(map(type, symbols)), []).append(_Sum(counter, env, symbols, term, rest))
+    ground.close()
+    return [Comparison(ground, sorts, alike, [named[sort] for sort in sorts]) for sorts, alike in sums.items()]
+
+
+def _readings(counter: Quantified, normal: Callable[[Expr], Expr]) -> Iterator[tuple[tuple[Sort, ...], Expr]]:
+    """A sum over pairs is also the sum of its rows, and that of its columns."""
+    symbols = tuple(sorted(elements(counter.symbols), key=lambda symbol: type(symbol).__name__))
+    yield symbols, counter.body
+    for symbol in symbols if len(symbols) > 1 else ():
+        yield (symbol,), normal(ghost([other for other in symbols if other is not symbol], counter.body))
+
+
+def _bind(total: _Sum, chosen: Sequence[Formula]) -> Env:
+    return {**total.env, **{symbol.uid: element for symbol, element in zip(total.symbols, chosen, strict=True)}}
+
+
+def weighted(weights: Sequence[int], terms: Sequence[Formula]) -> Formula:
+    """The total of ``terms`` with ``weights``, of which at least one is not 0."""
+    return z3.Sum([weight * term for weight, term in zip(weights, terms, strict=True) if weight])

@@ -1,0 +1,98 @@
+"""Lemmas for a spec of any shape: relations and clauses over its own phrases that hold in random runs."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from model.language import Expr, Machine, Read
+from model.language.terms.indexing import bound_symbol
+from model.language.terms.types import BOOL
+from model.prove.any_size.logic.effects import parts_of
+from model.prove.any_size.logic.terms import Candidate, both, either, op_of, same, variables_in
+from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.search.candidates import Samples, Scope
+from model.prove.any_size.search.clauses import clauses
+from model.prove.any_size.search.phrases import Phrases, is_local, uids
+from model.prove.any_size.search.relations import Relations
+from model.prove.any_size.search.walks import Rows, walk_randomly
+
+# Of one kind, about one scope. Every guess makes each query larger, and the later ones are rarely needed.
+_MAX_GUESSES: Final = 80
+
+
+class Guesses:
+    """The guesses for one machine, in groups."""
+
+    def __init__(self, read: Translation, samples: Samples) -> None:
+        steps = [keeping.step for keeping in read.keeping_with_all_guards]
+        self._read: Final = read
+        self._states: Final = walk_randomly(read.words, steps, samples)
+        self._phrases: Final = Phrases(read, steps)
+        self._rows: Final = functools.cache(functools.partial(Rows, self._states))
+        self._scopes: Final = self._phrases.scopes(2) if self._states else []
+        self._relations: Final = {scope: Relations(self._phrases, self._rows(scope), scope) for scope in self._scopes}
+
+    def is_plausible(self, candidate: Candidate) -> bool:
+        """Whether the runs satisfy ``candidate``."""
+        return bool(self._rows(candidate.symbols).of([candidate.body]).all())
+
+    def likely(self) -> Iterator[Candidate]:
+        """What most schedulers need."""
+        for scope, body in _guarantees(self._read.words.machine):
+            yield self._candidate(scope, body)
+        for scope, relations in self._relations.items():
+            yield from self._checked(scope, relations.inequalities(with_cases=False))
+            yield from self._checked(scope, relations.equations())
+            yield from self._clauses(scope, length=2)
+
+    def further(self) -> Iterator[Candidate]:
+        """Bounds that have a condition, longer clauses, and clauses about one more element."""
+        sorts = self._read.words.machine.sorts
+        wider = (self._phrases.scope([*map(type, scope), sort]) for scope in self._scopes for sort in sorts)
+        for scope, relations in self._relations.items():
+            yield from self._checked(scope, relations.inequalities(with_cases=True))
+        for scope in dict.fromkeys([*self._scopes, *wider]):
+            yield from self._clauses(scope, length=3)
+
+    def _clauses(self, scope: Scope, length: int) -> Iterator[Candidate]:
+        # A quantifier or a sum says what a clause about more elements says, and would displace that.
+        tests = [test for test in self._phrases.tests.about(scope) if length == 2 or is_local(test)]
+        return self._checked(scope, clauses([*self._phrases.flags.about(scope), *tests], self._rows(scope), length))
+
+    def _checked(self, scope: Scope, bodies: Iterable[Expr]) -> Iterator[Candidate]:
+        """``bodies`` were guessed from some of the states, for distinct elements."""
+        self._read.words.deadline.check()
+        equal = [same(a, b) for a, b in itertools.combinations(scope, 2) if type(a) is type(b)]
+        relevant = (body for body in bodies if len(uids(body)) == len(scope) and variables_in(body))
+        for body in itertools.islice(relevant, _MAX_GUESSES):
+            if self.is_plausible(Candidate(scope, body)):
+                yield self._candidate(scope, functools.reduce(either, [*equal, body]))
+
+    def _candidate(self, scope: Scope, body: Expr) -> Candidate:
+        return Candidate(scope, self._read.sums.normal(body), None, variables_in(body))
+
+
+def _guarantees(machine: Machine) -> Iterator[tuple[Scope, Expr]]:
+    """What the language's elements, queues and channels maintain. A mutant may break it, so it is proved too."""
+    for view in machine.views:
+        variable = view.variables[0]
+        if view.consistent is not None:
+            over = tuple(map(bound_symbol, variable.sorts))
+            yield from ((over, part) for _, part in parts_of(view.consistent(over)))
+        if not (view.is_element or view.is_queue):
+            continue
+        sort = variable.sorts[-1]
+        over = tuple(map(bound_symbol, variable.sorts[: -2 if view.is_queue else -1]))
+        a, b, c = (sort(f"{sort.__name__.lower()}{number}") for number in (1, 2, 3))
+        if view.is_element:
+            has_both = both(Read(variable, (*over, a)), Read(variable, (*over, b)))
+            yield (*over, a, b), op_of("=>", BOOL, has_both, same(a, b))
+            continue
+        # The queued elements have a total order.
+        precedes = {pair: Read(variable, (*over, *pair)) for pair in itertools.product((a, b, c), repeat=2)}
+        yield (*over, a, b), same(both(precedes[a, a], precedes[b, b]), either(precedes[a, b], precedes[b, a]))
+        yield (*over, a, b), op_of("=>", BOOL, both(precedes[a, b], precedes[b, a]), same(a, b))
+        yield (*over, a, b, c), op_of("=>", BOOL, both(precedes[a, b], precedes[b, c]), precedes[a, c])

@@ -1,0 +1,229 @@
+"""The numbers and conditions that lemmas are made of. They come from the spec's guards, writes and properties."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
+from model.language.data.mappings import MappingTable
+from model.language.terms.indexing import bound_symbol
+from model.language.terms.types import BOOL, INT, EnumType
+from model.language.terms.walking import children, free_symbols, operands, walk
+from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.sums import ghost
+from model.prove.any_size.logic.terms import (
+    ONE,
+    TRUE,
+    ZERO,
+    all_of,
+    both,
+    elements,
+    freshened,
+    ite_of,
+    key_of,
+    minus,
+    name_of,
+    op_of,
+    rebuilt,
+    replaced,
+    same,
+)
+from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.search.candidates import Scope
+
+
+class Kind:
+    """Expressions, up to the names of their free elements."""
+
+    def __init__(self) -> None:
+        self._found: Final[dict[str, tuple[Expr, Scope]]] = {}
+
+    def add(self, expr: Expr) -> None:
+        """Add ``expr``, unless it mentions a chosen value."""
+        name = name_of(expr)
+        if len(elements(name.free)) == len(name.free):
+            self._found.setdefault(name.text, (expr, elements(name.free)))
+
+    def about(self, scope: Scope) -> list[Expr]:
+        """The expressions with each choice of distinct elements from ``scope``."""
+        return [
+            replaced(expr, {old.uid: new for old, new in zip(free, chosen, strict=True)})
+            for expr, free in self._found.values()
+            for chosen in itertools.permutations(scope, len(free))
+            if list(map(type, chosen)) == list(map(type, free))
+        ]
+
+    def scopes(self) -> Iterator[Scope]:
+        """The free elements of each expression."""
+        return (free for _, free in self._found.values())
+
+
+class Phrases:
+    """The phrases of one machine, whose ``steps`` have all their guards."""
+
+    def __init__(self, read: Translation, steps: Sequence[Step]) -> None:
+        machine = read.words.machine
+        self._sums: Final = read.sums
+        self._holders: Final = {view.variables[0].name for view in machine.views if view.is_element}
+        self._symbols: Final = {s: [s(f"{s.__name__.lower()}{n}") for n in (1, 2, 3)] for s in machine.sorts}
+        self.flags: Final = Kind()
+        """Boolean cells, the members of enum cells, and the entries of maps."""
+        self.tests: Final = Kind()
+        """Comparisons and quantified conditions."""
+        self.situations: Final = Kind()
+        """Conditions that a guard requires together."""
+        self.numbers: Final = Kind()
+        self.differences: Final = Kind()
+        """The left side of each comparison minus its right side."""
+        self.amounts: Final = Kind()
+        """What a counter may be the total of."""
+        self.amounts.add(ONE)
+        for variable in machine.variables:
+            cell = Read(variable, tuple(map(bound_symbol, variable.sorts)))
+            self._learn(cell)
+            self._learn(steps[0].after(cell))
+        for candidate in read.candidates:
+            self._learn_all(candidate.body)
+        for step in steps:
+            self._learn_step(step)
+
+    def _learn_step(self, step: Step) -> None:
+        conjuncts = [part for guard in step.guards for part in operands(guard, "&")]
+        for conjunct in conjuncts:
+            self._learn_all(conjunct)
+        for pair in itertools.combinations(filter(is_local, conjuncts), 2):
+            self.situations.add(both(*pair))
+        for update in step.action.updates if step.action else ():
+            self._learn_all(self._sums.normal(freshened(update.condition)))
+            value = self._sums.normal(freshened(update.value))
+            self._learn_all(value)
+            if value.type == INT:
+                self._learn_amounts(value)
+            if value.type == INT and isinstance(value, Read) and not update.adds and len(update.indices) == 1:
+                # A copy of a counter, such as a ticket or an epoch, may be unique.
+                (sort,) = update.variable.sorts
+                self.tests.add(same(*(Read(update.variable, (symbol,)) for symbol in self._symbols[sort][:2])))
+
+    def _learn_amounts(self, value: Expr) -> None:
+        for _, amount in linear(self._named(value, frozenset(), {})):
+            self.numbers.add(amount)
+        for _, amount in linear(value):
+            self.amounts.add(amount)
+
+    def _learn_all(self, expr: Expr) -> None:
+        self._learn(self._sums.normal(self._named(expr, frozenset(), {})))
+        for part in walk(expr):
+            if self._link(part) is not None:
+                self.flags.add(part)
+
+    def _learn(self, expr: Expr) -> None:
+        if self._link(expr) is not None or (isinstance(expr, Read) and expr.type == BOOL):
+            self.flags.add(expr)
+            return
+        if isinstance(expr, Read) and isinstance(expr.type, EnumType):
+            for member in expr.type.members:
+                self.flags.add(same(expr, Const(member)))
+        elif isinstance(expr, Read | Lookup | Quantified) and expr.type == INT:
+            self.numbers.add(expr)
+            if isinstance(expr, Read | Lookup) and expr.indices:
+                self.amounts.add(expr)
+            if not isinstance(expr, Lookup):
+                self.tests.add(op_of(">", BOOL, expr, ZERO))
+        elif isinstance(expr, Quantified):
+            self.tests.add(expr)
+        elif isinstance(expr, Op) and expr.type == BOOL and expr.args[0].type == INT:
+            self._learn_comparison(expr)
+        elif isinstance(expr, Op) and expr.type == BOOL and _relates_two(expr):
+            self.tests.add(expr)
+        for child in children(expr):
+            self._learn(child)
+
+    def _learn_comparison(self, comparison: Op) -> None:
+        self.tests.add(comparison)
+        difference = minus(*comparison.args)
+        self.differences.add(difference)
+        for coefficient, atom in linear(difference):
+            self.numbers.add(Const(abs(coefficient)) if atom is ONE else atom)
+
+    def _link(self, expr: Expr) -> Read | Lookup | None:
+        """The cell or entry in ``expr``, if that says which element a map or an element variable holds."""
+        match expr:
+            case Op(op="==", args=(Lookup(table=MappingTable()) as entry, Const())):
+                return entry
+            case Read() if expr.variable.name in self._holders:
+                return expr
+        return None
+
+    def _named(self, expr: Expr, bound: frozenset[int], images: dict[str, Sort]) -> Expr:
+        """Give each computed element a symbol, so that ``used[queue_of[j]]`` suggests lemmas about ``used[q]``."""
+        if isinstance(expr, Quantified):
+            symbol = expr.symbols[0]
+            for selector, value in _selections(expr):
+                link = self._link(selector)
+                if link is not None and link.indices[-1] is symbol and not bound & uids(link):
+                    name = key_of(Quantified("any", (symbol,), link))
+                    image = images.setdefault(name, bound_symbol(type(elements([symbol])[0])))
+                    return self._named(replaced(value, {symbol.uid: image}), bound, images)
+            bound |= {each.uid for each in expr.symbols}
+        return rebuilt(expr, [self._named(child, bound, images) for child in children(expr)])
+
+    def scope(self, sorts: Iterable[type[Sort]]) -> Scope:
+        """The symbols for at most three elements of ``sorts``."""
+        listed = list(sorts)
+        return tuple(symbol for sort, pool in self._symbols.items() for symbol in pool[: listed.count(sort)])
+
+    def scopes(self, most: int) -> list[Scope]:
+        """The scopes of the cells and numbers, with at most ``most`` elements."""
+        used = [(), *((pool[0],) for pool in self._symbols.values()), *self.flags.scopes(), *self.numbers.scopes()]
+        return sorted(dict.fromkeys(self.scope(map(type, free)) for free in used if len(free) <= most), key=len)
+
+    def totals(self, scope: Scope) -> Iterator[Expr]:
+        """Sums about all of ``scope`` that the spec need not mention, such as what a queue's running jobs need."""
+        for summed in self.scopes(2)[1:]:
+            bound = tuple(bound_symbol(type(symbol)) for symbol in summed)
+            inner = (*scope, *bound)
+            flags = [flag for flag in self.flags.about(inner) if uids(flag) & uids(*bound)]
+            links = [flag for flag in flags if uids(flag) & uids(*scope)]
+            own = [flag for flag in flags if not uids(flag) & uids(*scope)]
+            conditions = [TRUE, *flags, *itertools.starmap(both, itertools.product(links, own))]
+            rows = [row for row in self.numbers.about(inner) if isinstance(row, Quantified) and len(bound) == 1]
+            pairs = itertools.product(conditions, self.amounts.about(inner))
+            for condition, amount in (*pairs, *((TRUE, row) for row in rows)):
+                is_joined = any(uids(*bound) <= uids(part) for part in (condition, amount))
+                is_linked = not scope or any(uids(*scope) < uids(part) for part in (condition, amount))
+                is_fixed = uids(amount) & uids(*bound) or not any(isinstance(part, Read) for part in walk(amount))
+                if is_joined and is_linked and is_fixed:
+                    yield ghost(bound, ite_of(condition, amount, ZERO))
+
+
+def _selections(expr: Quantified) -> list[tuple[Expr, Expr]]:
+    """The ways to read ``expr`` as a value at the one element that a condition selects."""
+    match expr:
+        case Quantified(kind="sum", symbols=(_,), body=Ite(condition=condition, then=value, otherwise=Const(raw=0))):
+            selector, *others = operands(condition, "&")
+            return [(selector, ite_of(all_of(others), value, ZERO))]
+        case Quantified(kind="any", symbols=(_,), body=Op(op="&", args=(selector, value))):
+            return [(selector, value)]
+        case Quantified(kind="all", symbols=(_,), body=Op(op="==", args=(left, right))):
+            return [(right, left), (left, right)]
+    return []
+
+
+def _relates_two(comparison: Op) -> bool:
+    """Whether it orders two elements, or compares two cells."""
+    if comparison.op in ("==", "!="):
+        return all(isinstance(side, Read) for side in comparison.args)
+    return isinstance(comparison.args[0], Symbol)
+
+
+def uids(*exprs: Expr) -> set[int]:
+    """Those of the free symbols of ``exprs``."""
+    return {symbol.uid for expr in exprs for symbol in free_symbols(expr)}
+
+
+def is_local(expr: Expr) -> bool:
+    """Whether ``expr`` has no sum and no quantifier."""
+    return not any(isinstance(part, Quantified) for part in walk(expr))
