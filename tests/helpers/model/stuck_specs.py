@@ -162,7 +162,11 @@ def proved(spec: Callable[..., Machine], *properties: str) -> Proof:
 
 def proved_blindly(spec: Callable[..., Machine], *properties: str) -> Proof:
     """The prover learns of no violation, so only its logic stands between a fault and HOLDS."""
-    with mock.patch.object(Refuter, "_note"), mock.patch.object(Refuter, "_search"):
+    with (
+        mock.patch.object(Refuter, "_note"),
+        mock.patch.object(Refuter, "search"),
+        mock.patch.object(Refuter, "_search"),
+    ):
         return proved(spec, *properties)
 
 

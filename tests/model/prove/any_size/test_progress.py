@@ -1,0 +1,155 @@
+"""Deadlock freedom and liveness for every size and value."""
+
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+import gangproof
+from model.argument import Argument, Rank, RankTerm, Stage
+from model.language import Const, Machine, Read, Sort, require, weak
+from model.prove.any_size import prove_any_size
+from model.prove.any_size.logic.consequences import Consequences
+from model.prove.any_size.logic.progress import proves_in_stages
+from model.prove.any_size.logic.signature import Words
+from model.prove.any_size.logic.terms import FALSE, TRUE, minus
+from model.prove.any_size.logic.translation import Translation
+from model.verdict import Outcome
+from tests.helpers.model.stuck_specs import (
+    CLAIMS,
+    DEADLOCK_FREE,
+    ENDS,
+    FAULTS,
+    action,
+    judge,
+    proved,
+    proved_blindly,
+    spec_with,
+    violated_at,
+)
+
+
+class Job(Sort):
+    pass
+
+
+def countdown(jobs: int = 2, step: int = 1, fair_below: int = 0) -> Machine:
+    m = Machine("countdown")
+    m.sort(Job, jobs)
+    left = m.variable("left", Job, range(4), init=3)
+
+    @m.action
+    def work(j: Job):
+        require(left[j] > 0)
+        left[j] -= step
+
+    @m.eventually(fairness=[] if fair_below and jobs >= fair_below else [weak(work)])
+    def ends(j: Job):
+        return left[j] <= 0
+
+    return m
+
+
+def is_accepted(machine, *, idle=(), offset=0, **changes) -> bool:
+    """Whether the logic accepts the obvious argument for `countdown`, with ``changes``."""
+    job = Job("job")
+    term = RankTerm(1, (job,), minus(Read(machine.variables[0], (job,)), Const(offset)))
+    argument = Argument(
+        stages=(Stage((), FALSE, ("work",), (0,)),), rank=Rank(((term,),), frozenset(idle)), waiting=TRUE
+    )
+    read = Translation(Words(machine.finish()), ())
+    return proves_in_stages(Consequences(read), "ends", replace(argument, **changes), read.ends)
+
+
+@pytest.mark.extended
+def test_the_logic_refuses_each_wrong_part_of_an_argument():
+    assert is_accepted(countdown())
+    assert is_accepted(countdown(), idle=["work"])
+    assert not is_accepted(countdown(), offset=1)
+    assert not is_accepted(countdown(), rank=Rank(()))
+    assert not is_accepted(countdown(), waiting=FALSE)
+    assert not is_accepted(countdown(), stages=(Stage((), FALSE, (), (0,)),))
+    assert not is_accepted(countdown(step=0))
+    assert not is_accepted(countdown(step=0), idle=["work"])
+    assert not is_accepted(countdown(step=2), offset=-1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("any_values", [(), ("jobs",)])
+def test_fairness_must_be_the_same_at_every_size(any_values):
+    def outcome(name, fair_below):
+        parameters = {"jobs": 2, "step": 1, "fair_below": fair_below}
+        return prove_any_size(countdown, parameters, properties=[name], any_values=any_values, samples=100).outcome
+
+    assert outcome("ends", 0) is Outcome.HOLDS
+    assert outcome("ends", 30) is not Outcome.HOLDS
+    assert outcome("values_in_range", 30) is Outcome.HOLDS
+
+
+@pytest.mark.slow
+def test_the_answer_says_what_ends_means():
+    proof = gangproof.prove(spec_with(), any_values=["size", "quota"], properties=CLAIMS)
+    assert proof.outcome is Outcome.HOLDS
+    assert "once phase[j] == ADMITTED, eventually phase[j] == DONE" in " ".join(str(proof).split())
+    assert proof[ENDS].to_json()["rank"]
+    assert proof[DEADLOCK_FREE].to_json()["stages"][-1].startswith("false")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_fault_that_needs_a_large_value_has_no_proof(fault):
+    claim, changes = FAULTS[fault]
+    spec = spec_with(**changes)
+    assert not violated_at(spec, (3, 3, 4))
+    assert proved_blindly(spec, claim).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_fault_that_needs_a_large_value_is_found(fault):
+    claim, changes = FAULTS[fault]
+    found = gangproof.prove(spec_with(**changes), any_values=["size", "quota"], properties=[claim])[claim]
+    assert found.verdict.outcome is Outcome.VIOLATED
+    assert found.found_by.magnitude >= 40
+    assert claim in found.command
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("changes", "holding"),
+    [
+        pytest.param({"fairness": "[m.progress(but=[finish])]"}, {DEADLOCK_FREE}, id="an unfair action"),
+        pytest.param({"bound": "0"}, {DEADLOCK_FREE}, id="only an idle step"),
+        pytest.param({"extra": action("phase[j] != NEW", "retried[j] = True")}, set(CLAIMS), id="a harmless idle step"),
+        pytest.param({"terminal": "all_(phase[j] == DONE for j in Job)"}, {ENDS}, id="no terminal at the end"),
+        pytest.param({"kind": "eventually", "claim": "phase[j] == DONE"}, {DEADLOCK_FREE}, id="a terminal too early"),
+        pytest.param({"claim": "phase[j] == ADMITTED, phase[j] == RUNNING"}, set(CLAIMS), id="a passing response"),
+    ],
+)
+def test_proofs_follow_the_meaning_of_fairness_and_terminals(changes, holding):
+    spec = spec_with(**changes)
+    assert violated_at(spec, (2, 2, 3), (1, 2, 1)) == set(CLAIMS) - holding
+    assert {claim.name for claim in proved_blindly(spec).properties if claim.outcome is Outcome.HOLDS} == holding
+
+
+@pytest.mark.slow
+def test_endless_runs_are_the_reason_for_unknown():
+    spec = spec_with(extra=action("phase[j] == DONE", "retried[j] = ~retried[j]"), fairness="[m.progress(but=[other])]")
+    verdict = proved(spec, ENDS)[ENDS].verdict
+    assert verdict.outcome is Outcome.UNKNOWN
+    assert "for ever" in verdict.how
+    assert verdict.how.endswith("other")
+
+
+@pytest.mark.slow
+def test_a_run_that_stops_at_the_end_of_a_range_does_not_end():
+    spec = spec_with(pods="range(40)")
+    assert ENDS in violated_at(spec, (1, 40, 40))
+    assert proved_blindly(spec, ENDS).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.slow
+def test_no_proof_of_a_generated_spec_contradicts_the_explorer():
+    counts = sum(map(judge, range(8)), Counter())
+    assert all(counts[name, "proved"] >= 4 for name in CLAIMS)
+    assert counts[ENDS, "violated"]
