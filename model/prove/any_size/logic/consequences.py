@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final, Literal
@@ -10,7 +11,8 @@ from model.language import Expr, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols
 from model.prove.any_size.logic.effects import Goal, Step, staying, step_of
 from model.prove.any_size.logic.invariant import Candidate, Keeping
-from model.prove.any_size.logic.terms import freshened, key_of
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.terms import ZERO, freshened, key_of, minus, variables_in
 from model.prove.any_size.logic.translation import Translation
 
 
@@ -31,29 +33,37 @@ class Consequences:
         self.steps: Final = {action.name: step_of(action, read.sums) for action in read.words.machine.actions}
         self._simpler: Final = dict(zip(self.steps, read.steps[1:], strict=True))
         self._known: Final[dict[str, Consequence]] = {}
+        self._growth: Final[dict[tuple[str, str], Expr]] = {}
 
     def in_state(self, symbols: tuple[Sort, ...], body: Expr) -> Consequence:
         """``body`` holds for all ``symbols``."""
         sums = self.read.sums
         goal = Goal(symbols, sums.normal(freshened(body)))
-        return self._consequence(goal, staying(sums, witnesses=False), staying(sums))
+        plain = staying(sums, witnesses=False)
+        return self._consequence(goal, plain, plain, staying(sums))
 
     def at_start(self, goal: Goal) -> Consequence:
         """Initialisation establishes ``goal``."""
-        return self._consequence(goal, self.start)
+        return self._consequence(goal, self.start, self.start)
 
     def in_step(self, action: str, goal: Goal) -> Consequence:
         """Each step of ``action`` establishes ``goal``."""
-        simpler, whole = self._simpler[action], self.steps[action]
-        if simpler.action is whole.action:
-            return self._consequence(goal, whole)
-        return self._consequence(goal, simpler, whole)
+        return self._consequence(goal, self._simpler[action], self.steps[action])
 
-    def _consequence(self, goal: Goal, *steps: Step) -> Consequence:
-        name = f"{steps[0].name}: {key_of(Quantified('all', goal.symbols, goal.condition))}"
+    def growth(self, action: str, number: Expr) -> Expr:
+        """By how much ``action`` raises ``number``, which has no free symbol."""
+        step = self.steps[action]
+        key = (action, key_of(number))
+        if key not in self._growth and variables_in(number) & step.written:
+            before = step.sums.normal(number)
+            self._growth[key] = linear(minus(step.after(before), before)).expr()
+        return self._growth.get(key, ZERO)
+
+    def _consequence(self, goal: Goal, plain: Step, termwise: Step, *others: Step) -> Consequence:
+        name = f"{plain.name}: {key_of(Quantified('all', goal.symbols, goal.condition))}"
         if name not in self._known:
-            ways = tuple(Keeping(step, self.read.patterns, {name: [goal]}) for step in steps)
-            self._known[name] = Consequence(name, ways)
+            way = functools.partial(Keeping, assumed=self.read.patterns, goals={name: [goal]})
+            self._known[name] = Consequence(name, (way(plain), way(termwise, termwise=True), *map(way, others)))
         return self._known[name]
 
     def follow(self, consequences: Sequence[Consequence], invariant: Sequence[Candidate]) -> bool:

@@ -18,14 +18,13 @@ include every end that is known. At an unknown end, the claim is about a variabl
 from __future__ import annotations
 
 import functools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from model.argument import Rank, RankTerm
 from model.language import Expr, Machine, Property, Quantified, Read
 from model.language.terms.types import BOOL
 from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
 from model.prove.any_size.logic.effects import Goal, Step
-from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.stages import Stuck
 from model.prove.any_size.logic.terms import (
     FALSE,
@@ -35,7 +34,6 @@ from model.prove.any_size.logic.terms import (
     either,
     elements,
     freshened,
-    minus,
     no,
     op_of,
     plus,
@@ -44,15 +42,12 @@ from model.prove.any_size.logic.terms import (
 )
 
 
-def total(terms: Sequence[RankTerm]) -> Expr:
-    """The value of one level of a rank."""
-    return functools.reduce(plus, (times(term.weight, closed("sum", term.symbols, term.body)) for term in terms), ZERO)
-
-
-def growth(step: Step, number: Expr) -> Expr:
-    """By how much ``step`` raises ``number``. The sums that it leaves alone cancel out."""
-    before = step.sums.normal(number)
-    return linear(minus(step.after(before), before)).expr()
+def total(terms: Sequence[RankTerm], measure: Callable[[Expr], Expr] = lambda number: number) -> Expr:
+    """The value of one level of a rank, or a linear ``measure`` of it."""
+    found: Expr = ZERO
+    for term in terms:
+        found = plus(found, times(term.weight, measure(closed("sum", term.symbols, term.body))))
+    return found
 
 
 def changes_nothing(step: Step, machine: Machine) -> Expr:
@@ -78,7 +73,7 @@ def lowers(logic: Consequences, action: str, rank: Rank) -> Consequence:
     step = logic.steps[action]
     falls: Expr = FALSE
     for level in reversed(rank.levels):
-        change = growth(step, total(level))
+        change = total(level, functools.partial(logic.growth, action))
         falls = either(op_of("<", BOOL, change, ZERO), both(op_of("<=", BOOL, change, ZERO), falls))
     if action in rank.idle:
         falls = either(falls, changes_nothing(step, logic.read.words.machine))

@@ -77,7 +77,7 @@ class ProgressSearch:
             return None
         read = self._logic.read
         assumed = list(dict.fromkeys([*read.ends, *support.holding]))
-        found = (blocking(way, self._missing.name, assumed, read.words.deadline) for way in self._missing.ways[::-1])
+        found = (blocking(way, self._missing.name, assumed, read.words.deadline) for way in self._missing.ways[1::-1])
         return next(filter(None, found), None)
 
     def _prove(self, support: Support, consequence: Consequence) -> bool:
@@ -121,7 +121,8 @@ class ProgressSearch:
                 unbounded += failed
                 continue
             endless = [action for action in logic.steps if not self._prove(support, lowers(logic, action, rank))]
-            break
+            if not self._ranks.imagine(endless):
+                break
         self.reason = f"runs may go on for ever: found no rank that falls with {', '.join(endless)}"
         return None if endless else rank
 

@@ -23,7 +23,7 @@ from model.language.terms.walking import free_symbols, operands
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.linear import linear
-from model.prove.any_size.logic.liveness import changes_nothing, growth, total
+from model.prove.any_size.logic.liveness import changes_nothing, total
 from model.prove.any_size.logic.terms import (
     ONE,
     ZERO,
@@ -58,6 +58,8 @@ class RankSearch:
     """The terms of which a rank may consist, and how the sample steps change them."""
 
     def __init__(self, logic: Consequences, samples: Samples) -> None:
+        self._logic: Final = logic
+        self._samples: Final = samples
         self._words: Final = logic.read.words
         counts = _distinct(_counts(logic))
         amounts = _distinct(_amounts(logic))
@@ -67,12 +69,26 @@ class RankSearch:
         self._idle: Final[set[str]] = set()
         for action, step in logic.steps.items():
             self._words.deadline.check()
-            self._sample(action, step, samples)
+            self._sample(action, step)
 
-    def _sample(self, action: str, step: Step, samples: Samples) -> None:
-        measures = [changes_nothing(step, self._words.machine), *(growth(step, total([term])) for term in self._terms)]
+    def imagine(self, actions: Sequence[str]) -> bool:
+        """Add the steps that ``actions`` would take without the guards that no sample satisfies, such as
+        ``size > 100``. Return whether any is new."""
+        known = set(self._moves)
+        for action in actions:
+            step = self._logic.steps[action]
+            guards = operands(all_of(step.guards), "&")
+            kept = tuple(guard for guard in guards if any(sample_steps(replace(step, guards=(guard,)), self._samples)))
+            self._sample(action, replace(step, guards=kept))
+        return not known.issuperset(self._moves)
+
+    def _sample(self, action: str, step: Step) -> None:
+        measures = [
+            changes_nothing(step, self._words.machine),
+            *(self._logic.growth(action, total([term])) for term in self._terms),
+        ]
         by_direction: dict[tuple[int, ...], set[tuple[int, ...]]] = {}
-        for columns, states, env in sample_steps(step, samples):
+        for columns, states, env in sample_steps(step, self._samples):
             table = np.stack([columns.value(measure, states, env) for measure in measures], axis=1)
             for is_idle, *change in (np.frombuffer(row, np.int64).tolist() for row in set(map(bytes, table))):
                 if is_idle:
