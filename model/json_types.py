@@ -293,7 +293,10 @@ class ProofJson(SpecJson, TraceJson):
 
 
 class CertificateJson(TypedDict):
-    """Whether a certificate proves its claims. problem names the check that failed or ran out of time."""
+    """Whether a certificate proves its claims. problem names the check that failed or ran out of time.
+
+    any_size has the sizes and values that it covers, or is null for one machine. The parameters that it names are open.
+    """
 
     file: str
     spec: str
@@ -308,6 +311,7 @@ class CertificateJson(TypedDict):
     passed: int
     solver: str | None
     seconds: float
+    any_size: AnySizeJson | None
 
 
 class PartJson(TypedDict):

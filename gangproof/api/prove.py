@@ -25,7 +25,8 @@ from model.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
 from model.proof import Claimed, Method, Proof
 from model.prove.certificate.check import Checked
 from model.prove.certificate.earlier import check_in_any_release
-from model.prove.certificate.read import read_certificate
+from model.prove.certificate.making import may_be_written, store, write_certificate
+from model.prove.certificate.read import Certified, read_certificate
 from model.prove.needs import Limits
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, is_true_with_warning
@@ -43,6 +44,8 @@ class Proved(Proof, Viewed):
 
     certified: int = 0
     """The number of properties in the certificate. If it is 0, none was written."""
+    not_certified: str | None = None
+    """With ``any_size``, why no certificate was written although one was asked for."""
     family: SpecFamily | None = field(default=None, repr=False)
     """With ``any_size``, the spec at all sizes, or its slice."""
     refinement: SliceReport | None = None
@@ -92,8 +95,6 @@ def prove(
         method = _METHODS[method]
     if any_size or any_values:
         option = "`any_values`" if any_values else "`any_size`"
-        if certificate is not None:
-            raise UsageError(f"`certificate` cannot be combined with {option}: a certificate covers one size")
         changed = {
             "most_k": most_k != MAX_K,
             "max_k": max_k is not None or limits is not None,
@@ -105,12 +106,16 @@ def prove(
         if name := next(filter(changed.get, changed), None):
             raise UsageError(f"`{name}` cannot be combined with {option}, which uses one induction step")
         instance = instance_for(spec, option)
-        return _any_size(instance, names_of(any_values), names_of(properties), samples, time_limit, progress, stop)
+        family = family_of(instance, names_of(any_values))
+        if certificate is not None:
+            _check_not_sliced(family)
+            may_be_written(Path(certificate))
+        deadline = Deadline(time_limit, stop)
+        proved = _any_size(instance, family, properties, samples, deadline, progress)
+        return proved if certificate is None else _certified(proved, family, Path(certificate), deadline, progress)
     built = machine(spec, **parameters)
     check_properties(built.with_auxiliary(), names := names_of(properties))
     if certificate is not None:
-        from model.prove.certificate.making import may_be_written, write_certificate
-
         may_be_written(Path(certificate))
     proof = model.prove.prove(
         built,
@@ -138,19 +143,17 @@ def prove(
 
 def _any_size(
     instance: Instance,
-    any_values: Sequence[str],
+    family: SpecFamily,
     properties: Collection[str],
     samples: int | None,
-    time_limit: float | None,
+    deadline: Deadline,
     progress: Callable[[str], None] | None,
-    stop: Callable[[], bool] | None,
 ) -> Proved:
     from model.prove.any_size import SAMPLES as SAMPLES_PER_SIZE
     from model.prove.any_size import prove_any_size
 
-    family = family_of(instance, any_values)
     check_properties(family.machine.with_auxiliary(), properties)
-    deadline, report, unchecked = Deadline(time_limit, stop), None, None
+    report, unchecked = None, None
     try:
         report = family.compare(progress and (lambda now: progress(f"refinement: {now.states:,} states")), deadline)
     except OutOfTime as out:
@@ -162,7 +165,7 @@ def _any_size(
         samples=samples or SAMPLES_PER_SIZE,
         progress=progress,
         deadline=deadline,
-        any_values=any_values,
+        any_values=family.any_values,
     )
     if unchecked is not None:
         proof = without_slice(proof, f"refinement was not checked: {unchecked}")
@@ -181,6 +184,29 @@ def _any_size(
     )
 
 
+def _check_not_sliced(family: SpecFamily) -> None:
+    if family.full is not None:
+        name = family.full.name
+        raise UsageError(
+            f"a proof of {name} for any size is about its slice, and a certificate cannot show that {name} refines it; "
+            f"name the spec as {name}:design or {name}:slice"
+        )
+
+
+def _certified(
+    proved: Proved, family: SpecFamily, path: Path, deadline: Deadline, progress: Callable[[str], None] | None
+) -> Proved:
+    from gangproof.render.any_size import covered_text
+    from model.prove.any_size.certificate.check import NotCertified, certificate_of
+
+    extent = covered_text(proved.any_size) if proved.any_size else ""
+    try:
+        written = certificate_of(proved, family.any_values, extent, deadline, progress or (lambda _: None))
+    except NotCertified as why:
+        return replace(proved, not_certified=f"{path} is not written: {why}")
+    return replace(proved, certified=len(store(written, path).claims))
+
+
 def without_slice(
     proof: Proof, why: str = "the spec does not refine the slice", *, only: Collection[str] | None = None
 ) -> Proof:
@@ -196,15 +222,35 @@ def without_slice(
 
 
 @shows_progress()
-def verify_certificate(file: StrPath, spec: Spec | None = None, /, *, time_limit: float | None = None) -> Checked:
+def verify_certificate(
+    file: StrPath, spec: Spec | None = None, /, *, time_limit: float | None = None, **parameters: object
+) -> Checked:
     """Verify a certificate with a second solver, cvc5.
 
-    By default ``spec`` is the bundled spec and the parameters that the certificate names. To give other parameters,
-    pass ``machine(spec, ...)``.
+    By default ``spec`` is the bundled spec and the parameters that the certificate names. A certificate for any size
+    needs a spec's name or function, with the ``parameters`` that stayed fixed.
     """
     check_limits(time_limit=time_limit)
     certified = read_certificate(Path(file))
     if spec is None and certified.spec not in SHIPPED:
         raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
     spec = Instance.parse(certified.spec, certified.parameters) if spec is None else spec
-    return check_in_any_release(certified, current_machine(spec), time_limit)
+    if certified.is_for_any_size:
+        return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit))
+    return check_in_any_release(certified, current_machine(spec, **parameters), time_limit)
+
+
+@takes_parameters
+def _instance(spec: Spec, /, **parameters: object) -> Instance:
+    if parameters:  # those of a name or a function are already bound
+        machine(spec, **parameters)
+    return instance_for(spec, "a certificate for any size")
+
+
+def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Deadline) -> Checked:
+    from model.prove.any_size.certificate.check import check_certificate, open_values
+
+    family = family_of(instance, open_values(certified))
+    _check_not_sliced(family)
+    current_machine(family.machine)
+    return check_certificate(certified, family.build, family.parameters, deadline)

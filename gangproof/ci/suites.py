@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from model.conform import Conformance
     from model.difference import Difference
     from model.language import Machine
-    from model.proof import Proof
+    from model.proof import AnySize, Proof
     from model.prove.certificate.read import Certified
     from model.trace import Trace
     from model.verdict import PropertyVerdict, ScopeVerdict, Verdict
@@ -323,8 +323,14 @@ def of_scenarios(paths: Sequence[str], outcomes: Sequence[Outcome]) -> Suite:
     return Suite(" ".join(paths), tuple(cases))
 
 
-def of_certificate(file: str, answer: str, problem: str | None, certified: Certified | None = None) -> Suite:
+def of_certificate(
+    file: str, answer: str, problem: str | None, certified: Certified | None = None, extent: AnySize | None = None
+) -> Suite:
     """Return one case, and the assumptions of the certificate."""
     about, message = "The certificate is a valid proof for the spec.", f"{answer}: {problem}" if problem else answer
     assumed = () if certified is None else (_scope(certified.spec, certified.parameters), *_no_faults(certified.claims))
+    if certified is not None and certified.is_for_any_size:
+        from gangproof.render.certificate import extent_text, unclaimed_text
+
+        assumed = (f"The proof covers {extent_text(certified, extent)}.", *unclaimed_text(certified)) if extent else ()
     return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),), assumed)

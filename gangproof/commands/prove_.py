@@ -130,5 +130,5 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
     if (file := options["certificate"]) and proof.certified:
         click.echo(f"certificate of {proof.certified} of {len(proof.claimed)} properties: {file}", err=True)
     elif file:
-        warn([f"nothing is proved by induction, so {file} is not written"])
+        warn([proof.not_certified or f"nothing is proved by induction, so {file} is not written"])
     return proof.outcome.exit_status

@@ -28,8 +28,8 @@ def command(
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. By default it is the bundled spec and the parameters that
     the certificate names.
 
-    Only the lemmas are taken from FILE. Initial states, transitions and properties are generated from SPEC again and
-    compared with those in FILE.
+    Only lemmas, ranks and hints are taken from FILE. Initial states, transitions and properties are generated from
+    SPEC again and compared with those in FILE.
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
@@ -41,9 +41,11 @@ def command(
     instance = None if spec is None else Instance.parse(spec, parameters)
     result = gangproof.verify_certificate(file, instance, time_limit=time_limit)
     warn(result.warnings)
-    if result.answer is Answer.VERIFIED:
+    if result.answer is Answer.VERIFIED and result.any_size is None:
         warn(assumed(result.certified.claims))
-    reports.write(lambda: of_certificate(str(file), result.answer.value, result.problem, result.certified))
+    reports.write(
+        lambda: of_certificate(str(file), result.answer.value, result.problem, result.certified, result.any_size)
+    )
     if as_json:
         print_answer(result)
     else:

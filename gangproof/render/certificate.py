@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from gangproof.render.any_size import covered_text
 from gangproof.render.text import counted, paragraph
+from model.language.terms.properties import IN_RANGE
+from model.proof import AnySize
 from model.prove.certificate.check import Answer, Checked
+from model.prove.certificate.read import Certified
 
 
 def certificate_text(checked: Checked) -> str:
@@ -11,13 +15,33 @@ def certificate_text(checked: Checked) -> str:
     certified = checked.certified
     claims = counted(len(certified.claims), "property", "properties")
     subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
+    if checked.any_size is not None:
+        subject = f"{claims} of {extent_text(certified, checked.any_size)}"
     if checked.answer is Answer.VERIFIED:
         lemmas = f" with {counted(checked.lemmas, 'lemma')}" if checked.lemmas else ""
-        detail = f"inductive at k = {certified.k}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
+        how = "proved" if certified.is_for_any_size else f"inductive at k = {certified.k}"
+        detail = f"{how}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
     else:
         detail = str(checked.problem)
         subject = f"not a valid certificate for {subject}" if checked.answer is Answer.REFUSED else subject
     head = paragraph(f"{checked.answer.value.upper()}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
     if checked.answer is not Answer.VERIFIED:
         return head
-    return head + "\n\n" + paragraph(f"Holds in runs of any length: {', '.join(certified.claims)}.", indent="  ")
+    remarks = [f"Holds in runs of any length: {', '.join(certified.claims)}.", *unclaimed_text(certified)]
+    return "\n\n".join([head, *(paragraph(remark, indent="  ") for remark in remarks)])
+
+
+def extent_text(certified: Certified, extent: AnySize) -> str:
+    """Return the spec, the sizes and values that are covered, and the parameters that stay fixed."""
+    fixed = [text for text in certified.parameters if text.partition("=")[0] not in extent.open_parameters]
+    covered = f"{certified.spec} {covered_text(extent)}".rstrip()
+    return f"{covered}, with {' '.join(fixed)} fixed" if fixed else covered
+
+
+def unclaimed_text(certified: Certified) -> list[str]:
+    """Return what a certificate for any size leaves open about ranges."""
+    if not certified.is_for_any_size or IN_RANGE in certified.claims:
+        return []
+    return [
+        f"It neither assumes nor claims {IN_RANGE}: in these runs, a step that leaves a range is a step like any other."
+    ]

@@ -48,6 +48,8 @@ def proof(result: Proved) -> Iterator[Block]:
     if result.left_out:
         yield f"Left out (use check): {', '.join(result.left_out)}."
     yield from result.warnings
+    if result.not_certified:
+        yield f"{result.not_certified}."
     if result.changes:
         yield Preformatted("\n".join(changes_text(result.changes)).strip())
     # The claim of a proof for any value says what stays fixed and what it assumes.

@@ -5,6 +5,7 @@ A module's folder says what a mistake in it can do:
 - `family` shows that the spec's function is one machine for all sizes and values. It is trusted.
 - `logic` decides what a step preserves. It is trusted too.
 - `search` only guesses, so a mistake there gives UNKNOWN.
+- `certificate` translates the machine a second time, so that cvc5 can check a proof without `logic`.
 """
 
 from model.prove.any_size.prover import SAMPLES, prove_any_size

@@ -12,12 +12,11 @@ from typing import Any, Final
 from model.argument import Argument
 from model.argument import End as NamedEnd
 from model.language import Machine, PropertyKind, Quantified, SpecError
-from model.language.machine.relinking import inlined
 from model.language.python.errors import standing_at
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, IN_RANGE, NO_FAULT, ONE_WRITE
-from model.language.terms.sizes import Opaque, Size
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
+from model.prove.any_size.family.building import for_proofs
 from model.prove.any_size.family.open_family import open_family
 from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
 from model.prove.any_size.logic.consequences import Consequences
@@ -68,24 +67,8 @@ def prove_any_size(
     unknown one.
     """
     deadline = deadline or Deadline(time_limit)
-
-    machines: dict[tuple[object, ...], Machine] = {}
-
-    @functools.wraps(build)
-    def with_auxiliary(**values: Any) -> Machine:
-        def build_anew() -> Machine:
-            return inlined(build(**values).with_auxiliary(), lambda definition: definition.stage is None)
-
-        if any(isinstance(value, Size | Opaque) for value in values.values()):
-            return build_anew()  # the call itself is what is recorded
-        # A large spec takes half a second to build, and several phases ask for the same sizes. Only numbers vary.
-        numbers = tuple(value for value in values.values() if type(value) in (int, tuple))
-        if numbers not in machines:
-            machines[numbers] = build_anew()
-        return machines[numbers]
-
     tell = progress or (lambda _: None)
-    return _Prover(with_auxiliary, parameters, properties, deadline, tell, any_values, samples).prove()
+    return _Prover(for_proofs(build), parameters, properties, deadline, tell, any_values, samples).prove()
 
 
 class _Prover:
@@ -196,24 +179,8 @@ class _Prover:
     def _any_size_result(self) -> AnySize | None:
         if self._family is None:
             return None
-        bounded = {value.name for value in self._family.values}
-        sizes = {name: sorts for name, sorts in self._family.sizes.items() if name not in bounded}
-        sorts = {
-            sort.__name__: tuple(name for name, found in sizes.items() if sort.__name__ in found)
-            for sort in self._machine.sorts
-        }
         changes = 0 if self._read is None else self._read.obligations.proved
-        return AnySize(
-            sorts,
-            self._family.fewer,
-            self._family.compared,
-            self._counters,
-            changes,
-            self._refuter.explored,
-            values=self._family.values,
-            is_restricted=self._family.known.accepted is not None,
-            fixed_sizes=self._family.fixed_sizes,
-        )
+        return replace(self._family.extent(), counters=self._counters, changes=changes, explored=self._refuter.explored)
 
     def _proved_built_in(self) -> tuple[str, ...]:
         if not self._proved:

@@ -8,23 +8,16 @@ from __future__ import annotations
 
 import copy
 import enum
-import queue
-import subprocess
-import sys
-import threading
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass
-from pathlib import Path
-from typing import Final
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 
 from gangproof._notebook import Viewed
 from model.errors import FileError
 from model.json_types import CertificateJson
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
-from model.proof import assumptions
-from model.prove.certificate import run_cvc5
+from model.proof import AnySize, assumptions
+from model.prove.certificate.process import NoAnswer, Solver
 from model.prove.certificate.read import Certified, check_order
 from model.prove.certificate.syntax import one_line
 from model.prove.certificate.write import Part, certificate, text_of
@@ -60,6 +53,8 @@ class Checked(Viewed):
     solver: str | None
     seconds: float
     warnings: tuple[str, ...] = ()
+    any_size: AnySize | None = field(default=None, kw_only=True)
+    """The sizes and values that it covers, if it is not about one machine."""
 
     def to_json(self) -> CertificateJson:
         """The JSON of ``gangproof verify-certificate``."""
@@ -70,13 +65,14 @@ class Checked(Viewed):
             "verdict": self.answer.value,
             "problem": self.problem,
             "claims": list(self.certified.claims),
-            "assumes": list(assumptions(self.certified.claims)),
+            "assumes": list(assumptions(self.certified.proved)),
             "k": self.certified.k,
             "lemmas": self.lemmas,
             "checks": self.checks,
             "passed": self.passed,
             "solver": self.solver,
             "seconds": round(self.seconds, 3),
+            "any_size": None if self.any_size is None else self.any_size.to_json(),
         }
 
 
@@ -104,7 +100,7 @@ def check_certificate(certified: Certified, machine: Machine, time_limit: float 
     expected = certificate(program, invariant)
     names = [part.check for part in expected if part.check is not None]
     count, lemmas = len(names), len(invariant.lemmas)
-    differs = _difference(certified, expected)
+    differs = first_difference(certified, expected)
     if differs is not None and not _has_released_guards(certified, program):
         return answer(Answer.REFUSED, differs, lemmas, count, 0, None)
     solved = solve_file(certified, expected, deadline)
@@ -117,7 +113,7 @@ def is_certificate_of(certified: Certified, machine: Machine) -> bool:
     if _of_another(certified, program) is not None:
         return False
     try:
-        is_same = _difference(certified, certificate(program, certified.invariant(machine))) is None
+        is_same = first_difference(certified, certificate(program, certified.invariant(machine))) is None
         return is_same or _has_released_guards(certified, program)
     except FileError:  # a lemma has a cell that the machine lacks
         return False
@@ -136,11 +132,11 @@ class Solved:
 def solve(commands: Sequence[Part], deadline: Deadline) -> Solved:
     """Have cvc5 answer the checks among ``commands``, in a process of its own."""
     passed = 0
-    with _Solver(text_of(commands)).started() as solver:
+    with Solver(text_of(commands)).started() as solver:
         for name in [part.check for part in commands if part.check is not None]:
             try:
                 found = solver.line(deadline)
-            except _NoAnswer as error:
+            except NoAnswer as error:
                 problem = f"cvc5 {error} at the check: {name}; after {deadline.spent:.1f} s"
                 return Solved(Answer.UNKNOWN, problem, passed, solver.version)
             if found == "sat":
@@ -177,29 +173,32 @@ def _has_released_guards(certified: Certified, program: Program) -> bool:
     if not any(action.later_stages for action in machine.actions):
         return False
     stated = certificate(lower_as_released(machine), certified.invariant(machine))
-    return _difference(certified, stated) is None
+    return first_difference(certified, stated) is None
 
 
 def _of_another(certified: Certified, program: Program) -> str | None:
-    """How the spec named in the file differs from the machine, or None."""
-    machine = program.machine
-    if certified.spec != machine.name:
-        return f"it was written for the spec {certified.spec}, not {machine.name}"
-    expected = tuple(f"{name}={typed(value)}" for name, value in machine.parameters.items())
+    expected = tuple(f"{name}={typed(value)}" for name, value in program.machine.parameters.items())
+    return other_subject(certified, program.machine.name, expected, [c.name for c in claims(program) if not c.is_goal])
+
+
+def other_subject(certified: Certified, spec: str, expected: tuple[str, ...], known: Sequence[str]) -> str | None:
+    """How the file differs from ``spec``, with the ``expected`` parameters and the ``known`` properties, or None."""
+    if certified.spec != spec:
+        return f"it was written for the spec {certified.spec}, not {spec}"
     if certified.parameters != expected:
         wrong = [p for p in certified.parameters if p not in expected] or ["nothing"]
         missing = [p for p in expected if p not in certified.parameters] or ["nothing"]
         return f"the parameters differ: the certificate has {' '.join(wrong)}, the spec has {' '.join(missing)}"
-    known = [c.name for c in claims(program) if not c.is_goal]
     for name in certified.claims:
         if name not in known:
-            return f"it claims {name}, which is not a safety property of {machine.name}"
+            kind = "provable" if certified.is_for_any_size else "safety"
+            return f"it claims {name}, which is not a {kind} property of {spec}"
         if certified.claims.count(name) > 1:
             return f"it claims {name} more than once"
     return None if certified.claims else "it claims nothing"
 
 
-def _difference(certified: Certified, expected: Sequence[Part]) -> str | None:
+def first_difference(certified: Certified, expected: Sequence[Part]) -> str | None:
     """Describe the first command that differs from the expected one."""
     for part, command in zip(expected, certified.commands, strict=False):
         if part.expr != command.expr:
@@ -220,101 +219,8 @@ def _short(text: str, most: int = 100) -> str:
     return text if len(text) <= most else f"{text[: most - 4]} ..."
 
 
-@contextmanager
-def _ending_with_us(process: subprocess.Popen[str]) -> Iterator[None]:
-    """Have ``process`` killed if we are killed during the block, because a check can take hours.
-
-    A watchdog waits for the end of its input, which the system closes however we end.
-    """
-    program = f"import os; os.read(0, 1); os.kill({process.pid}, 9)"
-    command = [sys.executable, "-I", "-S", "-c", program]
-    # In a session of its own, Ctrl-C does not reach it.
-    with subprocess.Popen(
-        command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
-    ) as watchdog:
-        try:
-            yield
-        finally:
-            watchdog.kill()
-
-
-class _Solver:
-    """cvc5 in a process of its own, which reads ``text``."""
-
-    def __init__(self, text: str) -> None:
-        self._text: Final = text
-        self._lines: Final[queue.SimpleQueue[str | None]] = queue.SimpleQueue()
-        self._process: subprocess.Popen[str]
-        self.version: str | None = None
-
-    @contextmanager
-    def started(self) -> Iterator[_Solver]:
-        """Run the solver for the duration of the block."""
-        script = Path(run_cvc5.__file__)
-        self._process = subprocess.Popen(
-            [sys.executable, "-P", str(script)],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            text=True,
-            encoding="utf-8",
-        )
-        threads = [threading.Thread(target=each, daemon=True) for each in (self._feed, self._listen)]
-        try:
-            with _ending_with_us(self._process):
-                for thread in threads:
-                    thread.start()
-                yield self
-        finally:
-            self._process.kill()
-            self._process.wait()
-            for thread in filter(threading.Thread.is_alive, threads):
-                thread.join()
-            assert self._process.stdout is not None
-            self._process.stdout.close()
-
-    def _feed(self) -> None:
-        assert self._process.stdin is not None
-        # If the process has ended, its output shows why.
-        with suppress(BrokenPipeError), self._process.stdin as pipe:
-            pipe.write(self._text)
-
-    def _listen(self) -> None:
-        assert self._process.stdout is not None
-        for line in self._process.stdout:
-            self._lines.put(line.strip())
-        self._lines.put(None)
-
-    def line(self, deadline: Deadline) -> str:
-        """The next answer. Raises `_NoAnswer` on a timeout or if the process is killed, and RuntimeError if it
-        exits."""
-        if self.version is None:
-            self.version = f"cvc5 {self._next(deadline)}"
-        found = self._next(deadline)
-        answer, _, reason = found.partition(" ")
-        if answer == "unknown":  # which may give a reason, as in "unknown (RESOURCEOUT)"
-            raise _NoAnswer(f"gave up {reason}".strip())
-        return found
-
-    def _next(self, deadline: Deadline) -> str:
-        left = deadline.left
-        try:
-            found = self._lines.get(timeout=None if left is None else min(left, threading.TIMEOUT_MAX / 2))
-        except queue.Empty:
-            raise _NoAnswer("reached the time limit") from None
-        if found is None:
-            status = self._process.wait()
-            if status < 0:
-                raise _NoAnswer(f"was killed by signal {-status}")
-            raise RuntimeError(f"cvc5 ended with status {status} before it had answered every check")
-        return found
-
-
 class _Rejected(RuntimeError):
     """The solver cannot read a command."""
-
-
-class _NoAnswer(Exception):
-    """The solver gave no answer."""
 
 
 __all__ = ["Answer", "Checked", "Solved", "check_certificate", "solve"]

@@ -69,8 +69,11 @@ def write_certificate(machine: Machine, proof: Proof, path: Path, time_limit: fl
     """Atomically write the certificate of ``proof``, if there is one, to ``path``. Raises FileError on failure."""
     may_be_written(path)
     written = certificate_of(machine, proof, time_limit)
-    if written is None:
-        return None
+    return None if written is None else store(written, path)
+
+
+def store(written: Written, path: Path) -> Written:
+    """Atomically write a certificate that is within the limits. Raises FileError."""
     if written.lemmas > MAX_LEMMAS:
         raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MAX_LEMMAS:,}")
     if len(data := written.text.encode()) > LARGEST:

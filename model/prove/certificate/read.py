@@ -11,6 +11,7 @@ from typing import Final
 from model.errors import FileError
 from model.language import Machine
 from model.language.storage.lineage import Stamp
+from model.language.terms.properties import ONE_WRITE
 from model.limits import LONGEST_K
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one_line, symbol, symbols_in, unquoted
@@ -18,6 +19,7 @@ from model.prove.certificate.write import VERSION, Invariant, Lineage, OfAll
 
 LARGEST: Final = 16 * 2**20
 """The largest file that is read, in bytes."""
+ANY_SIZE_VERSION: Final = "3"
 MAX_LEMMAS: Final = 10_000
 _NUMERAL = re.compile(r"0|[1-9][0-9]{0,18}")
 _LEMMA = re.compile(r"\|lemma ([1-9][0-9]*)\|")
@@ -41,6 +43,12 @@ class Certified:
     commands: tuple[Command, ...] = field(repr=False)
     lineage: Lineage | None = None
     """From a comment. It only selects the spec to check against, so it need not be true."""
+    is_for_any_size: bool = field(default=False, kw_only=True)
+
+    @property
+    def proved(self) -> tuple[str, ...]:
+        """The claims, and the built-in properties that its checks show too."""
+        return (*self.claims, ONE_WRITE) if self.is_for_any_size else self.claims
 
     def wrong(self, line: int, problem: str) -> FileError:
         """An error with the file and line."""
@@ -79,13 +87,16 @@ def read_certificate(path: Path) -> Certified:
         if not found[name]:
             raise FileError(f"{path}:1: not a certificate: (set-info {name} ...) is missing")
     version, k = found[":gangproof-certificate"][0], found[":k"][0]
-    if version != VERSION:
-        raise FileError(f"{path}:1: unsupported certificate version {version}; this gangproof reads version {VERSION}")
+    if version not in (VERSION, ANY_SIZE_VERSION):
+        raise FileError(
+            f"{path}:1: unsupported certificate version {version}; this gangproof reads up to {ANY_SIZE_VERSION}"
+        )
     if not _NUMERAL.fullmatch(k) or not 1 <= int(k) <= LONGEST_K:
         raise FileError(f"{path}:1: the induction depth must be from 1 to {LONGEST_K}, not {k}")
     lineage = Lineage(stated[1], Stamp(*stated.groups("")[1:])) if (stated := _LINEAGE.search(source)) else None
     parameters, claims = tuple(found[":parameter"]), tuple(found[":claim"])
-    return Certified(path, found[":spec"][0], parameters, claims, int(k), read, lineage)
+    is_open = version == ANY_SIZE_VERSION
+    return Certified(path, found[":spec"][0], parameters, claims, int(k), read, lineage, is_for_any_size=is_open)
 
 
 def check_order(certified: Certified) -> None:

@@ -5,7 +5,11 @@ It imports nothing of gangproof, so that the check is independent of the prover.
 
 from __future__ import annotations
 
+import json
 import sys
+
+EACH_LINE = "--each-line"
+"""With this argument, each line of the input is a script as a JSON string, for a solver of its own."""
 
 
 def main() -> None:
@@ -15,13 +19,20 @@ def main() -> None:
     """
     import cvc5
 
+    # Builds for PyPI have this suffix.
+    sys.stdout.write(f"{cvc5.Solver(cvc5.TermManager()).getVersion().decode().removesuffix('-modified')}\n")
+    for script in map(json.loads, sys.stdin) if EACH_LINE in sys.argv else [sys.stdin.read()]:
+        sys.stdout.flush()
+        _run(script)
+
+
+def _run(script: str) -> None:
+    import cvc5
+
     solver = cvc5.Solver(cvc5.TermManager())
     parser = cvc5.InputParser(solver)
-    parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, sys.stdin.read(), "certificate")
+    parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, script, "certificate")
     symbols = parser.getSymbolManager()
-    # Builds for PyPI have this suffix.
-    sys.stdout.write(f"{solver.getVersion().decode().removesuffix('-modified')}\n")
-    sys.stdout.flush()
     try:
         while not (command := parser.nextCommand()).isNull():
             answer = command.invoke(solver, symbols)
@@ -31,6 +42,7 @@ def main() -> None:
             sys.stdout.flush()
     except RuntimeError as error:
         sys.stdout.write(f"error {' '.join(str(error).split())}\n")
+        sys.stdout.flush()
 
 
 if __name__ == "__main__":

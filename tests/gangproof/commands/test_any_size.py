@@ -42,7 +42,7 @@ def test_the_answer_names_the_open_values(capsys: pytest.CaptureFixture[str]) ->
     [
         ("gang --any nothing", "no parameter 'nothing'"),
         ("gang --any ,", "no parameter ''"),
-        ("gang --any quota --certificate proof.txt", "--certificate cannot be combined with --any:"),
+        ("yunikorn --any-size --certificate proof.txt", "a certificate cannot show that yunikorn refines it"),
         ("yunikorn --any policy", "policy is not a number"),
         ("yunikorn --any quota queues=two_leaves", "design.py:design: there is no parameter 'queues'"),
     ],
@@ -73,8 +73,6 @@ def test_a_property_that_is_not_inductive_is_unknown_with_a_state(
 def test_options_of_longer_inductions_are_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["prove", toy, "--any-size", "--k", "2"]) == 2
     assert "--k cannot be combined with --any-size" in capsys.readouterr().err
-    assert run(["prove", toy, "--any-size", "--certificate", "proof.txt"]) == 2
-    assert "--certificate cannot be combined with --any-size" in " ".join(capsys.readouterr().err.split())
     assert run(["prove", toy, "--any-size", "--property", "nothing"]) == 2
     assert run(["prove", toy, "--any-size", "jobs=many"]) == 2
     assert run(["prove", "yunikorn", "--any-size", "edition=current"]) == 2

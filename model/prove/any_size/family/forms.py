@@ -13,8 +13,7 @@ from model.language.terms.open_values import OPERATORS, is_open, names_in_term, 
 from model.language.terms.sizes import Names, Opaque, Term
 from model.language.terms.types import INT
 from model.language.terms.variables import OneOf, Parameter, Table, VariableBase, expression_of
-from model.prove.any_size.family.sizes import behaviour_text, resized
-from model.prove.any_size.logic.effects import uniform_start
+from model.prove.any_size.family.sizes import behaviour_text, resized, uniform_start
 from model.prove.any_size.logic.signature import Known
 from model.prove.any_size.logic.terms import Unreadable, op_of
 

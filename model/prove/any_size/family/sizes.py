@@ -17,10 +17,9 @@ from typing import Any, Final
 from model.language import Machine, SpecError
 from model.language.printing.describe import describe
 from model.language.terms.sizes import names_of
-from model.language.terms.variables import Table, VariableBase
-from model.proof import OpenValue
+from model.language.terms.variables import OneOf, Table, VariableBase
+from model.proof import AnySize, OpenValue
 from model.prove.any_size.family.uses import Build, open_names, points
-from model.prove.any_size.logic.effects import uniform_start
 from model.prove.any_size.logic.signature import Known
 from model.prove.any_size.logic.terms import Unreadable
 from model.verdict import assignment
@@ -58,6 +57,26 @@ class Family:
     tuples: Mapping[str, str] = field(default_factory=dict)
     samples: tuple[Mapping[str, Any], ...] = ()
     fixed_sizes: Mapping[str, str] = field(default_factory=dict)
+
+    def extent(self) -> AnySize:
+        """The sizes and values that a proof about ``machine`` covers."""
+        bounded = {value.name for value in self.values}
+        sizes = {name: sorts for name, sorts in self.sizes.items() if name not in bounded}
+        sorts = {
+            sort.__name__: tuple(name for name, found in sizes.items() if sort.__name__ in found)
+            for sort in self.machine.sorts
+        }
+        return AnySize(
+            sorts,
+            self.fewer,
+            self.compared,
+            counters=0,
+            changes=0,
+            explored={},
+            values=self.values,
+            is_restricted=self.known.accepted is not None,
+            fixed_sizes=self.fixed_sizes,
+        )
 
 
 def resized(machine: Machine, sizes: Mapping[str, int]) -> Machine:
@@ -208,6 +227,17 @@ def behaviour_text(machine: Machine) -> list[str]:
     provable.properties = [claim for claim in machine.properties if claim.kind.is_universal or claim.kind.is_liveness]
     lines = [line for line in describe(provable).splitlines() if not _DECLARATION.match(line)]
     return [f"m.{block.strip()}" for block in "\n".join(lines).split(_DECORATOR)]
+
+
+def uniform_start(machine: Machine, variable: VariableBase) -> OneOf:
+    """The initial values of each cell of ``variable``. Raises Unreadable if they differ between cells."""
+    choices = [one_of for _, one_of in machine.initial_choices(variable)]
+    if any(set(each.values) != set(choices[0].values) for each in choices):
+        raise Unreadable(
+            f"elements have different initial values of {variable.label}, so further elements are undefined",
+            variable.at,
+        )
+    return choices[0]
 
 
 def _start(machine: Machine, variable: VariableBase) -> list[str]:

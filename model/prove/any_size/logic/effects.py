@@ -11,8 +11,9 @@ from typing import Final
 
 from model.language import Action, After, Const, Expr, Location, Machine, Op, Quantified, Read, Sort, Symbol, Update
 from model.language.terms.types import BOOL
-from model.language.terms.variables import OneOf, VariableBase
+from model.language.terms.variables import OneOf
 from model.language.terms.walking import children
+from model.prove.any_size.family.sizes import uniform_start
 from model.prove.any_size.logic.signature import Start
 from model.prove.any_size.logic.sums import Sums
 from model.prove.any_size.logic.terms import (
@@ -189,17 +190,6 @@ def is_value(read: Expr, value: object) -> Expr:
     if read.type == BOOL:
         return read if value else no(read)
     return same(read, Const(value))  # type: ignore[arg-type]
-
-
-def uniform_start(machine: Machine, variable: VariableBase) -> OneOf:
-    """The initial values of each cell of ``variable``. Raises Unreadable if they differ between cells."""
-    choices = [one_of for _, one_of in machine.initial_choices(variable)]
-    if any(set(each.values) != set(choices[0].values) for each in choices):
-        raise Unreadable(
-            f"elements have different initial values of {variable.label}, so further elements are undefined",
-            variable.at,
-        )
-    return choices[0]
 
 
 @dataclass(frozen=True, slots=True)

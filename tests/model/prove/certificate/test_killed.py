@@ -11,10 +11,10 @@ from contextlib import suppress
 
 ASKS_AND_DIES = """
 import os, sys
-from model.prove.certificate.check import _Solver
+from model.prove.certificate.process import Solver
 from model.prove.solving import Deadline
 
-with _Solver(sys.stdin.read()).started() as solver:
+with Solver(sys.stdin.read()).started() as solver:
     print(solver.line(Deadline(None)), flush=True)
     os.kill(os.getpid(), 9)
 """

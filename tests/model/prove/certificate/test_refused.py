@@ -10,7 +10,8 @@ import pytest
 
 from model.errors import FileError
 from model.language import Machine
-from model.prove.certificate.check import Answer, _Solver
+from model.prove.certificate.check import Answer
+from model.prove.certificate.process import Solver
 from model.prove.certificate.read import LARGEST, read_certificate
 from model.prove.certificate.syntax import NotSMT, SExpr, commands, printed
 from tests.helpers.model.certificates import checked, lights, with_lemmas
@@ -227,11 +228,11 @@ def test_no_time_is_unknown_with_the_time(text: str, gang: Machine, tmp_path: Pa
 def test_a_solver_that_gives_up_with_a_reason_is_unknown(
     text: str, gang: Machine, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    class Limited(_Solver):
+    class Limited(Solver):
         def __init__(self, commands: str) -> None:
             super().__init__(f"(set-option :reproducible-resource-limit 1){commands}")
 
-    monkeypatch.setattr("model.prove.certificate.check._Solver", Limited)
+    monkeypatch.setattr("model.prove.certificate.check.Solver", Limited)
     found = checked(text, gang, tmp_path)
     assert found.answer is Answer.UNKNOWN
     assert "RESOURCEOUT" in (found.problem or "")

@@ -1,0 +1,242 @@
+"""Has cvc5 confirm an outline: to write a certificate, and to verify one. It only sees queries made from the spec."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import textwrap
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Final
+
+from model.errors import FileError
+from model.language import Machine
+from model.language.storage.lineage import present_release
+from model.language.terms.properties import BUILT_IN
+from model.proof import Proof
+from model.prove.any_size.certificate import file
+from model.prove.any_size.certificate.formulas import TRUE, Inexpressible
+from model.prove.any_size.certificate.obligations import Obligations, Outline
+from model.prove.any_size.certificate.queries import Level, Queries, Query
+from model.prove.any_size.certificate.translation import Translation
+from model.prove.any_size.family.building import for_proofs
+from model.prove.any_size.family.open_family import open_family
+from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
+from model.prove.any_size.logic.terms import Unreadable
+from model.prove.certificate.check import Answer, Checked, Solved, first_difference, other_subject
+from model.prove.certificate.contents import Part
+from model.prove.certificate.making import Written
+from model.prove.certificate.process import NoAnswer, Solver
+from model.prove.certificate.read import ANY_SIZE_VERSION, Certified
+from model.prove.certificate.syntax import WIDTH, Command, SExpr, one_line
+from model.prove.certificate.write import text_of
+from model.prove.solving import Deadline, OutOfTime
+from model.verdict import Outcome, typed
+
+# Instances come from the terms of a query. cvc5's default methods for arithmetic diverge on these formulas.
+_OPTIONS: Final = {"enum-inst": "true", "cegqi": "false", "cbqi": "false", "incremental": "false"}
+# In cvc5's resource units, about a third of a second and five seconds. Each level gets the smaller budget first.
+_BUDGETS: Final = (60_000, 1_000_000)
+# Nonlinear arithmetic does not count all its work, so a query also ends after this many milliseconds.
+_MAX_TIME: Final = 120_000
+# YuniKorn's design takes about 20,000 steps. Nested conditions in a sum can take exponentially many.
+_MAX_STEPS: Final = 2_000_000
+
+
+class NotCertified(Exception):
+    """There is no certificate, for the reason in the message."""
+
+
+class Checks:
+    """The obligations of ``outline`` as queries. Raises Inexpressible and OutOfTime."""
+
+    def __init__(self, family: Family, outline: Outline, deadline: Deadline, levels: Sequence[Level] = ()) -> None:
+        self._family: Final = family
+        self._deadline: Final = deadline
+        self._steps: Final = itertools.count()
+        translation = Translation(family, self._tick)
+        obligations = Obligations(translation, outline)
+        first, *others = obligations
+        self._obligations: Final = [first, *(obligation for obligation in others if obligation.goal != TRUE)]
+        self._maker: Final = Queries(translation, obligations.invariant, self._tick)
+        padded = itertools.chain(levels, itertools.repeat(Level.KEPT))
+        self.queries: Final = list(map(self._maker.query, self._obligations, padded))
+        self._answers: Final[dict[tuple[str, int], str]] = {}
+
+    def _tick(self) -> None:
+        self._deadline.check()
+        if next(self._steps) > _MAX_STEPS:
+            raise Inexpressible("its formulas are too large")
+
+    def script(self) -> list[Part]:
+        """All ``queries`` as the commands of a file."""
+        return list(file.script_of_all(self._family, self._maker.counters, self.queries))
+
+    def solve(self, tell: Callable[[str], None] = lambda _: None) -> Solved:
+        """Have cvc5 refute each query, up to the first failure. Another level of a query may take its place."""
+        with Solver().started() as solver:
+            for number, query in enumerate(self.queries):
+                tell(f"cvc5 is at check {number + 1} of {len(self.queries)}")
+                try:
+                    if not self._refute(solver, number):
+                        return Solved(Answer.REFUSED, f"this check fails: {query.name}", number, solver.version)
+                except NoAnswer as error:
+                    return Solved(Answer.UNKNOWN, f"cvc5 {error} at the check: {query.name}", number, solver.version)
+            return Solved(Answer.VERIFIED, None, len(self.queries), solver.version)
+
+    def _refute(self, solver: Solver, number: int) -> bool:
+        """Return False if the query has a model at every level. Raises NoAnswer if cvc5 gives up."""
+        given = self.queries[number]
+        answers = {}
+        attempts = itertools.product(_BUDGETS, Level)
+        for budget, level in [*([(_BUDGETS[-1], given.level)] if given.level else []), *attempts]:
+            query = given if level is given.level else self._maker.query(self._obligations[number], level)
+            answers[level] = self._ask(solver, query, budget)
+            if answers[level] == "unsat":
+                self.queries[number] = query
+                return True
+        if set(answers.values()) != {"sat"}:
+            raise NoAnswer("gave up")
+        return False
+
+    def _ask(self, solver: Solver, query: Query, budget: int) -> str:
+        self._deadline.check()
+        script = "".join(map(one_line, file.script_of(self._family, query)))
+        if (script, budget) not in self._answers:
+            options = {**_OPTIONS, "rlimit-per": budget, "tlimit-per": _MAX_TIME}
+            settings = "".join(f"(set-option :{name} {value})" for name, value in options.items())
+            self._answers[script, budget] = solver.ask(settings + script, self._deadline)
+        return self._answers[script, budget]
+
+
+@contextlib.contextmanager
+def _within_limits() -> Iterator[None]:
+    try:
+        yield
+    except Inexpressible as why:
+        raise NotCertified(f"a certificate cannot express this proof: {why}") from None
+    except RecursionError:
+        raise NotCertified("a certificate cannot express this proof: a formula is nested too deeply") from None
+    except (OutOfTime, Unreadable) as why:
+        raise NotCertified(str(why)) from None
+
+
+def _assignments(parameters: Mapping[str, Any]) -> list[str]:
+    return [f"{name}={typed(value)}" for name, value in parameters.items()]
+
+
+def certificate_of(
+    proof: Proof, any_values: Sequence[str], extent: str, deadline: Deadline, tell: Callable[[str], None]
+) -> Written:
+    """The certificate of the properties that hold, which cvc5 has confirmed. ``extent`` says for which sizes and
+    values. Raises NotCertified."""
+    holding = [claimed for claimed in proof.claimed if claimed.verdict.outcome is Outcome.HOLDS]
+    arguments = {claimed.verdict.name: claimed.argument for claimed in holding if claimed.argument is not None}
+    if proof.subject is None or not arguments:
+        raise NotCertified("nothing is proved")
+    introduction = (
+        *textwrap.wrap(f"Certificate of gangproof: {proof.spec} satisfies {', '.join(arguments)} {extent}.", WIDTH - 2),
+        "",
+        "Each check in this file is unsatisfiable. gangproof verify-certificate also generates the checks from the",
+        "spec again, and compares them. Comments are not checked.",
+    )
+    with _within_limits():
+        header = [
+            replace(file.info(":gangproof-certificate", ANY_SIZE_VERSION), comments=introduction),
+            file.info(":release", present_release()),
+            file.info(":spec", proof.spec),
+            *(file.info(":parameter", assignment) for assignment in _assignments(proof.parameters)),
+            *(file.info(":any", name) for name in any_values),
+            file.info(":k", "1"),
+            *file.outline_entries(proof.subject, arguments),
+        ]
+        # The outline is read back, so that the checks are exactly those that `check_certificate` will make.
+        commands = tuple(Command(line, part.expr) for line, part in enumerate(header, 1))
+        try:
+            outline = file.read_outline(
+                Certified(Path("entry"), proof.spec, (), tuple(arguments), 1, commands), proof.subject
+            )
+        except FileError as error:
+            raise Inexpressible(str(error)) from None
+        checks = Checks(proof.subject, outline, deadline)
+        if (solved := checks.solve(tell)).answer is not Answer.VERIFIED:
+            raise NotCertified(f"the second solver does not confirm the proof: {solved.problem}")
+        return Written(text_of([*header, *checks.script()]), tuple(arguments), 1, len(outline.lemmas))
+
+
+def open_values(certified: Certified) -> list[str]:
+    """The parameters that the proof was given as ``--any``."""
+    return list(dict.fromkeys(name for _, _, name in file.entries(certified, ":any")))
+
+
+def check_certificate(certified: Certified, build: Build, parameters: Mapping[str, Any], deadline: Deadline) -> Checked:
+    """Check a certificate against the spec function ``build``. Raises FileError for a malformed entry."""
+    cached = for_proofs(build)
+
+    def build_in_time(**values: Any) -> Machine:
+        deadline.check()
+        return with_liveness(cached(**values), certified.claims)
+
+    try:
+        with _within_limits():
+            checked = _check(certified, build_in_time, parameters, deadline)
+    except NotCertified as why:
+        checked = _unsolved(certified, Answer.UNKNOWN, str(why))
+    return replace(checked, seconds=deadline.spent)
+
+
+def _unsolved(certified: Certified, answer: Answer, problem: str) -> Checked:
+    return Checked(certified, answer, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=0)
+
+
+def _check(certified: Certified, build: Build, parameters: Mapping[str, Any], deadline: Deadline) -> Checked:
+    machine = build(**parameters).finish()
+    provable = [*BUILT_IN, *(p.name for p in machine.properties if p.kind.is_universal or p.kind.is_liveness)]
+    if other := other_subject(certified, machine.name, certified.parameters, provable):
+        return _unsolved(certified, Answer.REFUSED, other)
+    names = open_values(certified)
+    family = open_family(build, parameters, names, deadline) if names else family_of(build, parameters)
+    # The value of an open parameter is only an example.
+    extent = family.extent()
+    stated = dict(assignment.partition("=")[::2] for assignment in certified.parameters)
+    actual = {name: typed(value) for name, value in (machine.parameters or parameters).items()}
+    for name in (name for name in stated if name not in extent.open_parameters and stated[name] != actual.get(name)):
+        has = f"{name}={actual[name]}" if name in actual else "nothing"
+        problem = f"the parameters differ: the certificate has {name}={stated[name]}, the spec has {has}"
+        return _unsolved(certified, Answer.REFUSED, problem)
+    certified = replace(certified, parameters=tuple(_assignments(actual)))
+    outline = file.read_outline(certified, family)
+    checks = Checks(family, outline, deadline, _levels(certified))
+    script = replace(certified, commands=tuple(command for command in certified.commands if _is_check(command.expr)))
+    differs = first_difference(script, [part for part in checks.script() if _is_check(part.expr)])
+    # Another release may translate differently, or have another bundled spec. Only the outline is used in any case.
+    is_of_other_release = any(release != present_release() for _, _, release in file.entries(certified, ":release"))
+    if differs and not is_of_other_release:
+        return _unsolved(certified, Answer.REFUSED, differs)
+    solved = checks.solve()
+    renewed = (
+        f"{certified.path} is from another release. Its checks differ, so its lemmas were checked against the spec."
+    )
+    return Checked(
+        certified,
+        solved.answer,
+        solved.problem,
+        lemmas=len(outline.lemmas),
+        checks=len(checks.queries),
+        passed=solved.passed,
+        solver=solved.solver,
+        seconds=0,
+        warnings=(renewed,) if differs else (),
+        any_size=extent,
+    )
+
+
+def _is_check(command: SExpr) -> bool:
+    return command[:1] != ("set-info",)
+
+
+def _levels(certified: Certified) -> list[Level]:
+    """They are hints, so one that this release does not know is the lowest."""
+    known = {str(level): level for level in Level}
+    return [known.get(text, Level.KEPT) for _, _, text in file.entries(certified, ":level")]

@@ -1,0 +1,173 @@
+"""An obligation as formulas that must be unsatisfiable.
+
+Most laws of sums say that some element exists, and a solver then applies every lemma to it. So a query has only the
+laws of its `Level`, and the lowest level that is enough is the one to use. The choice affects speed, never soundness.
+"""
+
+from __future__ import annotations
+
+import enum
+import functools
+import itertools
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from model.prove.any_size.certificate import formulas as f
+from model.prove.any_size.certificate.counters import Counters
+from model.prove.any_size.certificate.formulas import Function, Term
+from model.prove.any_size.certificate.laws import Laws, never_negative
+from model.prove.any_size.certificate.obligations import Obligation
+from model.prove.any_size.certificate.translation import Translation
+from model.prove.certificate.syntax import SExpr
+
+# With more instances of one law, cvc5 exhausts its budget on their witnesses.
+_MAX_INSTANCES: Final = 60
+
+
+class Level(enum.IntEnum):
+    """What a query assumes, beside the bounds of sums."""
+
+    KEPT = 0
+    """The simple premises, and the part of the invariant that the step must keep."""
+    INVARIANT = 1
+    """The simple premises and the invariant."""
+    PREMISES = 2
+    """All premises, and laws that add no element. The later levels have these too."""
+    OWN_SUMS = 3
+    """The sums of the goal and the premises are compared with 0, row by row."""
+    WITNESSES = 4
+    """Each sum that the solver meets has a witness."""
+    ALL_SUMS = 5
+    """The sums of the invariant are compared with 0 too."""
+    OWN_PAIRS = 6
+    """The sums of the goal and the premises are compared with each other."""
+    ALL_PAIRS = 7
+    """The sums of the invariant are compared with them too."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Query:
+    """``shared`` has the closed assumptions that many queries make, each with a description. ``own`` are the commands
+    that declare the free variables, and assert the rest."""
+
+    name: str
+    level: Level
+    functions: Sequence[Function]
+    shared: Mapping[SExpr, str]
+    own: Sequence[SExpr]
+
+
+class Queries:
+    """Makes the queries about one ``invariant``, whose parts have names."""
+
+    def __init__(self, translation: Translation, invariant: Mapping[Term, str], tick: Callable[[], None]) -> None:
+        self.counters: Final = Counters(tick)
+        self._translation: Final = translation
+        self._lowered: Final = self.counters.lowered
+        self._invariant: Final = {self._lowered(part): name for part, name in invariant.items()}
+        facts = list(translation.facts.values())
+        mappings = list(translation.mappings.values())
+        self._laws_at_start: Final = Laws(self.counters, never_negative(facts), mappings)
+        self._laws: Final = Laws(self.counters, never_negative([*facts, *invariant]), mappings)
+        self._facts_about: Final = functools.cache(self._find_facts)
+        self._functions_in: Final = functools.cache(_functions_in)
+        self._printed: Final = functools.cache(lambda term: f.smt(term, {}))
+
+    def query(self, obligation: Obligation, level: Level) -> Query:
+        """The query for a counterexample to ``obligation``."""
+        laws = self._laws_at_start if obligation.at_start else self._laws
+        premises = f.and_(*obligation.premises)
+        parts = premises.args if premises.head == "and" else (premises,)
+        parts = (f.not_(obligation.goal), *(part for part in parts if level >= Level.PREMISES or _is_simple(part)))
+        own = [self._lowered(_with_witnesses(part)) for part in parts]
+        kept = self._lowered(obligation.kept)
+        invariant = {} if obligation.at_start else self._invariant
+        shared = {part: name for part, name in invariant.items() if level > Level.KEPT or part == kept}
+        if level >= Level.OWN_SUMS and level is not Level.WITNESSES:
+            sources = [*own, kept, *(invariant if level in (Level.ALL_SUMS, Level.ALL_PAIRS) else ())]
+            own += map(self._lowered, self._instances(laws, sources, in_pairs=level >= Level.OWN_PAIRS))
+        shared[self._translation.accepted] = "the accepted values"
+        functions = list(dict.fromkeys(function for term in (*own, *shared) for function in self._functions_in(term)))
+        for function in functions:  # the list grows, because a row of a sum is another counter
+            for fact in self._facts_about(function, laws, level):
+                shared[fact] = f"about {function.name.strip('|')}"
+                functions += [other for other in self._functions_in(fact) if other not in functions]
+        names = {variable: f"some.{number}" for number, variable in enumerate(f.free_in(*own), 1)}
+        commands: list[SExpr] = [("declare-const", name, variable.sort) for variable, name in names.items()]
+        commands += dict.fromkeys(("assert", f.smt(term, names)) for term in own if term != f.TRUE)
+        printed = {self._printed(term): name for term, name in shared.items() if term != f.TRUE}
+        return Query(obligation.name, level, functions, printed, commands)
+
+    def _find_facts(self, function: Function, laws: Laws, level: Level) -> list[Term]:
+        if function not in self.counters.definitions:
+            return [self._translation.facts.get(function, f.TRUE)]
+        counter = function(*f.variables(function.domain))
+        found = [laws.bounds(counter)]
+        if level >= Level.PREMISES:
+            found.append(laws.by_member(counter, self._translation.members))
+        if level is Level.PREMISES:
+            found.append(laws.two_rows(counter))
+        if level is Level.WITNESSES:
+            found.append(laws.witness(counter))
+        return [f.wherever(counter, self._lowered(law)) for law in found]
+
+    def _instances(self, laws: Laws, sources: Sequence[Term], *, in_pairs: bool) -> Iterator[Term]:
+        """Yield laws for the sums in ``sources``, at the elements that they name."""
+        free = frozenset(f.free_in(*sources))
+        points = [part for part in f.subterms(*sources) if part.is_element and part.free <= free]
+        found: dict[Term, None] = {}
+        for quantity in _quantities(laws, sources):
+            unknown = [variable for variable in f.free_in(quantity) if variable not in free]
+            choices = itertools.product(*([p for p in points if p.sort == variable.sort] for variable in unknown))
+            for chosen in itertools.islice(choices, _MAX_INSTANCES):
+                found[f.replaced(quantity, unknown, chosen)] = None
+        shapes = {}
+        for quantity in itertools.islice(found, _MAX_INSTANCES):
+            counters = [part for part in f.subterms(quantity) if part.head in self.counters.definitions]
+            shapes[quantity] = list(dict.fromkeys(sorts for counter in counters for sorts in laws.rows(counter)))
+            if counters == [quantity]:
+                yield laws.single_term(quantity)
+        alone = ((quantity, sorts) for quantity in shapes for sorts in shapes[quantity])
+        pairs = itertools.combinations(shapes if in_pairs else (), 2)
+        differences = ((f.minus(a, b), sorts) for a, b in pairs for sorts in shapes[a] if sorts in shapes[b])
+        for instances in (alone, differences):
+            for quantity, sorts in itertools.islice(instances, _MAX_INSTANCES):
+                yield laws.row_by_row(quantity, sorts, points)
+
+
+def _quantities(laws: Laws, sources: Iterable[Term]) -> Iterator[Term]:
+    """Yield each sum, and the combination of the sums in each comparison."""
+    for part in f.subterms(*sources):
+        if part.head in f.COMPARISONS and part.args[0].sort == f.INT:
+            quantity = laws.sums_in(f.minus(*part.args))
+        else:
+            quantity = laws.sums_in(part) if isinstance(part.head, Function) else f.ZERO
+        if quantity != f.ZERO:
+            weight, _ = next(f.summands(quantity))
+            yield quantity if weight > 0 else f.minus(f.ZERO, quantity)
+
+
+def _with_witnesses(term: Term, is_asserted: bool = True) -> Term:
+    """``term`` with a free variable for each element of which it says, outside other quantifiers, that it exists."""
+    if term.head == ("exists" if is_asserted else "forall"):
+        return _with_witnesses(f.opened(term)[1], is_asserted)
+    if term.head == "not":
+        return f.not_(_with_witnesses(term.args[0], not is_asserted))
+    if term.head in ("and", "or"):
+        return f.with_args(term, [_with_witnesses(arg, is_asserted) for arg in term.args])
+    return term
+
+
+def _is_simple(premise: Term) -> bool:
+    """Whether it has no product of unknowns, and no quantifier inside another."""
+    for part in f.subterms(premise):
+        if part.head == "*" and not isinstance(part.args[0].head, int):
+            return False
+        if part.bound and any(inner.bound and inner.head != "sum" for inner in f.subterms(*part.args)):
+            return False
+    return True
+
+
+def _functions_in(term: Term) -> list[Function]:
+    return list(dict.fromkeys(part.head for part in f.subterms(term) if isinstance(part.head, Function)))
