@@ -285,6 +285,7 @@ class ProofJson(SpecJson, TraceJson):
     properties: list[ClaimJson]
     left_out: list[str]
     assumes: list[str]
+    unbounded: dict[str, list[str]]
     length: int
     seconds: float
     any_size: AnySizeJson | None

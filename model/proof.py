@@ -24,6 +24,12 @@ def assumptions(proved: Collection[str]) -> tuple[str, ...]:
     return tuple(name for name in NO_FAULT if name not in proved)
 
 
+class Notice(str):
+    """A line of progress that should stay on the screen, because it already rules out a proof."""
+
+    __slots__ = ()
+
+
 class Method(enum.Enum):
     """How an answer was found."""
 
@@ -288,6 +294,7 @@ class Proof:
             "properties": [each.to_json() for each in self.claimed],
             "left_out": list(self.left_out),
             "assumes": list(self.assumes),
+            "unbounded": {variable: list(sides) for variable, sides in self.unbounded.items()},
             "length": self.length,
             "seconds": round(self.seconds, 3),
             "any_size": None if self.any_size is None else self.any_size.to_json(),

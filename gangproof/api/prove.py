@@ -43,7 +43,7 @@ class Proved(Proof, Viewed):
     """A verdict for each safety property, with its lemmas or its counterexample."""
 
     certified: int = 0
-    """The number of properties in the certificate. If it is 0, none was written."""
+    """How many of these properties the certificate has. If it is 0, none was written."""
     not_certified: str | None = None
     """With ``any_size``, why no certificate was written although one was asked for."""
     family: SpecFamily | None = field(default=None, repr=False)
@@ -135,7 +135,7 @@ def prove(
     written = None if certificate is None else write_certificate(built, proof, Path(certificate), left)
     return Proved(
         **fields_of(proof),
-        certified=len(written.claims) if written else 0,
+        certified=sum(verdict.name in written.claims for verdict in proof.properties) if written else 0,
         changes=built.changes_in_force,
         about=subject_of(built),
     )

@@ -114,7 +114,7 @@ def of_diff(subject: str, found: Difference) -> Suite:
 def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:
     """Return a case for each property, and the assumptions. ``machine`` is the slice of ``refined_by``."""
     from gangproof.render.any_size import covered_text
-    from model.verdict import Outcome
+    from gangproof.render.proof import unbounded_text
 
     sorts = {} if proof.any_size is None else {sort: by for sort, by in proof.any_size.sorts.items() if by}
     free = set() if proof.any_size is None else proof.any_size.open_parameters
@@ -128,7 +128,7 @@ def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: M
             f"The proof is about a slice (an abstraction) of {refined_by.name}. It assumes that the spec refines the "
             f"slice at every size, which is checked only for {sizes}."
         )
-    assumptions += _no_faults([p.name for p in proof.properties if p.outcome in (Outcome.HOLDS, Outcome.VACUOUS)])
+    assumptions += unbounded_text(proof)
     cases = []
     for claimed in proof.claimed:
         case = _property(machine.with_auxiliary(), claimed.verdict)

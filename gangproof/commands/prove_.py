@@ -79,9 +79,12 @@ from model.limits import LENGTH, LONGEST_K, MAX_K, SAMPLES
     type=click.Path(dir_okay=False, path_type=Path),
     help="Write an SMT-LIB proof certificate. See `gangproof verify-certificate`.",
 )
+@click.option("--verbose", is_flag=True, help="For any size, also print the lemmas, and what was compared and sampled.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, **options: Any) -> int:
+def command(
+    spec: str, parameters: tuple[str, ...], as_json: bool, verbose: bool, reports: Reports, **options: Any
+) -> int:
     """Prove the safety properties of SPEC for runs of any length.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
@@ -109,12 +112,21 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
     """
     from gangproof.api.specs import Instance
     from gangproof.render.any_size import any_size_text
-    from gangproof.render.proof import assumed, proof_text
+    from gangproof.render.proof import proof_text
+    from model.proof import Notice
 
     instance = Instance.parse(spec, parameters)
     # SIGTERM ends the process as usual, because the solver only reacts to Ctrl-C.
     with Bar() as bar, Interrupts(signal.SIGINT) as interrupts:
-        proof = gangproof.prove(instance, **options, progress=bar.show, stop=interrupts.stop)
+
+        def show(line: str) -> None:
+            if isinstance(line, Notice):
+                bar.erase()
+                warn([line])
+            else:
+                bar.show(line)
+
+        proof = gangproof.prove(instance, **options, progress=show, stop=interrupts.stop)
     family = proof.family
     machine, words = family.machine if family else instance.machine, instance.words
     if family:
@@ -123,12 +135,16 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Repo
     if as_json:
         print_answer(proof)
     else:
-        click.echo(any_size_text(family, proof.refinement, proof) if family else proof_text(machine, proof))
-    if (options["only"] or options["properties"]) and proof.outcome.exit_status == 0 and not options["any_values"]:
-        warn(assumed([verdict.name for verdict in proof.properties]))
+        click.echo(
+            any_size_text(family, proof.refinement, proof, verbose=verbose) if family else proof_text(machine, proof)
+        )
     reports.write(lambda: of_proof(words, machine, proof, family.full if family and family.slice_ else None))
     if (file := options["certificate"]) and proof.certified:
         click.echo(f"certificate of {proof.certified} of {len(proof.claimed)} properties: {file}", err=True)
+    elif (
+        file and not family and any(claimed.k for claimed in proof.claimed if claimed.verdict.outcome.exit_status == 0)
+    ):
+        warn([f"a certificate needs proofs of values_in_range and one_write_per_cell, so {file} is not written"])
     elif file:
         warn([proof.not_certified or f"nothing is proved by induction, so {file} is not written"])
     return proof.outcome.exit_status

@@ -35,6 +35,10 @@ class Bar:
         return self
 
     def __exit__(self, kind: type[BaseException] | None, value: BaseException | None, tb: TracebackType | None) -> None:
+        self.erase()
+
+    def erase(self) -> None:
+        """Remove the line."""
         if self._written:
             sys.stderr.write("\r\x1b[K")
             sys.stderr.flush()

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from gangproof.render.counterexample import command_text, searches_text
-from gangproof.render.proof import blocked_text, lemmas_text
+from gangproof.render.proof import blocked_text, lemmas_text, unbounded_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from gangproof.render.verdict import also_violated, heading, trace_text, warnings_text
-from model.proof import AnySize, OpenValue, Proof, assumptions
+from model.proof import AnySize, OpenValue, Proof
 from model.verdict import Outcome, assignment
 from specs._support.subjects import subject_of
 
@@ -20,8 +20,9 @@ if TYPE_CHECKING:
 _MAX_NAMED = 4
 
 
-def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> str:
-    """Return the verdict, the properties, the assumptions, the lemmas, and a failed induction step or a violation."""
+def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof, *, verbose: bool = False) -> str:
+    """Return the claim, the properties, what stays fixed, and a failed induction step or a violation. ``verbose`` adds
+    the lemmas, and how much was compared and searched."""
     same = _same_reason(proof)
     rows = [(c.verdict.name, c.verdict.kind, c.verdict.outcome.value, same or c.verdict.how) for c in proof.claimed]
     parts = [
@@ -34,7 +35,11 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof) 
     if proof.left_out:
         left = f"Left out (use `gangproof check`): {', '.join(proof.left_out)}."
         parts += ["", paragraph(left, indent="  ")]
-    parts += [*basis_text(family, report, proof), *lemmas_text(proof), *blocked_text(proof)]
+    for note in unbounded_text(proof):
+        parts += ["", paragraph(note, indent="  ")]
+    parts += [*basis_text(family, report, proof), *blocked_text(proof), *searches_text(proof)]
+    if verbose:
+        parts += [*effort_text(family, proof), *lemmas_text(proof)]
     parts += warnings_text(family.machine.warnings)
     violated = proof.leading_violation
     if violated is not None:
@@ -76,13 +81,10 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
 
 
 def _extent(found: AnySize, proof: Proof) -> str:
-    """Return the sizes and values that a proof for any value covers, what stays fixed, and what it assumes."""
+    """Return the sizes and values that a proof for any value covers, and what stays fixed."""
     parts = [covered_text(found), "in runs of any length"]
     if fixed := _fixed_text(found, proof):
         parts.append(f"with {fixed} fixed")
-    proved = [verdict.name for verdict in proof.properties if verdict.outcome is Outcome.HOLDS]
-    if assumed := assumptions(proved):
-        parts.append(f"assuming {_listed(assumed)}")
     return ", ".join(filter(None, parts))
 
 
@@ -119,15 +121,9 @@ def _listed(items: Sequence[str]) -> str:
 
 
 def basis_text(family: SpecFamily, report: SliceReport | None, proof: Proof, *, in_python: bool = False) -> list[str]:
-    """Return the lines about what was proved in place of the spec, what was searched, and what stays fixed."""
+    """Return the lines about what was proved in place of the spec, and what stays fixed."""
     design = ["", paragraph(f"This is about {family.design}.", indent="  ")] if family.design else []
-    return [
-        *_liveness(proof),
-        *design,
-        *_sliced(family, report),
-        *_basis(family, proof, in_python),
-        *searches_text(proof),
-    ]
+    return [*_liveness(proof), *design, *_sliced(family, report), *_basis(family, proof, in_python)]
 
 
 def _liveness(proof: Proof) -> Iterator[str]:
@@ -163,8 +159,8 @@ def _sliced(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
     yield table(("left out", "because"), [(n, removed[n]) for n in names if n in removed], WIDTH)
 
 
-def _basis(family: SpecFamily, proof: Proof, in_python: bool) -> Iterator[str]:
-    """Describe the sizes that were compared, the sums that were tracked, and the parameters that stay fixed."""
+def effort_text(family: SpecFamily, proof: Proof) -> Iterator[str]:
+    """Yield the sizes that were compared, the sums that were tracked, and the states that were sampled."""
     found = proof.any_size
     if found is None:
         return
@@ -176,8 +172,16 @@ def _basis(family: SpecFamily, proof: Proof, in_python: bool) -> Iterator[str]:
         f"The spec is the same at all {found.compared} {tried} tried{fewer}. {sums} tracked by counters, with"
         f" {found.changes} proved updates. States searched for violations and lemmas: {states}."
     )
+    yield from ("", paragraph(summary, indent="  "))
+
+
+def _basis(family: SpecFamily, proof: Proof, in_python: bool) -> Iterator[str]:
+    """Describe the parameters that stay fixed."""
+    found = proof.any_size
+    if found is None:
+        return
     remarks = _on_values(found, proof) if family.any_values else _on_fixed(family, found, proof, in_python)
-    for text in (summary, *remarks):
+    for text in remarks:
         yield from ("", paragraph(text, indent="  "))
 
 

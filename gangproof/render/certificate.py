@@ -5,7 +5,7 @@ from __future__ import annotations
 from gangproof.render.any_size import covered_text
 from gangproof.render.text import counted, paragraph
 from model.language.terms.properties import IN_RANGE
-from model.proof import AnySize
+from model.proof import AnySize, assumptions
 from model.prove.certificate.check import Answer, Checked
 from model.prove.certificate.read import Certified
 
@@ -17,17 +17,25 @@ def certificate_text(checked: Checked) -> str:
     subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
     if checked.any_size is not None:
         subject = f"{claims} of {extent_text(certified, checked.any_size)}"
+    verdict = checked.answer.value.upper()
+    assumed = "" if certified.is_for_any_size else " and ".join(assumptions(certified.claims))
     if checked.answer is Answer.VERIFIED:
+        verdict += f", assuming {assumed}" if assumed else ""
         lemmas = f" with {counted(checked.lemmas, 'lemma')}" if checked.lemmas else ""
         how = "proved" if certified.is_for_any_size else f"inductive at k = {certified.k}"
         detail = f"{how}{lemmas}. {checked.solver} confirms all {checked.checks} checks"
     else:
         detail = str(checked.problem)
         subject = f"not a valid certificate for {subject}" if checked.answer is Answer.REFUSED else subject
-    head = paragraph(f"{checked.answer.value.upper()}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
+    head = paragraph(f"{verdict}: {subject}: {detail} ({checked.seconds:.2f} s).", indent="  ")
     if checked.answer is not Answer.VERIFIED:
         return head
     remarks = [f"Holds in runs of any length: {', '.join(certified.claims)}.", *unclaimed_text(certified)]
+    if assumed:
+        remarks = [
+            f"Holds only until a step violates that assumption: {', '.join(certified.claims)}.",
+            "A range can hide a violation, so write a new certificate, which assumes nothing.",
+        ]
     return "\n\n".join([head, *(paragraph(remark, indent="  ") for remark in remarks)])
 
 

@@ -36,12 +36,22 @@ def proof_text(machine: Machine, proof: Proof) -> str:
     if proof.left_out:
         about = "liveness and reachability (use `gangproof check`)"
         parts += ["", paragraph(f"Left out, {about}: {', '.join(proof.left_out)}.", indent="  ")]
-    parts += [*lemmas_text(proof), *blocked_text(proof), *warnings_text(proof.warnings)]
+    for note in unbounded_text(proof):
+        parts += ["", paragraph(note, indent="  ")]
+    parts += [*blocked_text(proof), *lemmas_text(proof), *warnings_text(proof.warnings)]
     return "\n".join(parts)
 
 
+def unbounded_text(proof: Proof) -> Iterator[str]:
+    """Yield which ends of ranges the proofs do without, if there are any."""
+    if not proof.unbounded or all(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties):
+        return
+    named = [name if len(sides) > 1 else f"{name} ({sides[0]} end)" for name, sides in proof.unbounded.items()]
+    yield f"Ranges that are not proved: {', '.join(named)}. What holds does so even if values go beyond them."
+
+
 def assumed(claims: Collection[str]) -> list[str]:
-    """Return a warning if the proved ``claims`` do not rule out invalid steps, which end a run."""
+    """Return a warning if the ``claims`` of a certificate do not rule out faulty steps, which it leaves out."""
     missing = " and ".join(assumptions(claims))
     return [f"this assumes {missing}, not proved here: a run ends at a faulty step"] if missing else []
 

@@ -32,9 +32,9 @@ _MAX_UNFOLDED: Final = 6
 
 def proof(result: Proved) -> Iterator[Block]:
     """Yield what is proved, a counterexample, the verdict of each property, and the lemmas."""
-    from gangproof.render.any_size import basis_text
-    from gangproof.render.counterexample import command_text
-    from gangproof.render.proof import assumed, blocked_text
+    from gangproof.render.any_size import basis_text, effort_text
+    from gangproof.render.counterexample import command_text, searches_text
+    from gangproof.render.proof import blocked_text, unbounded_text
     from gangproof.render.verdict import instance_text
 
     proved = [claim.name for claim in result.properties if claim.outcome is Outcome.HOLDS]
@@ -52,18 +52,18 @@ def proof(result: Proved) -> Iterator[Block]:
         yield f"{result.not_certified}."
     if result.changes:
         yield Preformatted("\n".join(changes_text(result.changes)).strip())
-    # The claim of a proof for any value says what stays fixed and what it assumes.
-    is_claim_complete = bool(result.family and result.family.any_values) and result.outcome is Outcome.HOLDS
-    if proved and not is_claim_complete:
-        yield from (f"Note: {note}." for note in assumed([claim.name for claim in result.properties]))
+    yield from unbounded_text(result)
     if blocked := "\n".join(blocked_text(result, in_python=True)).strip():
         yield Preformatted(blocked)
     if lemmas := dict.fromkeys(lemma.text for claimed in result.claimed for lemma in claimed.lemmas):
         table = Table(("lemma",), [(text,) for text in lemmas], limit=None)
         yield Details(counted(len(lemmas), "lemma"), [table]) if len(lemmas) > _MAX_UNFOLDED else table
-    lines = basis_text(result.family, result.refinement, result, in_python=True) if result.family else []
-    if basis := "\n".join(lines).strip():
-        yield Details("What was searched", [Preformatted(basis)]) if is_claim_complete else Preformatted(basis)
+    if result.family is None:
+        return
+    if basis := "\n".join(basis_text(result.family, result.refinement, result, in_python=True)).strip():
+        yield Preformatted(basis)
+    if searched := "\n".join([*effort_text(result.family, result), *searches_text(result)]).strip():
+        yield Details("What was searched", [Preformatted(searched)])
 
 
 def _claim(result: Proved, proved: int) -> str:

@@ -16,17 +16,23 @@ from model.lowering.ground import Graph, Node
 
 Environment = Mapping[int, int]
 
+_ALL_INTEGERS = range(-(2**4096), 2**4096)
+"""Folding needs finite bounds. No expression of a spec, whose values have 64 bits, can tell these from infinity."""
+
 
 class Grounder:
     """Lowers the expressions of one machine into a new or existing `Graph`."""
 
-    def __init__(self, machine: Machine, graph: Graph | None = None) -> None:
+    def __init__(self, machine: Machine, graph: Graph | None = None, *, has_ranges: bool = True) -> None:
         self.machine = machine
         self.graph = graph if graph is not None else Graph()
         self.cells = machine.cells()
         self.numbers = CellNumbers(machine)
         self.index = self.numbers.of_state
         self._values = {v.name: machine.values(v.domain) for v in machine.variables}
+        self.has_ranges = has_ranges
+        if not has_ranges:
+            self._values |= {v.name: _ALL_INTEGERS for v in machine.variables if isinstance(v.domain, range)}
         # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
@@ -108,6 +108,7 @@ class Program:
     initially: Node
     possible: tuple[tuple[str, Node], ...]
     live: tuple[LiveClaim, ...]
+    has_ranges: bool = field(default=True, kw_only=True)
 
     @property
     def actions(self) -> int:
@@ -121,6 +122,14 @@ def lower(machine: Machine, tick: Callable[[], None] | None = None) -> Program:
     ``tick`` is called regularly, and may raise to cancel.
     """
     return _Lowering(machine, tick or (lambda: None)).program()
+
+
+def lower_without_ranges(machine: Machine, tick: Callable[[], None]) -> Program:
+    """Like `lower`, but integer variables are unbounded, so no step leaves a range. Only a solver can use it."""
+    lowering = _Lowering(machine, tick)
+    lowering.graph = Graph(has_64_bits=False)
+    lowering.grounder = Grounder(machine, lowering.graph, has_ranges=False)
+    return lowering.program()
 
 
 def lower_as_released(machine: Machine) -> Program:
@@ -194,6 +203,7 @@ class _Lowering:
                 (p.name, ground(p.condition, {})) for p in self.machine.properties if p.kind is PropertyKind.POSSIBLE
             ),
             tuple(self._live_claims()),
+            has_ranges=self.grounder.has_ranges,
         )
 
     def _live_claims(self) -> Iterator[LiveClaim]:
@@ -271,7 +281,7 @@ class _Lowering:
     def _range_fault(self, write: Write, facts: Facts) -> Node:
         """The condition under which the new value leaves the cell's domain."""
         graph, value = self.graph, write.value
-        if value.boolean:
+        if value.boolean or not self.grounder.has_ranges:
             return graph.false
         values = self.machine.values(self.grounder.cells[write.cell].variable.domain)
         low, high = facts.interval(value)

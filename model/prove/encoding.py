@@ -59,7 +59,8 @@ class Encoding:
         """Every cell has a value of its domain."""
         bounds = []
         for cell, unknown in zip(self.cells, state, strict=True):
-            if cell.variable.domain is not bool:
+            is_unbounded = isinstance(cell.variable.domain, range) and not self.program.has_ranges
+            if cell.variable.domain is not bool and not is_unbounded:
                 values = self.machine.values(cell.variable.domain)
                 bounds += [self._constant(values.start) <= unknown, unknown <= self._constant(values.stop - 1)]
         return self.words.every(bounds)

@@ -75,8 +75,15 @@ class Induction:
     """
 
     def __init__(
-        self, encoding: Encoding, k: int, deadline: Deadline, lemma: Callable[[View], Formula] | None = None
+        self,
+        encoding: Encoding,
+        k: int,
+        deadline: Deadline,
+        lemma: Callable[[View], Formula] | None = None,
+        *,
+        max_work: int = _LAST_WORK,
     ) -> None:
+        self._max_work: Final = max_work
         self._encodings: Final = [encoding]
         """The one that answered last comes first."""
         self._k: Final = k
@@ -118,7 +125,7 @@ class Induction:
                     return self._ask(run, claim, others)
             except OutOfTime:
                 self._deadline.check()
-                if work > _LAST_WORK:
+                if work > self._max_work:
                     raise
             if len(self._encodings) == 1:
                 self._encodings.append(Encoding(encoding.program, Integers()))

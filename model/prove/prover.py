@@ -2,10 +2,13 @@
 
 Cheap methods come first: a search of short runs, and induction over one or two steps. Lemmas are then inferred from
 reachable states. Deeper inductions and longer runs are tried on what remains.
+
+These methods leave out faulty steps. So a proof counts only once no run has such a step, or `unbounded` repeats it.
 """
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
@@ -15,7 +18,7 @@ from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
 from model.language.printing.helpers import premise_text
 from model.language.terms.partial import with_definedness
-from model.language.terms.properties import BUILT_IN
+from model.language.terms.properties import BUILT_IN, NO_FAULT, ONE_WRITE
 from model.limits import LENGTH, MAX_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
 from model.lowering.trivial import unless_trivial
@@ -30,6 +33,7 @@ from model.prove.needs import USUAL, Limits, claim_atoms
 from model.prove.solving import Deadline, OutOfTime
 from model.prove.strengthen.infer import Inference
 from model.prove.strengthen.learn import Learned
+from model.prove.unbounded import Repeated, Unbounded
 from model.prove.words import Words
 from model.semantics import Semantics
 from model.trace import Trace, in_steps, named_state
@@ -75,8 +79,8 @@ def prove(
     except OutOfTime as out:
         return _not_begun(machine, properties, f"no runs were searched; {out}", deadline)
     if method is Method.SPACER:
-        return prover.prove_by(lambda: prover.by_spacer(length))
-    return prover.prove(most_k, length, samples if strengthen else 0)
+        return prover.prove_by(lambda: prover.by_spacer(length), samples)
+    return prover.prove(most_k, length, samples, strengthen)
 
 
 def _not_begun(machine: Machine, properties: Collection[str], why: str, deadline: Deadline) -> Proof:
@@ -110,8 +114,13 @@ class _Prover:
         for name in properties:
             if name not in named:
                 self._refuse(name)
-        self._claims: Final = [c for c in every if (c.name in properties if properties else not c.is_goal)]
-        asked = {c.name for c in self._claims}
+        asked = {c.name for c in every if (c.name in properties if properties else not c.is_goal)}
+        self._claims: Final = [c for c in every if c.name in asked or c.name in NO_FAULT]
+        self._unselected: Final = frozenset(NO_FAULT) - asked
+        self._postponed = self._unselected
+        """Lemmas for these can take minutes, so they are learned only if a selected proof needs them."""
+        self._explored: Exploration | None = None
+        self._repeated = Repeated(frozenset(), {}, {})
         self._left_out: Final = () if properties else tuple(p.name for p in machine.properties if p.name not in asked)
         self._open: Final = {c.name: c for c in self._claims}
         self._answers: Final[dict[str, Claimed]] = {}
@@ -137,33 +146,40 @@ class _Prover:
             f"{self._machine.name} has no property {name!r}; it has {', '.join(c.name for c in self._claims)}"
         )
 
-    def prove(self, most_k: int, length: int, samples: int) -> Proof:
+    def prove(self, most_k: int, length: int, samples: int, strengthen: bool) -> Proof:
         """Run all phases until the deadline."""
 
         def phases() -> None:
             self._search(min(length, most_k, _FIRST_LENGTH))
             self._induction(range(1, min(_FIRST_K, most_k) + 1))
-            if samples and (self._provable() or self._premises):
+            if self._deadline.left is not None and self._provable():
+                self._repeat_without_ranges()  # the later phases may leave no time for it
+            if strengthen and samples and (self._provable() or self._premises):
                 self._strengthen(samples)
             if self._provable():
                 self._search(min(length, most_k))
             self._induction(range(_FIRST_K + 1, most_k + 1))
-            if self._open:
+            if self._open.keys() - self._postponed:
                 self._search(length)
 
-        return self.prove_by(phases)
+        return self.prove_by(phases, samples)
 
-    def prove_by(self, phases: Callable[[], None]) -> Proof:
+    def prove_by(self, phases: Callable[[], None], samples: int) -> Proof:
         """Run ``phases`` until they end or time out, and return the results."""
         try:
             phases()
+            self._rule_out_faults(phases, samples)
             if self._looked is None:
                 self._look_for_premises()
         except OutOfTime as out:
             self._why = str(out)
         for claim in list(self._open.values()):
             self._answers[claim.name] = self._unknown(claim)
-        answers = (self._limits.apply_limits(self._with_premises(self._answers[c.name])) for c in self._claims)
+        for name in self._conditional():
+            self._answers[name] = self._for_want_of_ranges(self._answers[name])
+        rows = [c.name for c in self._claims if c.name not in self._unselected or c.name in self._faults()]
+        answers = (self._limits.apply_limits(self._with_premises(self._answers[name])) for name in rows)
+        proved_built_in = NO_FAULT if self._is_faultless() else tuple({ONE_WRITE} & self._repeated.proved)
         return Proof(
             self._machine.name,
             dict(self._machine.parameters),
@@ -172,10 +188,60 @@ class _Prover:
             self._length,
             self._deadline.spent,
             warnings=self._machine.warnings,
+            proved_built_in=proved_built_in,
+            unbounded=self._repeated.unbounded if proved_built_in == (ONE_WRITE,) else {},
         )
 
     def _provable(self) -> list[Claim]:
-        return [c for c in self._open.values() if not c.is_goal]
+        return [c for c in self._open.values() if not c.is_goal and c.name not in self._postponed]
+
+    # ---- faulty steps
+
+    def _rule_out_faults(self, phases: Callable[[], None], samples: int) -> None:
+        """Show that no proof rests on leaving out faulty steps, in the cheapest way that works."""
+        if self._conditional() and not self._faults() and samples:
+            with contextlib.suppress(SpecError):  # a state is too large for the explorer
+                self._explore(samples, NO_FAULT)
+        self._repeat_without_ranges()
+        if self._conditional() and self._postponed and not self._faults():
+            self._postponed = frozenset()
+            phases()
+            self._repeat_without_ranges()
+
+    def _proofs(self) -> dict[str, Claimed]:
+        return {name: claimed for name, claimed in self._answers.items() if claimed.k is not None}
+
+    def _faults(self) -> list[str]:
+        """The built-in properties that a step is known to violate."""
+        return [name for name in NO_FAULT if name in self._answers and self._answers[name].verdict.trace is not None]
+
+    def _is_faultless(self) -> bool:
+        """Each of the two proofs leaves out the other's faults. Together they rule out a first fault."""
+        explored = self._explored
+        return all(
+            name in self._proofs() or (explored is not None and explored.verdict[name].outcome is Outcome.HOLDS)
+            for name in NO_FAULT
+        )
+
+    def _conditional(self) -> list[str]:
+        """The selected claims that are proved only of runs without a faulty step."""
+        settled = self._unselected | self._repeated.proved
+        return [] if self._is_faultless() else [name for name in self._proofs() if name not in settled]
+
+    def _repeat_without_ranges(self) -> None:
+        if not self._conditional():
+            return
+        self._tell("repeating the proofs without the ranges")
+        try:
+            self._repeated = Unbounded(self._machine, self._deadline).repeat(list(self._proofs().values()))
+        except OutOfTime:
+            self._deadline.check()  # z3 gave up, which proves nothing
+
+    def _for_want_of_ranges(self, claimed: Claimed) -> Claimed:
+        missing = " and ".join(name for name in NO_FAULT if name not in self._proofs())
+        how = self._repeated.reasons.get(claimed.verdict.name, f"needs a proof of {missing}")
+        how += f"; {self._why}" if self._why is not None else ""
+        return Claimed(replace(claimed.verdict, outcome=Outcome.UNKNOWN, how=how), seconds=claimed.seconds)
 
     # ---- the phases
 
@@ -232,14 +298,22 @@ class _Prover:
         helping = sum(claim_atoms(self._machine, name) for name in found.helped_by)
         return Claimed(verdict, Method.INDUCTION, found.k, helped_by=found.helped_by, helping=helping)
 
+    def _explore(self, most: int, names: Collection[str]) -> Exploration:
+        """Explore once, and answer those of ``names`` that are violated."""
+        if self._explored is None:
+            self._tell(f"exploring up to {most:,} states")
+            deadline = self._deadline
+            self._explored = Exploration(self._machine, max_states=most, time_limit=deadline.left, stop=deadline.stop)
+        for name in [name for name in names if name in self._open]:
+            verdict = self._explored.verdict[name]
+            if verdict.outcome is Outcome.VIOLATED:
+                assert verdict.trace is not None
+                self._found(name, verdict.trace, Method.EXPLORED)
+        return self._explored
+
     def _strengthen(self, most: int) -> None:
         """Learn lemmas from reachable states."""
-        self._tell(f"exploring up to {most:,} states for lemmas")
-        explored = Exploration(self._machine, max_states=most, time_limit=self._deadline.left, stop=self._deadline.stop)
-        for name in [n for n in self._open if explored.verdict[n].outcome is Outcome.VIOLATED]:
-            trace = explored.verdict[name].trace
-            assert trace is not None
-            self._found(name, trace, Method.EXPLORED)
+        explored = self._explore(most, self._open)
         self._not_seen(f"{explored.verdict.coverage.distinct_states:,} states", explored.has_occurred)
         self._deadline.check()
         states = explored.states
@@ -253,7 +327,8 @@ class _Prover:
             self._never_true = {e for e, c in self._premises.items() if c.name in never}
         if not self._provable():
             return
-        whole, short = inference.invariants(self._holding(), self._limits.atoms)
+        wanted = [claim for claim in self._holding() if claim.name not in self._postponed]
+        whole, short = inference.invariants(wanted, self._limits.atoms)
         origins = ((short, ""), (whole, f", generalised from all {_count(len(states), 'reachable state')}"))
         for claim in self._provable():
             found = [
@@ -263,7 +338,7 @@ class _Prover:
                 self._answer(min(found, key=lambda each: each.atoms))
             elif short is not None and claim.name in short.blocked:
                 self._blocked[claim.name] = Blocked(1, named_state(self._machine, short.blocked[claim.name]), None)
-        if self._open and short is not None and short.why is not None:
+        if self._open.keys() - self._postponed and short is not None and short.why is not None:
             raise OutOfTime(short.why)
 
     def _drop_initial_premises(self) -> None:
@@ -318,7 +393,7 @@ class _Prover:
             self._unproved[claim.name] = found.why
             if found.reachable:
                 self._search(LONGEST, [claim])
-        if self._open:
+        if self._open.keys() - self._postponed:
             self._search(length)
 
     def _with_premises(self, claimed: Claimed) -> Claimed:

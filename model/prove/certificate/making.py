@@ -9,14 +9,17 @@ from pathlib import Path
 
 from model.errors import FileError
 from model.language import Machine
+from model.language.terms.properties import NO_FAULT
 from model.lowering.lower import lower
-from model.proof import Lemma, Proof
+from model.proof import Claimed, Lemma, Proof
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.check import Answer, solve
 from model.prove.certificate.read import LARGEST, MAX_LEMMAS
 from model.prove.certificate.syntax import SExpr, symbol
 from model.prove.certificate.terms import Terms
 from model.prove.certificate.write import Invariant, OfAll, certificate, renamed, text_of
+from model.prove.needs import all_below
+from model.prove.prover import prove
 from model.prove.solving import Deadline
 from model.prove.words import Words
 from model.verdict import Outcome
@@ -39,16 +42,18 @@ class Written:
 def certificate_of(machine: Machine, proof: Proof, time_limit: float | None = None) -> Written | None:
     """The certificate of the properties that ``proof`` proves, or None if there are none.
 
+    Its formulas use every range, so it also proves that no step is faulty. If that has no proof, the result is None.
     Their invariants are combined into one. The induction depth is the proof's greatest, or less if cvc5 verifies that
     within a few seconds, and within ``time_limit``.
     """
     machine = machine.with_auxiliary()
     proved = [c for c in proof.claimed if c.k is not None and c.verdict.outcome is Outcome.HOLDS]
-    if not proved:
+    if not proved or (answers := _with_no_fault(machine, proof, time_limit)) is None:
         return None
     # Include helping properties, even those whose own proofs exceed the limits.
-    rests_on = {name for c in proved for name in (c.verdict.name, *c.helped_by)}
-    names = tuple(c.verdict.name for c in proof.claimed if c.verdict.name in rests_on)
+    rests_on = all_below([*(c.verdict.name for c in proved), *NO_FAULT], lambda name: answers[name].helped_by)
+    names = tuple(name for name in answers if name in rests_on)
+    proved = [answers[name] for name in names]
     longest = max(c.k or 1 for c in proved)
     lemmas = list({lemma.text: lemma for c in proved for lemma in c.lemmas}.values())
     words = [lemma.text for lemma in lemmas]
@@ -63,6 +68,17 @@ def certificate_of(machine: Machine, proof: Proof, time_limit: float | None = No
 
     k = next(filter(is_enough, range(1, longest)), longest)
     return Written(text_of(certificate(program, Invariant(names, k, formulas), words)), names, k, len(lemmas))
+
+
+def _with_no_fault(machine: Machine, proof: Proof, time_limit: float | None) -> dict[str, Claimed] | None:
+    """The inductive proofs by name, with those of the built-in properties that were not selected."""
+    answers = {c.verdict.name: c for c in proof.claimed if c.k is not None}
+    needed = {*NO_FAULT, *answers, *(name for c in answers.values() for name in c.helped_by)}
+    is_faulty = any(c.verdict.name in NO_FAULT and c.verdict.outcome is Outcome.VIOLATED for c in proof.claimed)
+    if needed != answers.keys() and not is_faulty:
+        further = prove(machine, properties=sorted(needed), time_limit=time_limit)
+        answers |= {c.verdict.name: c for c in further.claimed if c.k is not None and c.verdict.name not in answers}
+    return answers if answers.keys() >= needed else None
 
 
 def write_certificate(machine: Machine, proof: Proof, path: Path, time_limit: float | None = None) -> Written | None:

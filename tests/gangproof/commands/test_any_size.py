@@ -24,17 +24,20 @@ def test_a_spec_of_ones_own_is_proved_for_any_size(capsys: pytest.CaptureFixture
     assert run(["prove", toy, "--any-size"]) == 0
     text = capsys.readouterr().out
     assert "HOLDS: 3 properties for any number of Job (jobs), in runs of any length" in text
-    assert "1 sum is tracked" in " ".join(text.split())
+    assert "tracked" not in text
+    assert run(["prove", toy, "--any-size", "--verbose"]) == 0
+    assert "1 sum is tracked" in " ".join(capsys.readouterr().out.split())
 
 
 def test_the_answer_names_the_open_values(capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ("prove", "gang", "--any", "quota", "--any", "size", "--property", "quota_never_exceeded")
     status, told, _ = answer(capsys, *arguments)
-    assert (status, told["assumes"]) == (0, ["values_in_range", "one_write_per_cell"])
+    assert (status, told["assumes"]) == (0, ["values_in_range"])
     assert [(value["name"], value["least"]) for value in told["any_size"]["values"]] == [("quota", 1), ("size", 1)]
     assert run(list(arguments)) == 0
     claim = " ".join(capsys.readouterr().out.split("\n\n")[0].split())
-    assert all(part in claim for part in ("every quota", "capacity=2 fixed", "assuming values_in_range"))
+    assert all(part in claim for part in ("every quota", "capacity=2 fixed"))
+    assert "assuming" not in claim
 
 
 @pytest.mark.parametrize(

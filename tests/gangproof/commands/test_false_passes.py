@@ -68,16 +68,11 @@ def test_only_does_not_hide_a_faulty_step() -> None:
         assert_holds("counter.py", only=["small"])
 
 
-def test_a_proof_of_one_property_says_what_it_assumes(capsys: pytest.CaptureFixture[str]) -> None:
-    for line in (
-        "prove counter.py --property=small --any-size",
-        "prove counter.py --property=small --certificate=proof",
-        "verify-certificate proof counter.py",
-    ):
-        assert run(line.split()) == 0
-        assert "assumes values_in_range" in capsys.readouterr().err
-        assert run([*line.split(), "--json"]) == 0
-        assert json.loads(capsys.readouterr().out)["assumes"] == ["values_in_range", "one_write_per_cell"]
+def test_a_proof_of_one_property_does_not_hide_a_faulty_step(capsys: pytest.CaptureFixture[str]) -> None:
+    for option in ("--any-size", "--certificate=proof"):
+        assert run(["prove", "counter.py", "--property=small", option]) == 1
+        assert "x becomes 3" in " ".join(capsys.readouterr().out.split())
+    assert not Path("proof").exists()
     assert run(["prove", "good/toy.py", "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["assumes"] == []
 

@@ -24,6 +24,7 @@ from model.prove.any_size.logic.terms import (
     all_of,
     both,
     either,
+    fresh_like,
     freshened,
     ite_of,
     no,
@@ -135,7 +136,7 @@ class _Write:
     def of(self, value: Expr, indices: tuple[Expr, ...]) -> Expr:
         """The new value of the cell at ``indices``, given the ``value`` that other writes leave."""
         update = self._update
-        spare = tuple(type(b)(b.name) for b in self._spare)  # ``indices`` may name the loop's own symbols
+        spare = tuple(map(fresh_like, self._spare))  # ``indices`` may name the loop's own symbols
         by: dict[int, Expr] = {old.uid: new for old, new in zip(self._spare, spare, strict=True)}
         hits: Expr = TRUE
         for mine, theirs in zip(update.indices, indices, strict=True):

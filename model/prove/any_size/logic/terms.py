@@ -281,10 +281,15 @@ def key_of(expr: Expr) -> str:
     return f"{name.text} @ {','.join(str(s.uid) for s in name.free)}"
 
 
+def fresh_like(symbol: Symbol) -> Symbol:
+    """A new symbol with the same name and domain."""
+    return type(symbol)(symbol.name) if isinstance(symbol, Sort) else Symbol(symbol.name, symbol.domain)
+
+
 def freshened(expr: Expr) -> Expr:
     """``expr`` with fresh bound symbols. Those of ``enabled`` are shared with the action's parameters."""
     if isinstance(expr, Quantified):
-        new = tuple(type(s)(s.name) if isinstance(s, Sort) else Symbol(s.name, s.domain) for s in expr.symbols)
+        new = tuple(map(fresh_like, expr.symbols))
         body = replaced(expr.body, {s.uid: n for s, n in zip(expr.symbols, new, strict=True)})
         return Quantified(expr.kind, new, freshened(body))
     below = children(expr)
