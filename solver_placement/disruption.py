@@ -17,10 +17,11 @@ from typing import Final
 
 from reference.cluster import Cluster, DisruptionBudget, RunningPod, total
 from reference.cluster.budgets import guarding_budgets
+from reference.cluster.harm import harm_by_pod
 from reference.manifests.core.constraints import on_node
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution, Status
-from solver_placement.classes.movers import NO_QUEUE, movable
+from solver_placement.classes.movers import HARM, NO_QUEUE, movable
 
 MAX_BRANCHES: Final = 16
 
@@ -46,6 +47,19 @@ def fixed_pods(cluster: Cluster) -> list[RunningPod]:
     """Return the placed pods that the solver never moves. That is caution, and no proof that they cannot move."""
     moving = {pod.name for pod in movable(_lifted(cluster, refused_pods(cluster))).values()}
     return [pod for pod in (*cluster.running, *cluster.foreign) if was_placed(pod) and pod.name not in moving]
+
+
+def harms_differ(cluster: Cluster) -> bool:
+    """Return whether it is worse to move some pods than others."""
+    harms = harm_by_pod(cluster)
+    return len({harms[pod.name] for pod in (*cluster.running, *cluster.foreign) if may_move(pod)}) > 1
+
+
+def without_harm_phases(solution: Solution) -> Solution:
+    """The harm only breaks ties, so the status does not depend on it."""
+    phases = tuple(phase for phase in solution.phases if phase.name != HARM)
+    status = Status.OPTIMAL if all(phase.proven for phase in phases) else Status.FEASIBLE
+    return replace(solution, phases=phases, status=status)
 
 
 def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], time_limit: float) -> Solution:

@@ -24,6 +24,7 @@ from reference.validate import validate
 from solver_placement.answer import Objective, Phase, Solution, Status, is_left_out, left_out
 from solver_placement.classes.contradictions import contradictions
 from solver_placement.classes.launches import Offer, offer
+from solver_placement.classes.movers import HARM
 from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
 from solver_placement.classes.reduction import reduce_cluster
@@ -194,6 +195,7 @@ def solve(
     - ``fewest_nodes=False`` skips the second phase, so a proven weight is OPTIMAL.
     - ``tie_break_limit`` is the most seconds for each search of a final objective ``nodes``.
     - ``objectives`` are names from ``OBJECTIVES``, highest priority first. With ``moves``, running pods may move.
+      Of plans that are equal in all objectives, the result is the least harmful.
     - ``launch`` allows new nodes of the cluster's node types, by default at the lowest cost. ``max_launches``
       limits those above the types' minima.
     - ``watch`` receives progress and can stop the search.
@@ -210,13 +212,16 @@ def solve(
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
     refuse(cluster, KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES, "the solver")
     if "moves" in objectives:
-        from solver_placement.disruption import may_move, refused_pods, with_moves
+        from solver_placement.disruption import harms_differ, may_move, refused_pods, with_moves, without_harm_phases
 
+        same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, first=first)
+        same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch)
+        starts = tuple(starts)
+        same = partial(same, max_launches=max_launches, tie_break_limit=tie_break_limit, starts=starts)
+        if HARM not in objectives and harms_differ(cluster):
+            return without_harm_phases(same(cluster, time_limit=time_limit, objectives=(*objectives, HARM)))
         if cluster.disruption_budgets or any(map(may_move, cluster.foreign)) or refused_pods(cluster):
-            same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=tuple(starts))
-            same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch)
-            same = partial(same, max_launches=max_launches, tie_break_limit=tie_break_limit)
-            return with_moves(cluster, lambda lifted, left: same(lifted, time_limit=left, first=first), time_limit)
+            return with_moves(cluster, lambda lifted, left: same(lifted, time_limit=left), time_limit)
     began = time.monotonic()
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives, max_launches)
@@ -264,7 +269,7 @@ def solve(
 
 def _objectives(names: Sequence[str], launching: bool) -> tuple[str, ...]:
     """Validate the objectives, or return the defaults if none is named."""
-    if unknown := sorted(set(names) - set(OBJECTIVES)):
+    if unknown := sorted(set(names) - {*OBJECTIVES, HARM}):
         raise InputError(f"the objective {', '.join(unknown)}", f"some of {', '.join(OBJECTIVES)}")
     return tuple(names) or (("admission", "cost", "nodes") if launching else DEFAULT)
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from reference.cluster import Caveat, Cluster, Effect, Eviction, GangStatus, Reason, RunningPod
+from reference.cluster import Caveat, Cluster, Effect, Eviction, Reason, RunningPod
 from reference.cluster.controller import PodLoss
+from reference.cluster.harm import reaction_to_move as reaction_to_move
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
 from reference.errors import sample
@@ -97,15 +98,6 @@ def loss_caveats(
 
 def _owner(state: State, pod: RunningPod) -> str:
     return pod.application if pod.application in state.gangs else pod.name
-
-
-def reaction_to_move(pod: RunningPod, gangs: Mapping[str, GangStatus], moved_pods: int = 1) -> PodLoss | None:
-    """Return what the pod's controller does if it loses this many pods to moves, or None if none is known."""
-    controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
-    if controller is None:
-        return None
-    reaction, _ = (controller.on_drain or controller).reaction([pod.task_group], moved_pods)
-    return reaction
 
 
 def with_fragile_pods_pinned(cluster: Cluster) -> Cluster:

@@ -15,7 +15,7 @@ from reference.cluster.neighbours import ALONE, InterPodConstraints
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_pool import NodePool
 from reference.cluster.node_type import NodeType
-from reference.cluster.owners import Ownership
+from reference.cluster.owners import Ownership, PodOrigin
 from reference.cluster.queue import QueueTree
 from reference.cluster.reasons import Caveat, CaveatCode, Reason
 from reference.cluster.resources import Resources, total
@@ -68,6 +68,8 @@ class RunningPod:
     """That of a pod in no task group, if the input has its workload."""
     outlives_first: bool = field(default=False, kw_only=True)
     """Whether the first pod of its application is known to be gone, so that it is not YuniKorn's originator."""
+    origin: PodOrigin | None = field(default=None, kw_only=True, compare=False)
+    """None unless it was read from a Pod object."""
 
 
 @dataclass(frozen=True, slots=True)

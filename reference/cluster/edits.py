@@ -20,6 +20,14 @@ def is_expected_to_finish(pod: RunningPod) -> bool:
     return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
 
 
+def own_foreign_pods(cluster: Cluster) -> list[RunningPod]:
+    """Return the pods outside the queues that the cluster's own scheduler has placed. Only kube-scheduler has any."""
+    if cluster.system not in ("kubernetes", "kueue", "coscheduling"):
+        return []
+    of_others = cluster.settings.kubernetes.placed_by_others if cluster.settings.kubernetes else ()
+    return [pod for pod in cluster.foreign if pod.name not in of_others]
+
+
 def difference(old: Sequence[RunningPod], new: Sequence[RunningPod]) -> list[tuple[RunningPod, int]]:
     """Return the pods that only ``old`` has with -1, and then those that only ``new`` has with 1.
 

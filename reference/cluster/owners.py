@@ -1,4 +1,4 @@
-"""The names by which users know their gangs."""
+"""The names by which users know their gangs, and the owners of bound pods."""
 
 from __future__ import annotations
 
@@ -16,3 +16,22 @@ class Ownership:
     """Whether a controller chose the gang's name, as in ``podgroup-<uid>``."""
     others: tuple[str, ...] = ()
     """Its other owners, its PodGroup or Workload, and its pods that are not bound."""
+
+
+@dataclass(frozen=True, slots=True)
+class PodOrigin:
+    """Where a bound pod comes from, and so its replacement. No scheduler reads this.
+
+    ``group``, ``kind`` and ``name`` are those of its direct owner, and empty if it has none.
+    """
+
+    scheduler: str
+    group: str = ""
+    kind: str = ""
+    name: str = ""
+    is_steady: bool = True
+    """Whether all pods of the owner are bound and ready."""
+    protection: str = ""
+    """The annotation that asks not to evict it."""
+    has_node_name: bool = False
+    """Whether its template names a node."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final, TypeVar
@@ -73,6 +73,8 @@ class Model:
         """Called before the scheduler runs, and after it for every few victims. See ``meter``."""
         self.other_starts: Callable[[], Iterable[State]] = tuple
         """The states in which a change of the cluster can leave it, if the snapshot shows the result of one."""
+        self.node_marks: Mapping[str, Hashable] = {}
+        """What tells otherwise equal nodes apart, because of changes that the caller will make to a run."""
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
@@ -378,7 +380,8 @@ class Model:
     def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:
         if not (self.scheduler.draws_nodes and any(gang.left for gang in state.gangs.values())):
             return None
-        nodes, scans = distinct_nodes(state, may_evict=self.may_evict, pods_end=pods_end), itertools.count(1)
+        nodes = distinct_nodes(state, may_evict=self.may_evict, pods_end=pods_end, marks=self.node_marks)
+        scans = itertools.count(1)
         visits = _SPREAD_VISITS_PER_CYCLE if nodes and nodes.spreads else _NODE_VISITS_PER_CYCLE
         per_cycle = visits // (len(state.base.nodes) + 1) + 1
         return nodes and replace(nodes, after_scan=lambda: None if next(scans) % per_cycle else self.before_cycle())

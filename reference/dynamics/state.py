@@ -275,7 +275,8 @@ class _Outside:
         nodes, foreign, key = self._last
         if state.base.nodes is not nodes or state.base.foreign is not foreign:
             nodes, foreign = state.base.nodes, state.base.foreign
-            key = frozenset(node.name for node in nodes), frozenset((pod.name, pod.node) for pod in foreign)
+            names = frozenset((node.name, node.schedulable) for node in nodes)
+            key = names, frozenset((pod.name, pod.node) for pod in foreign)
             self._last = nodes, foreign, key
         return key
 

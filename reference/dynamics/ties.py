@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Iterable, Mapping
 from dataclasses import fields
 from operator import attrgetter
 from typing import Final
@@ -16,13 +16,17 @@ from reference.framework.scores import HOSTNAME, node_affinity_weight
 from reference.framework.spreading import Spreading
 from reference.framework.ties import Nodes
 
-_ALL_BUT_PLACE: Final = attrgetter(*(each.name for each in fields(RunningPod) if each.name not in ("name", "node")))
+_ALL_BUT_PLACE: Final = attrgetter(
+    *(each.name for each in fields(RunningPod) if each.name not in ("name", "node", "origin"))
+)
 _AS_IT_ENDS: Final = attrgetter(
     "application", "task_group", "lifetime", "is_terminating", "resources", "queue", "namespace", "user"
 )
 
 
-def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | None:
+def distinct_nodes(
+    state: State, *, may_evict: bool, pods_end: bool, marks: Mapping[str, Hashable] | None = None
+) -> Nodes | None:
     """Return None if no tie can change which pods find or lose room. Without ``pods_end``, no work ends in the runs."""
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
     apps = [gang.definition for gang in gangs if may_evict or gang.lacks_pods]
@@ -30,7 +34,7 @@ def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | 
     is_additive = all(map(_is_additive, groups)) and not any(app.all_topology for app in apps)
     shapes = {(each.min_resource, each.constraints, _rules(each)) for each in groups}
     flavors = _open_flavors(state, gangs, may_evict=may_evict)
-    if is_additive and not may_evict and len(shapes) < 2 and len(flavors) < 2:
+    if is_additive and not (may_evict or marks) and len(shapes) < 2 and len(flavors) < 2:
         return None
     bound = (*state.pods.values(), *state.base.foreign)
     has_rules = any(map(_rules, groups)) or any(map(_rules, bound))
@@ -46,6 +50,8 @@ def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | 
         seen = spreading.node_kinds(() if may_evict or has_rules else bound)
         numbers: dict[Hashable, int] = {}
         kinds = {node: numbers.setdefault((kind, seen[node]), len(numbers)) for node, kind in kinds.items()}
+    if marks:
+        return Nodes({node: (kind, marks[node]) for node, kind in kinds.items()}, is_additive, spreads=bool(spreading))
     return Nodes(kinds, is_additive, pods_end or may_evict or has_rules or bool(spreading), spreads=bool(spreading))
 
 

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from reference.cluster import PODS, Application, Assignment, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from reference.cluster.harm import Harm
 from reference.framework.neighbourhood import selects_labels
 from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.kinds import node_kinds
@@ -16,6 +17,9 @@ NO_QUEUE = ""
 """The queue of such a gang. The pod is already charged to its real queue."""
 
 GROUP = "a running pod"
+
+HARM = "harm"
+"""The objective that moves the fewest pods of each `Harm`, the worst first. It is added to ``moves``."""
 
 
 def movable(cluster: Cluster) -> dict[str, RunningPod]:
@@ -63,10 +67,10 @@ def _clashing(cluster: Cluster) -> set[str]:
     }
 
 
-def as_gang(name: str, pod: RunningPod) -> Application:
-    """Return the gang of one that represents ``pod``."""
+def as_gang(name: str, pod: RunningPod, harm: Harm = Harm.NONE) -> Application:
+    """Return the gang of one that represents ``pod``. Its role is the harm of moving it."""
     group = TaskGroup(GROUP, 1, pod.resources - Resources({PODS: 1}), pod.constraints, neighbours=pod.neighbours)
-    return Application(name, NO_QUEUE, (group,), weight=0)
+    return Application(name, NO_QUEUE, (replace(group, role=harm.name),), weight=0)
 
 
 def with_gangs(placement: Placement, movers: Mapping[str, RunningPod]) -> Placement:

@@ -9,6 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from reference.cluster import Application, Cluster, Placement, TaskGroup
+from reference.cluster.harm import Harm, harm_by_pod
 from reference.framework.fragmentation import gpu_resource
 from solver_placement.classes import movers
 from solver_placement.classes.kinds import Detail
@@ -36,7 +37,9 @@ class Question:
         self.movers = movers.movable(self.cluster) if "moves" in names else {}
         lifted = frozenset(pod.name for pod in self.movers.values())
         self.staying = replace(self.cluster, running=tuple(p for p in self.cluster.running if p.name not in lifted))
-        gangs = (*self.cluster.applications, *(movers.as_gang(*each) for each in self.movers.items()))
+        harms = harm_by_pod(self.cluster) if movers.HARM in names else {}
+        moving = (movers.as_gang(name, pod, harms.get(pod.name, Harm.NONE)) for name, pod in self.movers.items())
+        gangs = (*self.cluster.applications, *moving)
         lowered = as_resources(replace(self.staying, applications=gangs))
         detail = replace(self._detail(lowered, names), lifted=lifted)
         self.problem = problem = reduce_cluster(replace(lowered, running=self.cluster.running), detail)
@@ -67,12 +70,12 @@ class Question:
             return "priority" in names and app.priority, "fairness" in names and app.namespace, app.name in self.first
 
         def pod_tag(group: TaskGroup) -> Hashable:
-            return tags.pod(group), group.name == movers.GROUP
+            return tags.pod(group), group.name == movers.GROUP and group.role
 
         home: dict[str, Counter[Hashable]] = {node.name: Counter() for node in lowered.nodes}
         for app in lowered.applications[len(self.cluster.applications) :]:
             (group,) = app.task_groups
-            home[self.movers[app.name].node][group.min_resource, group.constraints, tags.pod(group)] += 1
+            home[self.movers[app.name].node][group.min_resource, group.constraints, pod_tag(group)] += 1
         idle = _idle(self.staying) if "fragmentation" in names else {}
         launches = {
             name: (price, "size" in names and self.offered.types[name]) for name, price in self.offered.prices.items()

@@ -12,17 +12,21 @@ from fractions import Fraction
 from typing import Final, NamedTuple
 
 from reference.cluster import Application, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from reference.cluster.features import reduce_with_caveats
+from reference.cluster.harm import Harm, harm_by_pod
 from reference.cluster.status import required_pods
 from reference.validate import validate
 from solver_placement.answer import Solution
+from solver_placement.classes.movers import HARM
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.idle_room import IdleRoom, joint_groups, least_pods, places, required_groups
 from solver_placement.comparison.repacking import Repacking
-from solver_placement.comparison.scarce_resource import amount_of, needed_by
-from solver_placement.comparison.turns import Turn
+from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
+from solver_placement.comparison.turns import Turn, order_of_submission
+from solver_placement.comparison.yardstick import Yardstick
 from solver_placement.disruption import fixed_pods
-from solver_placement.solve import solve
+from solver_placement.solve import solve, supported_features
 
 _MAX_PODS: Final = 100
 """The solver's model grows with the pods that may move. Of a cluster with more, it gets the most promising nodes."""
@@ -57,10 +61,20 @@ class MovePlan:
 
 
 def plan_moves(
-    repacking: Repacking, idle: IdleRoom, turn: Turn, gangs: Sequence[str], resource: str, allowance: Allowance
+    repacking: Repacking,
+    idle: IdleRoom,
+    turn: Turn,
+    gangs: Sequence[str],
+    resource: str,
+    allowance: Allowance,
+    *,
+    harm_first: bool = False,
 ) -> MovePlan:
-    """Make room at ``turn`` for as many of ``gangs`` as possible, the earlier ones first."""
-    search = _MoveSearch(repacking, idle, turn, resource, allowance)
+    """Make room at ``turn`` for as many of ``gangs`` as possible, the earlier ones first.
+
+    With ``harm_first``, the plan does the least harm, and only then has the fewest moves.
+    """
+    search = _MoveSearch(repacking, idle, turn, resource, allowance, harm_first)
     if sum(map(len, search.movable.values())) <= _MAX_PODS:
         plan = search.on_all_nodes(gangs)
     else:
@@ -72,21 +86,36 @@ def plan_moves(
     return replace(plan, fixed=tuple(pod.name for pod in fixed if pod.name not in moved))
 
 
+def least_harmful_moves(cluster: Cluster, gangs: Sequence[str], allowance: Allowance) -> MovePlan:
+    """Make room in a cluster whose scheduler has placed all that it can."""
+    cluster, _ = reduce_with_caveats(cluster, supported_features(), "the solver")
+    nothing = Placement((), (), {gang.name: "it waits" for gang in cluster.applications})
+    repacking = Repacking(Yardstick(cluster, nothing, ("admission",)), order_of_submission(cluster))
+    resource = scarce_resource(replace(cluster, applications=(repacking.gangs[gangs[0]],)), nothing)
+    return plan_moves(repacking, IdleRoom(repacking), repacking.end, gangs, resource, allowance, harm_first=True)
+
+
 class _Opening(NamedTuple):
     """Each place that ``node`` gains for a pod takes at least ``cost`` moves, and it can gain ``places``."""
 
     cost: Fraction
     places: int
     node: str
+    harm: Harm = Harm.NONE
+    """The worst of the pods that may leave for that."""
 
 
 class _MoveSearch:
-    def __init__(self, repacking: Repacking, idle: IdleRoom, turn: Turn, resource: str, allowance: Allowance) -> None:
+    def __init__(
+        self, repacking: Repacking, idle: IdleRoom, turn: Turn, resource: str, allowance: Allowance, harm_first: bool
+    ) -> None:
         self._repacking = repacking
         self._idle = idle
         self._turn = turn
         self._resource = resource
         self._allowance = allowance
+        self._harm_first = harm_first
+        self._harms = harm_by_pod(repacking.cluster)
         self.fixed = fixed_pods(repacking.cluster)
         names = {pod.name for pod in self.fixed}
         self.movable = {node: [pod for pod in pods if pod.name not in names] for node, pods in idle.placed.items()}
@@ -97,12 +126,12 @@ class _MoveSearch:
         cluster, start = self._question(asked)
         if (best := self._solve(cluster, start)) is None:
             return MovePlan()
-        admission, moves = best.phases
+        admission, *_, moves = best.phases
         kept = 2 ** len(asked) * (len(cluster.applications) - len(asked))
         if admission.value <= kept or not best.placement.moves:
             return MovePlan(is_exhausted=admission.bound <= kept and len(asked) == len(gangs))
         placement = _with_policys_nodes(cluster, best.placement, start) if start else best.placement
-        is_proved = admission.proven and not self.fixed
+        is_proved = admission.proven and not (self.fixed or self._harm_first)
         return self._plan(placement, asked, moves.bound if is_proved else self._counted_bound(placement, asked))
 
     def on_some_nodes(self, asked: Sequence[str]) -> MovePlan:
@@ -155,8 +184,9 @@ class _MoveSearch:
         if not (seconds := self._allowance.take()):
             return None
         starts = [start] if start else []
+        objectives = ("admission", HARM, "moves") if self._harm_first else ("admission", "moves")
         try:
-            return solve(cluster, time_limit=seconds, starts=starts, objectives=("admission", "moves")).accepted()
+            return solve(cluster, time_limit=seconds, starts=starts, objectives=objectives).accepted()
         except ProblemTooLarge:
             return None
 
@@ -177,10 +207,16 @@ class _MoveSearch:
             room = {node.name: places(group, node, free[node.name]) for node in self._idle.nodes(group.constraints)}
             openings = [_Opening(Fraction(0), count, node) for node, count in room.items() if count]
             lacking = 2 * group.min_member  # twice as many places, so that the solver has a choice
-            for opening in (*openings, *self._openings(group, free, self.movable)):
+            gained = Counter[str]()
+            for opening in openings:
                 if lacking > 0:
                     chosen.add(opening.node)
                     lacking -= opening.places
+            for opening in self._openings_by_harm(group, free):
+                if gained.total() >= lacking:
+                    break
+                gained[opening.node] = max(gained[opening.node], opening.places)
+            chosen.update(gained)
         usable = {node.name for group in groups for node in self._idle.nodes(group.constraints)}
         idle = {node: amount_of(self._resource, free[node]) for node in sorted(usable - chosen)}
         pods = sum(len(self.movable.get(node, ())) for node in chosen)
@@ -192,6 +228,18 @@ class _MoveSearch:
             pods += len(self.movable.get(node, ())) or 1
             lacking -= idle[node]
         return chosen
+
+    def _openings_by_harm(self, group: TaskGroup, free: Mapping[str, Resources]) -> list[_Opening]:
+        """Return the openings, the best first. A node has one for each harm that its pods have."""
+        found = []
+        for harm in Harm:
+            leaving = {
+                node: [pod for pod in pods if self._harms[pod.name] <= harm]
+                for node, pods in self.movable.items()
+                if any(self._harms[pod.name] is harm for pod in pods)
+            }
+            found += [opening._replace(harm=harm) for opening in self._openings(group, free, leaving)]
+        return found if self._harm_first else sorted(found, key=lambda opening: opening.cost)
 
     def _fewest_moves(self, group: TaskGroup) -> int:
         """Return a lower bound, for which the moved pods need no other node."""
@@ -210,8 +258,10 @@ class _MoveSearch:
         """Return the nodes that can gain places, the cheapest first. Of equal ones, the emptiest comes first."""
         found = []
         for node in self._idle.nodes(group.constraints):
+            if node.name not in leaving:
+                continue
             now = places(group, node, free[node.name])
-            freed = _most_freed(leaving.get(node.name, ()))
+            freed = _most_freed(leaving[node.name])
             gains = [places(group, node, free[node.name] + amounts) - now for amounts in freed]
             if any(gains):
                 cost = min(Fraction(moves, gain) for moves, gain in enumerate(gains, 1) if gain)

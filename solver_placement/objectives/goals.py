@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 from typing import TYPE_CHECKING
 
+from reference.cluster.harm import Harm
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import Packing, Pattern
 from solver_placement.classes.question import Question, census
@@ -120,11 +121,16 @@ class ExcessLaunches(Price):
 
 
 class Moves(OverNodes):
-    """A node costs one for each running pod that has left it."""
+    """A node costs one for each running pod that has left it. With ``harm``, only such pods count."""
+
+    def __init__(self, name: str, question: Question, limit: int = 0, *, harm: Harm | None = None) -> None:
+        super().__init__(name, question, limit)
+        counted = {t for t in question.moving if harm is None or question.groups[t].role == harm.name}
+        self._home = [{t: k for t, k in home.items() if t in counted} for home in question.home]
 
     def of_node(self, c: int, pattern: Pattern) -> int:
         held = dict(pattern)
-        return sum(max(k - held.get(t, 0), 0) for t, k in self.question.home[c].items())
+        return sum(max(k - held.get(t, 0), 0) for t, k in self._home[c].items())
 
     def of_bins(self, layout: Layout) -> Expr:
         return layout.total(self._gone(layout, each) for each in layout.bins)
@@ -132,7 +138,7 @@ class Moves(OverNodes):
     def _gone(self, layout: Layout, each: Bin) -> Expr:
         home: Counter[int] = Counter()
         for c, n in each.nodes.items():
-            home.update({t: k * n for t, k in self.question.home[c].items()})
+            home.update({t: k * n for t, k in self._home[c].items()})
         left: list[Expr] = []
         # A move within a pool does not change its count, so there the count only bounds the moves.
         single = sum(each.nodes.values()) == 1
@@ -150,7 +156,7 @@ class Moves(OverNodes):
         """Without these cuts, the relaxation fills every gap with a fraction of a pod and no pod has to move."""
         question, ((c, nodes),) = self.question, each.nodes.items()
         guests = sorted(
-            each.pods.keys() - question.home[c].keys(), key=lambda t: (t in question.moving, question.fits[c, t], t)
+            each.pods.keys() - self._home[c].keys(), key=lambda t: (t in question.moving, question.fits[c, t], t)
         )
         hulls = {t: self._evictions(c, t) for t in guests[:MAX_CUTS]}
         # A node holds at most one pod that takes over half of a resource.
@@ -166,7 +172,7 @@ class Moves(OverNodes):
     def _evictions(self, c: int, t: int) -> list[tuple[int, int]]:
         """Return the lower convex hull of (pods of class ``t`` added, minimum pods moved away) for node class ``c``."""
         node, pods = self.question.problem.nodes[c], self.question.problem.pods
-        home = [pods[u].request for u, k in self.question.home[c].items() for _ in range(k)]
+        home = [pods[u].request for u, k in self._home[c].items() for _ in range(k)]
         staying = [list(accumulate(sorted(amounts))) for amounts in zip(*home, strict=True)]
         hull = [(0, 0)]
         for k in range(1, node.fits[t] + 1) if node.fits[t] <= MAX_ON_A_NODE else ():

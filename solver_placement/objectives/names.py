@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import MappingProxyType
 
+from reference.cluster.harm import Harm
 from solver_placement.classes.launches import size_resources
-from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.movers import HARM, NO_QUEUE
 from solver_placement.classes.problem import LARGEST, MAX_UNITS, ProblemTooLarge
 from solver_placement.classes.question import Question
 from solver_placement.objectives.fragmentation import Fragmentation
@@ -62,7 +63,9 @@ PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
         "fragmentation": lambda q: [Fragmentation(q)],
         "nodes": lambda q: [Price("nodes", q, [1] * len(q.places))],
         "size": _size,
+        HARM: lambda q: [Moves(HARM, q, harm=harm) for harm in reversed(Harm) if harm],
     }
 )
 
-OBJECTIVES = tuple(PHASES)
+OBJECTIVES = tuple(name for name in PHASES if name != HARM)
+"""Those that a user may name."""

@@ -17,6 +17,7 @@ import numpy as np
 
 from reference.cluster import Placement
 from solver_placement.answer import Phase, left_out
+from solver_placement.classes.movers import HARM
 from solver_placement.classes.problem import Packing, ProblemTooLarge, Unsound
 from solver_placement.classes.question import Question
 from solver_placement.effort import Effort
@@ -71,6 +72,7 @@ class Lexicographic:
         """The number of phases before those of the objectives."""
         phases += [list(PHASES[name](question)) for name in names]
         self.goals = [goal for each in phases for goal in each]
+        self._last = max((phase for phase, goal in enumerate(self.goals) if goal.name != HARM), default=0)
         # Each objective gets twice the time of the next, split among its phases.
         self._time = [0.5**i / len(each) for i, each in enumerate(phases) for _ in each]
         self._bounds = [goal.sign * goal.limit for goal in self.goals]
@@ -123,8 +125,8 @@ class Lexicographic:
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
             shares = self._time[phase:]
-            if effort.tie_break_limit is not None and len(shares) > 1 and self.goals[-1].name == "nodes":
-                shares.pop()  # the tie-break gets only what the others leave
+            if effort.tie_break_limit is not None and phase < self._last and self.goals[self._last].name == "nodes":
+                del shares[self._last - phase :]  # the tie-break gets only what the others leave
             self._improve(effort.until(effort.left() * shares[0] / sum(shares)))
         first = self.first_is_proven and any(goal.name == "admission" for goal in self.goals[:1])
         weighty = all(app.weight for app in self.question.cluster.applications)
@@ -182,7 +184,7 @@ class Lexicographic:
             if found is not None:
                 self._bound(goal.sign * found[1])
                 self.offer(found[0])
-        if self.preliminary < self._phase == len(self.goals) - 1 and goal.name == "nodes":
+        if self.preliminary < self._phase == self._last and goal.name == "nodes":
             effort = effort.for_tie_break()  # only now, because the relaxation often ends with a proof
         whole = self.method == "auto" and not self.exact and not inexact and self._cells <= MAX_CELLS
         self._search(effort.until(0.5 * effort.left()) if whole else effort)

@@ -8,6 +8,7 @@ from typing import Final
 
 from gangproof.errors import UsageError
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, Topology
+from reference.cluster.edits import own_foreign_pods
 from reference.cluster.flavors import Flavors
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.settings.kubernetes import KubernetesSettings, Profile, ScoringStrategy
@@ -91,7 +92,7 @@ def _spreads_by_default(cluster: Cluster, policy: str) -> bool:
         profile = (cluster.settings.kubernetes or KubernetesSettings()).profile
         is_on = profile.default_spread != () and dict(profile.weights).get("PodTopologySpread") != 0
     pods = [group.neighbours for gang in cluster.applications for group in gang.task_groups]
-    pods += [pod.neighbours for pod in cluster.running]
+    pods += [pod.neighbours for pod in (*cluster.running, *own_foreign_pods(cluster))]
     has_peers = any(pod.default_spread for pod in pods)
     return is_on and (has_peers or any(caveat.code is CaveatCode.SERVICES for caveat in cluster.caveats))
 

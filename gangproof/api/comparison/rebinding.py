@@ -25,14 +25,12 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.edits import without_pods
+from reference.cluster.edits import own_foreign_pods, without_pods
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from solver_placement.disruption import was_placed
 
 _QUEUE: Final = "root.replay"
-_WITH_KUBE_SCHEDULER: Final = ("kubernetes", "kueue", "coscheduling")
-"""In these systems, the same scheduler also places the pods that belong to no gang."""
 
 
 class UnboundPods:
@@ -113,12 +111,11 @@ def _batches(snapshot: Cluster) -> Iterator[tuple[Sequence[RunningPod], bool]]:
 
 def _own_pods(snapshot: Cluster) -> Iterator[RunningPod]:
     """A pod stays if it belongs to its node, if it could not return there, or if others have chosen the node."""
-    owns_foreign = snapshot.system in _WITH_KUBE_SCHEDULER
     of_others = (snapshot.settings.kubernetes or KubernetesSettings()).placed_by_others
     workloads = snapshot.settings.kueue.workloads if snapshot.settings.kueue else ()
     assigned = {workload.name for workload in workloads if any(pod_set.domains for pod_set in workload.admission)}
     nodes = {node.name: node for node in snapshot.nodes}
-    for pod in (*snapshot.running, *(snapshot.foreign if owns_foreign else ())):
+    for pod in (*snapshot.running, *own_foreign_pods(snapshot)):
         may_return = pod.node in nodes and nodes[pod.node].admits(pod.constraints)
         has_request = not pod.resources.without_pods().is_zero()
         is_own = pod.name not in of_others and pod.application not in assigned

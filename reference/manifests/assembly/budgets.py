@@ -10,6 +10,7 @@ from typing import Final
 from reference.cluster import DisruptionBudget, Operator, Requirement
 from reference.cluster.neighbours import NAMESPACE, Selector, matches_all
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.origins import is_ready, is_unstarted
 from reference.manifests.core.neighbours import read_label_selector
 from reference.manifests.core.objects import BUDGET, Object, whole_number
 from reference.manifests.core.pods import Pod
@@ -36,7 +37,7 @@ def read_budgets(builder: ClusterBuilder) -> tuple[DisruptionBudget, ...]:
     for pod in builder.pods if objects else ():
         if pod.is_active and pod.namespace in active:
             active[pod.namespace].append(pod)
-    unready = {name: [pod for pod in pods if pod.is_bound and not _is_ready(pod)] for name, pods in active.items()}
+    unready = {name: [pod for pod in pods if pod.is_bound and not is_ready(pod)] for name, pods in active.items()}
     return tuple(_read(budget, active[budget.namespace], unready[budget.namespace]) for budget in objects)
 
 
@@ -45,7 +46,7 @@ def _read(budget: Object, active: Sequence[Pod], unready: Sequence[Pod]) -> Disr
     selector = _selector(budget)
     status = _status(budget, selector, active)
     own_unready = _selected(selector, unready)
-    unstarted = frozenset(pod.full_name for pod in own_unready if _is_unstarted(pod))
+    unstarted = frozenset(pod.full_name for pod in own_unready if is_unstarted(pod))
     always_allows = text_at(budget.spec, "unhealthyPodEvictionPolicy") == "AlwaysAllow"
     unguarded = own_unready if always_allows or status.healthy >= status.desired > 0 else []
     disrupted = section(budget.status, "disruptedPods").mapping()
@@ -105,19 +106,8 @@ def _computed(spec: Field, pods: Sequence[Pod]) -> _Status:
     lacks_scale = any(pod.owners[0][0] not in _WITH_SCALE for pod in pods if pod.owners)
     if not (expected and (most or least)) or (is_relative and lacks_scale):
         return _Status()
-    healthy = sum(pod.is_bound and not pod.is_terminating and _is_ready(pod) for pod in pods)
+    healthy = sum(pod.is_bound and not pod.is_terminating and is_ready(pod) for pod in pods)
     return _Status(allowed=max(healthy - desired, 0), healthy=healthy, desired=desired)
-
-
-def _is_ready(pod: Pod) -> bool:
-    """Hand-written pods have no conditions, so a bound pod is ready unless its status says otherwise."""
-    conditions = section(pod.source, "status").mappings_of("conditions")
-    readiness = (condition.get("status") for condition in conditions if condition.get("type") == "Ready")
-    return next(readiness, "True") in ("True", True) and not _is_unstarted(pod)
-
-
-def _is_unstarted(pod: Pod) -> bool:
-    return text_at(pod.source, "status", "phase") == "Pending"
 
 
 def _scaled(field: Field | None, pods: int) -> int:

@@ -39,6 +39,7 @@ from reference.manifests.assembly.controllers import gang_controller, role_contr
 from reference.manifests.assembly.expected import expected_gangs
 from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats, note_last_pods
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, unset_minimum, weight_of
+from reference.manifests.assembly.origins import Origins
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both
@@ -103,6 +104,7 @@ class ClusterBuilder:
         """The waiting pods whose scheduler is not modelled, each with what its caveat says about that scheduler."""
         self.stand_ins: dict[tuple[str, str], Pod] = {}
         """By gang and pod set, pods that are not in the input and whose claims count."""
+        self._origins = Origins(pods)
         self._entries: dict[str, _Entry] = {}
 
     def add(
@@ -401,6 +403,7 @@ class ClusterBuilder:
             is_pinned=pod.is_daemon or has_local_data or bool(pod.claimed.shared_volume),
             is_bare=pod.is_bare,
             controller=role_controller(pod.workload.controller, pod.role) if pod.workload and not group else None,
+            origin=self._origins.of(pod),
         )
 
     def _constraints_if_moved(self, pod: Pod, stated: Constraints, gang: Application | None) -> Constraints:

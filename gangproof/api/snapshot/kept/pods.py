@@ -89,6 +89,7 @@ _TASK_GROUP: Final = fields(
 )
 _ANNOTATIONS: Final[dict[str, Rule]] = {
     **_under("gangproof.dev", "weight", VALUE),
+    **each_of("karpenter.sh/do-not-disrupt cluster-autoscaler.kubernetes.io/safe-to-evict", VALUE),
     **_under("scheduling.k8s.io", "group-name", NAME),
     **_under("scheduler.alpha.kubernetes.io", "defaultTolerations", PRESENCE),
     **each_of("scheduler.alpha.kubernetes.io/node-selector openshift.io/node-selector", Scalar(_label_pairs)),
