@@ -18,7 +18,7 @@
 #   test-lowest      Run the README on the lowest versions that pyproject.toml allows, and edited cells on IPython 7
 #   test-page        Test the review page and the page of --html (needs Chromium)
 #   test-upstream    Test the real Ray, YuniKorn and those in REAL against their specs (Go); UPSTREAM_SCALE=10 tests more
-#   test-snapshot    Test `snapshot`, `check --manifests`, volumes and devices on a local API server (needs micromamba)
+#   test-snapshot    Test `snapshot`, `check --manifests`, moves, volumes and devices on a local API server (needs micromamba)
 #   test-kueue       Compare the policy `kueue` with the real Kueue on a local API server (needs Go, micromamba)
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
@@ -245,7 +245,8 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 
 test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/api/snapshot \
-		tests/gangproof/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py
+		tests/gangproof/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py \
+		tests/gangproof/moves/test_moves_real.py
 
 test-kueue: $(READY) $(KUBERNETES_BIN)/kubectl peer-kueue
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/reference/schedulers/kueue -k real_kueue

@@ -26,7 +26,7 @@ from gangproof.api.snapshot.kubectl import Kubectl
 CONTROLLER = "system:serviceaccount:kube-system:controller"
 """YuniKorn's admission controller lets only such users create pods for others."""
 USERS = ("ann", "bob", CONTROLLER)
-_CONTROLLERS = "job,deployment,replicaset,statefulset,daemonset,resourcequota,garbagecollector"
+_CONTROLLERS = "job,deployment,replicaset,statefulset,daemonset,resourcequota,garbagecollector,disruption"
 _WORKLOADS = (
     ("apps/v1", "DaemonSet"),
     ("apps/v1", "Deployment"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -67,6 +68,8 @@ class Kubelet:
         self._client = client
         self.pods: dict[str, Pod] = {}
         self.finishing: set[str] = set()
+        self.stop_seconds = 0
+        """How long a deleted pod takes to end."""
         self.changed = time.monotonic()
         self.thread = client.watch("/api/v1/pods", self._handle)
 
@@ -92,7 +95,9 @@ class Kubelet:
     def _sync(self, uid: str, pod: Pod) -> None:
         if not pod.node or (pod.is_deleted and pod.stops_slowly):
             return
-        if pod.is_deleted and pod.phase in ("Pending", "Running"):
+        if pod.is_deleted and pod.phase == "Running" and self.stop_seconds:
+            threading.Timer(self.stop_seconds, self._set_phase, (uid, pod, "Failed")).start()
+        elif pod.is_deleted and pod.phase in ("Pending", "Running"):
             self._set_phase(uid, pod, "Failed")
         elif pod.is_deleted:
             self._client.if_present("DELETE", pod.path, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})

@@ -64,14 +64,15 @@ def require_isolation() -> None:
 
 
 @contextmanager
-def installed(system: str, programs: Path) -> Iterator[LiveCluster]:
+def installed(system: str | type[LiveCluster], programs: Path) -> Iterator[LiveCluster]:
     """Start a control plane with a system on it, and put kubectl on the PATH."""
     places = (str(programs), os.environ.get("GANGPROOF_KUBERNETES_BIN"))
     os.environ["GANGPROOF_KUBERNETES_BIN"] = os.pathsep.join(filter(None, places))
-    with ControlPlane(gangs=SYSTEMS[system].has_pod_groups, users=USERS, flags=_LIGHT) as plane:
+    kind = SYSTEMS[system] if isinstance(system, str) else system
+    with ControlPlane(gangs=kind.has_pod_groups, users=USERS, flags=_LIGHT) as plane:
         kubectl = Path(find_program("kubectl") or "kubectl")
         os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
-        yield SYSTEMS[system](plane, programs)
+        yield kind(plane, programs)
 
 
 def append(file: Path, line: Object) -> None:

@@ -25,6 +25,7 @@ from gangproof.api.options.policy_grid import PolicyWithOptions
 from gangproof.api.place import objectives_of
 from gangproof.errors import UsageError
 from gangproof.files import make_directory
+from gangproof.moves.results import AdvisedPlan
 from gangproof.systems import default_policy, profile_of, run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement, Reason
 from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
@@ -53,6 +54,8 @@ _SETTINGS_SHARE = 0.1
 """The part of the time limit that is kept for the few runs with other settings."""
 _LEAST_RUNS = 1
 """However large the input, this many settings are tried if there is time."""
+_PLANNED_GANGS = 3
+"""Steps are sought for this many stranded gangs, until one gets some."""
 _MANY_NODES = 100
 """Above this, the fewest nodes and the smallest case can take all the time that they get."""
 _SIDE_SHARE = 1 / 6
@@ -79,6 +82,8 @@ class Compared:
     """By policy, the placement settings that were run because it has a loss, and the best of them."""
     replays: Mapping[str, PodReplay] = field(default_factory=dict, kw_only=True)
     """By policy, the replay of the running pods, if they strand a gang."""
+    plans: Mapping[str, AdvisedPlan] = field(default_factory=dict, kw_only=True)
+    """By bundled policy, the steps that start a stranded gang."""
 
     @property
     def unplaceable(self) -> dict[str, str]:
@@ -111,6 +116,7 @@ def compare_policies(
     studies = Studies(preferences, regrets=is_thorough, losses=True, spare_seconds=time_limit * _SETTINGS_SHARE)
     deadline = time.monotonic() + time_limit
     found = _compare_rows(rows, chosen, time_limit, studies, BRIEF, seed=0, witness=is_thorough)
+    found = _with_plans(rows, found, deadline)
     return _with_settings(rows, found, time_limit, deadline, least_runs=0 if quick else _LEAST_RUNS)
 
 
@@ -320,6 +326,7 @@ def compare(
         )
         deadline = time.monotonic() + time_limit
         found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
+        found = _with_plans(rows, found, deadline)
         found = _with_settings(rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
@@ -360,6 +367,19 @@ def _configured(row: Row, cluster: Cluster) -> Row:
     options = without_config(row.policy, row.options)
     config = None if options is row.options else config_of(row.options)
     return replace(row, options=options, cluster=cluster, config=config or "")
+
+
+def _with_plans(rows: Sequence[Row], found: Compared, deadline: float) -> Compared:
+    """Follow the steps under all rules of the input, also those that the comparison has dropped."""
+    plans = {}
+    for row, result in zip(rows, found.comparison.policies, strict=True):
+        if (stranding := result.stranding) and not is_external(row.policy):
+            from gangproof.moves.search import advise
+
+            gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
+            known = None if found.dropped_rules or len(rows) > 1 else found.runs[row.label]
+            plans[row.label] = advise(row.cluster, gangs, deadline - time.monotonic(), row.policy, row.options, known)
+    return replace(found, plans=plans)
 
 
 def _with_settings(

@@ -114,7 +114,7 @@ def command(
     else:
         click.echo(result.text(verbose=verbose, with_fixes=bool(fixes)))
         hint = " No fix is proposed." if fixes else ""
-        if fixes and review.fixes and any(each.offered for each in review.fixes.problems):
+        if fixes and review.fixes and (review.placed.plan or any(each.offered for each in review.fixes.problems)):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
         click.echo(paragraph(f"The page is in {output}{'' if verbose else '; --verbose has details'}.{hint}"))
     if changed and reports:

@@ -34,7 +34,7 @@ UNKNOWN = 3
 @click.option("--drain", multiple=True, metavar="NODE", help="Remove a node, or all with the label KEY=VALUE.")
 @click.option("--gang", "gangs", multiple=True, metavar="NAME", help="Say when this gang starts, and after which work.")
 @click.option("--durations", metavar="FILE", help="YAML that maps names or patterns to durations, such as 'etl-*: 2h'.")
-@click.option("--moves", is_flag=True, help="Find the fewest running pods to move for a gang that does not start.")
+@click.option("--moves", is_flag=True, help="Find steps that start a waiting gang by moving running pods.")
 @click.option("--may-wait", is_flag=True, help="Exit with 0 also if a gang only has to wait.")
 @click.option("--no-evictions", is_flag=True, help="Exit with 1 if a gang starts by evicting others.")
 @click.option(

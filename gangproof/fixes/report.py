@@ -14,6 +14,8 @@ from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
 from gangproof.fixes.results import Fix, Fixes, Problem
+from gangproof.moves.results import AdvisedPlan
+from gangproof.render.moves import plan_details, plan_text
 from gangproof.render.text import counted, paragraph
 from reference.errors import one_line, series
 
@@ -172,13 +174,16 @@ def _about_waiting(fixes: Fixes) -> list[str]:
     return lines
 
 
-def write_fixes(fixes: Fixes, directory: Path) -> None:
+def write_fixes(fixes: Fixes, directory: Path, plan: AdvisedPlan | None = None) -> None:
     """Write each fix into an existing directory, with a README.txt that says how to apply it."""
     lines = [
         "Each fix is checked alone. Apply one, in the order of its steps, then review again."
-        if fixes.problems
+        if fixes.problems or plan
         else "No fix is proposed."
     ]
+    if plan:
+        lines += ["", f"== Move running pods for {one_line(plan.gang)}"]
+        lines.append("\n\n".join([paragraph(plan_text(plan)), *plan_details(plan)]))
     first: dict[tuple[str, ...], str] = {}
     skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.offered)]
     for number, problem in enumerate(fixes.problems, 1):

@@ -124,7 +124,7 @@ def review_cluster(
             )
             changed = replace(changed, after=review) if changed else None
     if fixes is not None and review.fixes is not None:
-        write_fixes(review.fixes, Path(fixes))
+        write_fixes(review.fixes, Path(fixes), review.placed.plan)
     if output is not None:
         write_text(Path(output), render(review, changed))
     return Reviewed(review, changed)

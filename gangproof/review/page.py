@@ -18,6 +18,7 @@ from gangproof.fixes.report import describe
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
 from gangproof.render.causes import samples_in_words
+from gangproof.render.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
 from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
@@ -88,6 +89,9 @@ def render(review: Review, changed: Changes | None = None) -> str:
         version=__version__,
         SOURCES=SOURCES,
         MAX_EXPLAINED=MAX_EXPLAINED,
+        HOW_TO_RUN=HOW_TO_RUN,
+        MOVE_COLUMNS=MOVE_COLUMNS,
+        move_rows=move_rows,
         **{f.__name__: f for f in (percent, reasons, sample, describe)},
         **{
             f.__name__: partial(f, system=cluster.system)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from gangproof.api.compare import Compared, compare_policies
 from gangproof.api.comparison.dropped_rules import DroppedRule
+from gangproof.moves.results import AdvisedPlan
 from gangproof.render import launches
 from gangproof.render.comparison.answer import answer
 from gangproof.render.comparison.finding import Finding, Subject, verb
@@ -87,6 +88,12 @@ class Placed:
         if not (self.compared and result and (result.stranding or (result.losses and result.losses.has_loss))):
             return Finding()
         return answer(Subject(self.compared, result))
+
+    @property
+    def plan(self) -> AdvisedPlan | None:
+        """The steps that start a stranded gang, if any were found."""
+        plan = self.compared.plans.get(self.policy) if self.compared else None
+        return plan if plan and plan.turns else None
 
     @property
     def loss_lines(self) -> list[str]:

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import moved_names
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
-from gangproof.render.comparison.details import move_table
 from gangproof.render.launches import shortfall_text
 from gangproof.render.launches import summary as launch_summary
 from gangproof.render.messages import evidence
-from gangproof.render.placement import cut, snapshot_text
+from gangproof.render.moves import plan_details
+from gangproof.render.placement import snapshot_text
 from gangproof.render.text import paragraph, percent, table
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
@@ -253,8 +253,8 @@ def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[
     ]
     parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
     parts += ["", *_first_lines(placed.loss_lines)] if placed.loss_lines else []
-    if placed.result and (moves := move_table(placed.result)).rows:
-        parts += ["", cut(*moves)]
+    for text in plan_details(placed.plan):
+        parts += ["", text]
     notes = [f"{placed.gap_text} {_TERMS}"] if placed.gap and placed.result else []
     notes += [placed.gap_text] if not placed.gap and placed.may_lose else []
     notes += [placed.gap_text] if placed.ray and placed.falls_short else []

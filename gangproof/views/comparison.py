@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Final
 
 from gangproof.api.compare import ComparisonReport
+from gangproof.moves.results import AdvisedPlan
 from gangproof.render.comparison.answer import MAX_EXPLAINED_POLICIES, answer, explained_policies
 from gangproof.render.comparison.details import (
     GAP,
     WEIGHT,
-    move_table,
     repacked_name,
     solver_sentences,
     unplaceable_table,
@@ -28,10 +29,12 @@ from gangproof.render.comparison.table import (
 )
 from gangproof.render.losses import loss_lines
 from gangproof.render.metrics import compaction_text, metrics_text
+from gangproof.render.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
 from gangproof.render.regrets import adds_to_losses, regret_lines
 from gangproof.render.text import counted
 from gangproof.views import figures
 from gangproof.views.blocks import Block, Details, Heading, Preformatted, Table, caveats, figure
+from gangproof.views.figures.moves import before_and_after
 from gangproof.views.placements import on_nodes, witness_blocks
 from solver_placement.comparison.compare import PolicyResult
 
@@ -49,7 +52,9 @@ def comparison(report: ComparisonReport) -> Iterator[Block]:
         said += finding.lost + finding.why
         own_picture = [] if picture else list(_picture_of_loss(report, result))
         picture += own_picture
-        yield from _answer(finding, result, f": {row_name(report, result)}" * (len(results) > 1), own_picture)
+        yield from _answer(
+            finding, report.plans.get(result.name), f": {row_name(report, result)}" * (len(results) > 1), own_picture
+        )
     yield Heading("Against the optimum")
     if len(results) > 1:
         yield Table(*loss_table(report), limit=None)
@@ -71,7 +76,7 @@ def comparison(report: ComparisonReport) -> Iterator[Block]:
     yield from _details(report)
 
 
-def _answer(finding: Finding, result: PolicyResult, suffix: str, picture: list[Block]) -> Iterator[Block]:
+def _answer(finding: Finding, plan: AdvisedPlan | None, suffix: str, picture: list[Block]) -> Iterator[Block]:
     for heading, paragraphs in finding.sections():
         yield Heading(heading + suffix)
         for text, option in paragraphs:
@@ -79,22 +84,39 @@ def _answer(finding: Finding, result: PolicyResult, suffix: str, picture: list[B
             if option:
                 yield Preformatted(option)
     yield from picture
-    moves = Table(*move_table(result), limit=None)
-    yield Details("The pods to move", [moves]) if len(moves.rows) > _MAX_OPEN_MOVES else moves
+    moves = Table(MOVE_COLUMNS, move_rows(plan), limit=None)
+    yield Details("The pods to evict", [moves]) if len(moves.rows) > _MAX_OPEN_MOVES else moves
+    if plan and plan.commands:
+        yield Details("The commands", [HOW_TO_RUN, Preformatted("\n".join(plan.commands))])
+
+
+def _picture_of_moves(report: ComparisonReport, result: PolicyResult) -> Iterator[Block]:
+    """Draw the advised plan, or else the room that the solver has found."""
+    if (stranding := result.stranding) is None:
+        return
+    plan = report.plans.get(result.name)
+    if plan and (placement := plan.placement):
+        gangs: tuple[str, ...] = (plan.gang,)
+    elif placement := stranding.plan.placement:
+        gangs = stranding.plan.gangs
+        yield "The picture shows the room that exists if pods could be put on any node."
+    else:
+        return
+    draw = partial(before_and_after, report.clusters[result.name], placement, gangs, stranding.resource)
+    yield from figure("The nodes that the moves change, before and after", draw)
 
 
 def _picture_of_loss(report: ComparisonReport, result: PolicyResult) -> Iterator[Block]:
     """Yield the policy's placement beside one that avoids the loss. If that has fewer gangs, say why."""
     losses = result.losses
-    if result.stranding and (better := result.stranding.plan.placement):
-        name = f"with {counted(len(better.moves), 'move')}"
-        marked = set(result.stranding.plan.gangs)
-    elif losses and (better := losses.repacked):
-        name = repacked_name(result)
-        marked = {*better.admitted} - {*result.placement.admitted}
-        marked.update(decision.gang for decision in losses.decisions.values())
-    else:
+    if moves := list(_picture_of_moves(report, result)):
+        yield from moves
         return
+    if not (losses and (better := losses.repacked)):
+        return
+    name = repacked_name(result)
+    marked = {*better.admitted} - {*result.placement.admitted}
+    marked.update(decision.gang for decision in losses.decisions.values())
     if later := len({*result.placement.admitted} - {*better.admitted}):
         yield (
             f"The last panel stops at the turn of the lost gang, so it lacks {counted(later, 'gang')} "

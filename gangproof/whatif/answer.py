@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.render.answers.solver import MOVE
+from gangproof.render.answers.solver import ADVISED_PLAN, MOVE
 from gangproof.render.answers.views import At, View, each
 from gangproof.render.change import Change
 from gangproof.whatif.results import GangAnswer, WhatIf
@@ -66,6 +66,7 @@ _GANG = View(
     pending=At("diagnosis", _PENDING),
     start_time=At("start_time", _START),
     moves=At("moves", _MOVES),
+    advised_plan=At("advised_plan", ADVISED_PLAN),
 )
 WHAT_IF = View(
     "WhatIfAnswer",

@@ -41,12 +41,17 @@ def answers_now(
 
 
 def with_moves(answer: GangAnswer, analysis: Analysis, seconds: float) -> GangAnswer:
-    """Add the fewest pods to move for a gang that does not start now."""
+    """Add the fewest pods to move, and the advised steps, for a gang that does not start now."""
+    from gangproof.moves.search import advise  # it loads the solver
+
     if answer.starts:
         return answer
     plan = _moves(analysis.model, answer.gang, seconds)
-    is_doubted = plan.fits and not plan.moves and analysis.support.against_start(answer.gang)
-    return answer if is_doubted else replace(answer, moves=plan)
+    if plan.fits and not plan.moves and analysis.support.against_start(answer.gang):
+        return answer
+    cluster = analysis.model.cluster
+    advised = advise(cluster, [answer.gang], seconds, default_policy(cluster))
+    return replace(answer, moves=plan, advised_plan=advised)
 
 
 def _raced(after: Forecast, gang: str) -> Diagnosis | None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
 from gangproof.api.clusters.about import AboutCluster
+from gangproof.moves.results import AdvisedPlan
 from gangproof.whatif.timing import Prerequisites, StartTime
 from reference.cluster import Caveat, Cluster, Move, ReasonCode
 
@@ -56,6 +57,8 @@ class GangAnswer:
     pods: tuple[int, int] = (0, 0)
     """How many of its waiting pods are placed now, and how many there are."""
     has_finished: bool = field(default=False, kw_only=True)
+    advised_plan: AdvisedPlan | None = field(default=None, kw_only=True)
+    """With ``moves``, the steps that start it."""
 
     @property
     def starts(self) -> bool:

@@ -10,8 +10,9 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
 from gangproof.render.causes import cause_sentence, is_same_quota
 from gangproof.render.messages import evidence
+from gangproof.render.moves import plan_details, plan_text
 from gangproof.render.owners import showing_owners
-from gangproof.render.placement import caveats_text, cut, release_text
+from gangproof.render.placement import caveats_text, release_text
 from gangproof.render.text import counted, paragraph
 from gangproof.whatif.results import GangAnswer, Moves, WhatIf
 from gangproof.whatif.timing import StartTime
@@ -56,7 +57,7 @@ def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
         else:
             opening = list(_pending(own, pending, explained))
             explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
-        yield "\n".join([*map(_line, opening), *_consequences(own)])
+        yield "\n".join([*map(_line, opening), *_consequences(own, verbose)])
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
         yield _line(f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all")
@@ -161,7 +162,7 @@ def _cause(reason: Reason, explained: Sequence[Diagnosis]) -> str:
     return cause_sentence(reason)
 
 
-def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
+def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str]:
     answer, is_one = alike[0], not alike[1:]
     lost = Counter[tuple[str, int]]()
     for victim in (victim for each in alike for victim in each.evicts):
@@ -177,7 +178,10 @@ def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
             yield _line(f"No time is given, as {answer.why_no_time}.")
     if answer.start_time:
         yield _line(_start(answer.start_time))
-    if answer.moves:
+    if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
+        hint = " --verbose has the commands." if plan.commands and not verbose else ""
+        yield "\n\n".join([_line(plan_text(plan) + hint), *plan_details(plan, with_commands=verbose)])
+    elif answer.moves:
         yield _moves(answer.moves)
 
 
@@ -201,11 +205,4 @@ def _moves(found: Moves) -> str:
         return "No move of running pods makes it fit." if found.is_proved else "No moves were found in time."
     if not found.moves:
         return "It fits without a move: only the scheduler's rules keep it waiting."
-    text = f"It fits after {counted(len(found.moves), 'move')}{', the fewest possible' if found.is_proved else ''}:"
-    lines = [text, cut(["pod", "from", "to"], [(each.pod, each.source, each.target) for each in found.moves])]
-    effects = (
-        (found.restarts, "That restarts {}, with pods that are not moved."),
-        (found.lost, "That ends {} for good."),
-        (found.may_be_lost, "That may end {} for good."),
-    )
-    return "\n".join([*lines, *(_line(each.format(series(names))) for names, each in effects if names)])
+    return _line(f"It fits after {counted(len(found.moves), 'move')}, but no steps were found.")

@@ -39,8 +39,10 @@ def difference(old: Sequence[RunningPod], new: Sequence[RunningPod]) -> list[tup
 
 def with_foreign(cluster: Cluster, pods: Sequence[RunningPod]) -> Cluster:
     """Add bound pods outside the queues, which occupy their nodes."""
-    used = {pod.node: total(each.resources for each in pods if each.node == pod.node) for pod in pods}
-    nodes = (replace(n, occupied=n.occupied + used[n.name]) if n.name in used else n for n in cluster.nodes)
+    used: dict[str, list[Resources]] = {}
+    for pod in pods:
+        used.setdefault(pod.node, []).append(pod.resources)
+    nodes = (replace(n, occupied=n.occupied + total(used[n.name])) if n.name in used else n for n in cluster.nodes)
     return replace(cluster, nodes=tuple(nodes), foreign=(*cluster.foreign, *pods))
 
 

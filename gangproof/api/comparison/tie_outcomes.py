@@ -109,7 +109,7 @@ class TieSearch:
         cluster = self._cluster
         has_victims = bool(cluster.running or cluster.foreign or cluster.settings.volcano)
         may_evict = bool(usual.evictions) or (has_victims and self._scheduler.may_evict(cluster))
-        if not cluster.applications or (self._only_admission and not usual.evictions and _always_has_room(cluster)):
+        if not cluster.applications or (self._only_admission and not usual.evictions and always_has_room(cluster)):
             return None
         # Like an eviction, the other objectives depend on whose pods are on a node, and not only on its room.
         pods_matter = may_evict or not self._only_admission
@@ -150,7 +150,7 @@ def other_outcomes(row: Row, usual: Placement, budget: TieBudget, deadline: floa
     return search(usual, deadline) or Outcomes((), 0, is_complete=True)
 
 
-def _always_has_room(cluster: Cluster) -> bool:
+def always_has_room(cluster: Cluster) -> bool:
     """Return whether the waiting pods are too few to keep any of them off all its nodes, wherever they go."""
     groups = [group for app in cluster.applications for group in app.task_groups]
     flavors = cluster.settings.kueue.flavors if cluster.settings.kueue else ()

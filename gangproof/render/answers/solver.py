@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from gangproof.api.comparison.helpful_setting import SettingTrials
 from gangproof.api.comparison.pod_replay import PodReplay
+from gangproof.moves.results import AdvisedPlan
 from gangproof.render.answers.placement import (
     PLACEMENT,
     SNAPSHOT,
@@ -64,27 +65,46 @@ class Stranded(NamedTuple):
 
     stranding: Stranding
     replay: PodReplay
+    advised_plan: AdvisedPlan | None = None
 
 
 def stranded(compared: Compared, result: PolicyResult) -> Stranded | None:
     """Return None if the running pods strand no gang."""
-    return Stranded(result.stranding, compared.replays.get(result.name, PodReplay())) if result.stranding else None
+    if result.stranding is None:
+        return None
+    return Stranded(result.stranding, compared.replays.get(result.name, PodReplay()), compared.plans.get(result.name))
 
 
+def _moves_cannot_help(found: Stranded) -> bool:
+    """Evictions in turns can help where no moves at once do."""
+    return found.stranding.plan.is_impossible and not (found.advised_plan and found.advised_plan.turns)
+
+
+ADVISED_PLAN = View(
+    "AdvisedPlan",
+    """The least harmful steps that were found to start gang: the turns, and then uncordoning their nodes. commands
+    has them for a shell. Without turns, has_room says whether moves would make room, and obstacle why no steps do.
+    moves has the likeliest node of each replacement, which is empty if the pod does not return. budgets need the turns.
+    risk is what goes wrong with other ties or timing, and doubts why the real cluster may differ from the model.
+    is_certain means that the gang starts in every run in which no other work arrives or ends.""",
+    "gang has_room obstacle harm turns budgets commands is_certain risk all_orders_tried doubts",
+    moves=each("moves", MOVE),
+)
 STRANDED = View(
     "Stranded",
     """Each of gangs waits although idle, an amount of resource on its nodes, would be enough. After moves, there is
     room for gangs_after_moves, which need value. No fewer moves than fewest_moves would do, and none if
     moves_cannot_help. later_gangs do not count, because they start after the turn of the first gang.
     The policy starts the gangs in relocated, but the moves make room only if those take other nodes.
-    The search does not move fixed_pods, because of their volumes, rules or nodes.""",
+    The search does not move fixed_pods, because of their volumes, rules or nodes. To act, use advised_plan.""",
     "stranding.resource stranding.idle stranding.gangs stranding.later_gangs stranding.plan.value replay",
     gangs_after_moves="stranding.plan.gangs",
     moves=each("stranding.plan.moves", MOVE),
     relocated="stranding.plan.relocated",
     fixed_pods="stranding.plan.fixed",
     fewest_moves="stranding.plan.fewest",
-    moves_cannot_help="stranding.plan.is_impossible",
+    moves_cannot_help=_moves_cannot_help,
+    advised_plan=At("advised_plan", ADVISED_PLAN),
 )
 
 

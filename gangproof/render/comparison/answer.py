@@ -139,10 +139,8 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
         return
     pending = subject.result.placement.pending
     if gangs := [gang for gang in moves.gangs if cause_of(pending.get(gang, "")) in NO_ROOM]:
-        option = f"`--objective {','.join(moves.objectives)}`"
-        yield Change(
-            f"Move {counted(moves.pods, 'running pod')} to make room for {subject.names(gangs)}; see {option}."
-        )
+        room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
+        yield Change(f"{room}. `gangproof what-if --gang NAME --moves` looks for steps.")
 
 
 def _hidden_limit(subject: Subject, gang: str) -> list[str]:

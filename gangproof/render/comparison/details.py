@@ -14,6 +14,7 @@ from gangproof.render.comparison.table import Rows, objective_table, optima
 from gangproof.render.gap import bound_text
 from gangproof.render.losses import loss_lines
 from gangproof.render.metrics import metrics_text
+from gangproof.render.moves import plan_details
 from gangproof.render.placement import cut, snapshot_text
 from gangproof.render.regrets import adds_to_losses, regret_lines
 from gangproof.render.text import counted, paragraph, table
@@ -36,8 +37,7 @@ def details(report: ComparisonReport) -> Iterator[str]:
         cluster = report.clusters.get(result.name, report.cluster)
         if lines := list(loss_lines(result, cluster)):
             yield _lines(lines)
-        if (moves := move_table(result)).rows:
-            yield cut(*moves)
+        yield from plan_details(report.plans.get(result.name))
         if adds_to_losses(result):
             heading, *regrets = regret_lines(result, cluster)
             yield _lines([heading, *(f"- {regret}" for regret in regrets)])
@@ -60,7 +60,7 @@ def _lines(lines: Iterable[str]) -> str:
 
 
 def move_table(result: PolicyResult) -> Rows:
-    """Return the moves that make room for the stranded gangs."""
+    """Return the fewest moves that make room for the stranded gangs, whatever the scheduler then does."""
     moves = result.stranding.plan.moves if result.stranding else ()
     return Rows(["pod to move", "from", "to"], [(move.pod, move.source, move.target) for move in moves])
 
@@ -86,6 +86,11 @@ def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> It
         yield f"{text}."
     if any(result.placement.evictions for result in comparison.policies):
         yield "Each policy is measured against the best placement with the same evictions."
+    for plan in (result.stranding.plan for result in comparison.policies if result.stranding):
+        if plan.moves:
+            proof = "the fewest possible" if plan.fewest >= len(plan.moves) else f"at least {plan.fewest:,} are needed"
+            count = counted(len(plan.moves), "move")
+            yield f"If pods could be put on any node, {count} would make room for {series(plan.gangs, 3)} ({proof})."
     if moves := comparison.moves:
         option = f"`--objective {','.join(moves.objectives)}`"
         if moves.gangs:
@@ -120,7 +125,7 @@ def placements_text(report: ComparisonReport, result: PolicyResult) -> str:
     if (losses := result.losses) and losses.repacked and losses.repacked.admitted != best.admitted:
         placements[repacked_name(result)] = losses.repacked
     placements["optimal"] = best
-    if result.stranding and (moved := result.stranding.plan.placement):
+    if (plan := report.plans.get(result.name)) and (moved := plan.placement):
         placements[f"with {counted(len(moved.moves), 'move')}"] = moved
     pods: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in placements])
     for column, placement in enumerate(placements.values()):

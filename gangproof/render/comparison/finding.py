@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from gangproof.api.compare import Compared
+from gangproof.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
@@ -47,12 +48,17 @@ class Subject:
     result: PolicyResult
     brief: bool = False
     lists_moves: bool = False
-    """Whether a table of the moves is shown too."""
+    """Whether the moves and their commands are shown too."""
 
     @property
     def cluster(self) -> Cluster:
         """The input with the policy's own configuration."""
         return self.compared.clusters.get(self.result.name, self.compared.cluster)
+
+    @property
+    def plan(self) -> AdvisedPlan | None:
+        """The steps for a stranded gang."""
+        return self.compared.plans.get(self.result.name)
 
     def names(self, gangs: Sequence[str]) -> str:
         """Return the first few gangs, and the number of the others."""

@@ -10,7 +10,11 @@ from gangproof.api.comparison.pod_replay import PodReplay, ReplayedSetting
 from gangproof.render.comparison.finding import Change, Subject, verb
 from gangproof.render.losses import amount_text
 from gangproof.render.text import counted
+from reference.cluster import MEMORY, VCORE
+from reference.cluster.edits import own_foreign_pods
 from reference.errors import series
+from reference.manifests.core.pods import DEFAULT_SCHEDULER
+from solver_placement.comparison.scarce_resource import amount_of
 from solver_placement.disruption import was_placed
 
 _REPLAY = "a replay of the running pods"
@@ -26,6 +30,10 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
             sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Change(" ".join(sentences), _option(setting.policy))
+    if schedulers := _other_schedulers(subject):
+        return Change(
+            f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
+        )
     if replay.tried:
         return Change(f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(replay.untried)}")
     if replay.untried:
@@ -36,12 +44,34 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
     return None
 
 
+def _other_schedulers(subject: Subject) -> list[str]:
+    """Name the schedulers of the pods that are in the way, but that the replay leaves where they are."""
+    stranding = subject.result.stranding
+    cluster = subject.cluster
+    if stranding is None:
+        return []
+    own = {pod.name for pod in own_foreign_pods(cluster)}
+    moved = {move.pod for move in (*stranding.plan.moves, *(subject.plan.moves if subject.plan else ()))}
+    others = (pod for pod in cluster.foreign if pod.name not in own and was_placed(pod))
+    # Every cluster has system pods that hold a little CPU and memory.
+    is_device = stranding.resource not in (VCORE, MEMORY)
+    in_the_way = (
+        pod for pod in others if pod.name in moved or (is_device and amount_of(stranding.resource, pod.resources))
+    )
+    names = {pod.origin.scheduler if pod.origin else "another scheduler" for pod in in_the_way}
+    return sorted("kube-scheduler" if name == DEFAULT_SCHEDULER else name for name in names)
+
+
 def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Change | None:
     """Return the best setting for the waiting gangs with all its effects, or why there is none."""
     if (best := trials.best) is None:
         if trials.tried:
             return Change(f"No placement setting helps ({len(trials.tried)} tried).{_untried(trials.untried)}")
         return Change("There was no time to try a placement setting; raise --time-limit.") if trials.untried else None
+    if best.displaced and best.gain <= 0:
+        return Change(
+            f"No placement setting is advised: the best displaces as much as it starts.{_untried(trials.untried)}"
+        )
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
     opening = "On this input with ties broken by name," if _rests_on_names(best) else "On this input,"

@@ -194,7 +194,7 @@ def test_no_moves_are_advised_for_a_gang_behind_the_head_of_a_strict_queue(tmp_p
     )
     report = compared(file, "kueue")
     assert report.comparison.moves.gangs == ("default/train",)
-    assert "Move" not in comparison_text(report)
+    assert "make room" not in comparison_text(report)
 
 
 def test_a_plan_says_that_it_needs_other_nodes_for_the_gangs_that_start():
@@ -276,13 +276,13 @@ def test_equal_pods_of_several_task_groups_are_counted_together():
 def test_a_move_that_may_fail_a_job_is_named(backoff_limit, may_fail):
     controller = Controller(on_pod_loss=PodLoss.ABORT, tolerated_losses=backoff_limit)
     jobs = replace(SPREAD, running=tuple(replace(pod, controller=controller) for pod in SPREAD.running))
-    assert ("fail" in comparison_text(compared(jobs))) == may_fail
+    assert ("for good" in comparison_text(compared(jobs))) == may_fail
 
 
 def test_a_pod_that_would_not_return_is_named():
     bare = replace(SPREAD, running=tuple(replace(pod, is_bare=True) for pod in SPREAD.running))
-    assert "controller" in comparison_text(compared(bare))
-    assert "controller" not in comparison_text(compared(SPREAD))
+    assert "for good" in comparison_text(compared(bare))
+    assert "for good" not in comparison_text(compared(SPREAD))
 
 
 @pytest.mark.parametrize(("scheduler", "is_replayed"), [("default-scheduler", True), ("in-house", False)])

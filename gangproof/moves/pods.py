@@ -1,0 +1,112 @@
+"""Which running pods a plan may evict, and what that costs."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from gangproof.analysis.losses import losses, uncertain_losses
+from gangproof.moves.results import PlanHarm
+from reference.cluster import DisruptionBudget, RunningPod
+from reference.cluster.budgets import guarding_budgets
+from reference.cluster.controller import PodLoss
+from reference.cluster.edits import own_foreign_pods
+from reference.cluster.harm import Harm, harm_by_pod, reaction_to_move
+from reference.cluster.node import CORDON
+from reference.cluster.spreading import SelectorIndex
+from reference.dynamics import Model
+from reference.errors import series
+
+
+class BoundPods:
+    """The bound pods of a snapshot. Those ``of_other_schedulers`` are not placed by the model's scheduler."""
+
+    def __init__(self, model: Model) -> None:
+        self._model = model
+        cluster = model.cluster
+        self.by_name = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
+        self.harms = harm_by_pod(cluster)
+        self.of_other_schedulers = {pod.name for pod in cluster.foreign}
+        self.of_other_schedulers -= {pod.name for pod in own_foreign_pods(cluster)}
+        self._gangs = cluster.gangs()
+        self._selectors = SelectorIndex(budget.selector for budget in cluster.disruption_budgets)
+        self._budgets: dict[object, list[DisruptionBudget]] = {}
+        for budget in cluster.disruption_budgets:
+            self._budgets.setdefault(budget.selector, []).append(budget)
+        workloads = cluster.settings.kueue.workloads if cluster.settings.kueue else ()
+        self._assigned = {work.name for work in workloads if any(pod_set.domains for pod_set in work.admission)}
+
+    def work_of(self, pod: RunningPod) -> str:
+        """Return the name of the pod's gang, or else of its owner, or else its own."""
+        if pod.application in self._gangs:
+            return pod.application
+        return f"{pod.namespace}/{pod.origin.name}" if pod.origin and pod.origin.name else pod.name
+
+    def budgets_of(self, pod: RunningPod) -> list[DisruptionBudget]:
+        """Return the budgets that an eviction of the pod counts against."""
+        if not self._budgets:
+            return []
+        labels = pod.neighbours.label_map
+        selecting = (budget for selector in self._selectors.matching(labels) for budget in self._budgets[selector])
+        return guarding_budgets(selecting, pod.name, labels, is_terminating=pod.is_terminating)
+
+    def restarts_others(self, pod: RunningPod) -> bool:
+        """Return whether its controller deletes other pods when it is evicted, and creates them again."""
+        return reaction_to_move(pod, self._gangs) in (PodLoss.RESTART, PodLoss.RESTART_GROUP)
+
+    def why_it_stays(self, pod: RunningPod) -> str:
+        """Return why no plan evicts a pod that the solver could move, or the empty string."""
+        budgets = self.budgets_of(pod)
+        if pod.name not in self.by_name or pod.is_placeholder:
+            return f"the scheduler gives the room to {pod.application}"
+        if pod.origin and pod.origin.protection:
+            return f"{pod.name} is marked {pod.origin.protection}"
+        if len(budgets) > 1:
+            names = series([budget.name for budget in budgets])
+            return f"{pod.name} cannot be evicted, because it has several disruption budgets, {names}"
+        if budgets and budgets[0].allowed <= 0:
+            return f"the disruption budget {budgets[0].name} allows no eviction"
+        if pod.origin and pod.origin.has_node_name:
+            return f"the template of {pod.name} names its node"
+        if pod.application in self._assigned:
+            return f"Kueue has assigned {pod.application} to its nodes"
+        if not pod.is_bare and any(toleration.tolerates(CORDON) for toleration in pod.constraints.tolerations):
+            return f"{pod.name} tolerates a cordon, so it can return to its node"
+        return ""
+
+    def harm_of(self, pods: Sequence[RunningPod]) -> PlanHarm:
+        """A Job that survives the loss of each of the pods may not survive that of all."""
+        lost = losses(self._model, {pod.name for pod in pods}, is_drain=True).lost
+        racing = uncertain_losses(self._model, lost)
+        counts = Counter(map(self.work_of, pods))
+        found: dict[str, set[str]] = {}
+        for pod in pods:
+            work = self.work_of(pod)
+            names = {pod.application, pod.name}
+            reaction = reaction_to_move(pod, self._gangs, counts[work])
+            if names & racing or reaction is PodLoss.UNKNOWN:
+                effect = "may_end"
+            elif names.intersection(lost) or self.harms[pod.name] is Harm.ENDS_WORK:
+                effect = "ends"
+            elif self.harms[pod.name] is Harm.INTERRUPTS_GANG or reaction in (PodLoss.RESTART, PodLoss.RESTART_GROUP):
+                effect = "interrupts"
+            elif self.harms[pod.name] is Harm.UNKNOWN_OWNER:
+                effect = "unknown_owners"
+            else:
+                continue
+            found.setdefault(effect, set()).add(work)
+        return PlanHarm(**{effect: tuple(sorted(works)) for effect, works in found.items()})
+
+    def beyond_retries(self, pods: Sequence[RunningPod]) -> set[str]:
+        """Return the pods to keep in place, so that no Job loses more of ``pods`` than it has retries for."""
+        counts = Counter[str]()
+        tolerated = set[str]()
+        failing = set[str]()
+        for pod in pods:
+            work = self.work_of(pod)
+            counts[work] += 1
+            if reaction_to_move(pod, self._gangs, counts[work]) is reaction_to_move(pod, self._gangs):
+                tolerated.add(pod.name)
+            else:
+                failing.add(work)
+        return {name for name, pod in self.by_name.items() if failing and self.work_of(pod) in failing} - tolerated

@@ -1,0 +1,96 @@
+"""Makes steps of the solver's moves, in three ways that leave ever less to the scheduler.
+
+Suppose that pods of 4 and 1 GPUs must leave node a, and that b and c have 4 and 1 free.
+
+1. Cordon a, and evict both. If the small pod returns first, it may take b, and the large one finds no node.
+2. Evict one workload at a time, the largest pod first. That is enough here.
+3. Also cordon c for the large pod, and b for the small one. Each pod then has only the solver's node to go to.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from gangproof.moves.pods import BoundPods
+from gangproof.moves.results import EvictionTurn
+from reference.cluster import Cluster, Placement, RunningPod, total
+from reference.cluster.resources import dominant_share
+
+_MAX_STEERING_CORDONS: Final = 16
+"""The third way cordons every node that has room. On more nodes than this, it would hold up the whole cluster."""
+
+Turns = tuple[EvictionTurn, ...]
+
+
+class TurnMaker:
+    """``room`` is the solver's placement on ``cluster``. ``pods`` are those that it moves, the largest first."""
+
+    def __init__(self, cluster: Cluster, room: Placement, bound: BoundPods) -> None:
+        self._cluster = cluster
+        self._bound = bound
+        self._targets = {move.pod: move.target for move in room.moves}
+        self._open = {node.name: node for node in cluster.nodes if node.schedulable}
+        # The gang's other nodes are often empty, which makes them the scheduler's first choice for a replacement.
+        needed = {move.source for move in room.moves} | {cell.node for cell in room.assignments}
+        self._needed = needed & self._open.keys()
+        capacity = total(node.capacity for node in cluster.nodes)
+        pods = (bound.by_name[name] for name in self._targets)
+        self.pods = sorted(pods, key=lambda pod: -dominant_share(pod.resources.without_pods(), capacity))
+
+    def at_once(self) -> Turns:
+        """Evict as many pods together as the budgets allow."""
+        return tuple(self._within_budgets(self._needed, self.pods))
+
+    def by_workload(self) -> Turns:
+        """Give each workload a turn of its own."""
+        groups: dict[str, list[RunningPod]] = {}
+        for pod in self.pods:
+            groups.setdefault(self._bound.work_of(pod), []).append(pod)
+        return tuple(turn for pods in groups.values() for turn in self._within_budgets(self._needed, pods))
+
+    def by_target(self) -> Turns:
+        """Leave only one node open in each turn. Return no turns if pods must swap, or too many nodes have room."""
+        free = self._cluster.free_by_node()
+        roomy = {
+            name
+            for name, node in self._open.items()
+            for pod in self.pods
+            if node.admits(pod.constraints) and node.counted(pod.resources).fits_in(free[name])
+        }
+        if len(roomy - self._needed) > _MAX_STEERING_CORDONS:
+            return ()
+        turns: list[EvictionTurn] = []
+        left = self.pods
+        while left:
+            # A node takes new pods only after its own have left.
+            sources = {pod.node for pod in left}
+            target = next((self._targets[pod.name] for pod in left if self._targets[pod.name] not in sources), None)
+            if target is None:
+                return ()
+            arriving = [pod for pod in left if self._targets[pod.name] == target]
+            turns += self._within_budgets((roomy | self._needed) - {target}, arriving)
+            left = [pod for pod in left if self._targets[pod.name] != target]
+        return tuple(turns)
+
+    def exceeded_budgets(self) -> Mapping[str, Sequence[RunningPod]]:
+        """Return the budgets that need several turns, each with its pods."""
+        counts = Counter(budget for pod in self.pods for budget in self._bound.budgets_of(pod))
+        return {
+            budget.name: [pod for pod in self.pods if budget in self._bound.budgets_of(pod)]
+            for budget, count in counts.items()
+            if count > budget.allowed
+        }
+
+    def _within_budgets(self, cordoned: set[str], pods: Sequence[RunningPod]) -> Iterator[EvictionTurn]:
+        """A budget limits the pods that are down at once, and allows as many again when they are back."""
+        turns: dict[int, list[str]] = {}
+        evicted = Counter[str]()
+        for pod in pods:
+            number = 0
+            for budget in self._bound.budgets_of(pod):
+                number = evicted[budget.name] // budget.allowed
+                evicted[budget.name] += 1
+            turns.setdefault(number, []).append(pod.name)
+        return (EvictionTurn(tuple(sorted(cordoned)), tuple(names)) for names in turns.values())

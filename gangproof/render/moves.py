@@ -1,0 +1,83 @@
+"""The advised plan of moves, in words."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gangproof.moves.results import AdvisedPlan
+from gangproof.render.text import counted, paragraph, table
+from reference.errors import series
+
+MOVE_COLUMNS: Final = ("pod to evict", "from", "likely to")
+_MAX_NAMES: Final = 2
+HOW_TO_RUN: Final = "Run these commands in order. If one fails, stop and run the last, which lifts the cordons."
+
+
+def plan_text(plan: AdvisedPlan, *, brief: bool = False) -> str:
+    """Return the harm, the steps and their effect, or why there are no steps. ``brief`` saves lines."""
+    if not plan.turns:
+        opening = f"Moves would make room for {plan.gang}, but no" if plan.has_room else "No"
+        return f"{opening} steps were found{': ' * bool(plan.obstacle)}{plan.obstacle}."
+    steps = _brief_steps(plan) if brief else _steps(plan)
+    return " ".join([*_harm(plan, brief), steps, *_effect(plan, brief)])
+
+
+def move_rows(plan: AdvisedPlan | None) -> list[tuple[str, str, str]]:
+    """Return the rows for ``MOVE_COLUMNS``."""
+    return [(move.pod, move.source, move.target or "does not return") for move in plan.moves] if plan else []
+
+
+def plan_details(plan: AdvisedPlan | None, *, with_commands: bool = True) -> Iterator[str]:
+    """Yield the table of pods and the commands. A command is never wrapped, so that it can be copied."""
+    if rows := move_rows(plan):
+        yield table(MOVE_COLUMNS, rows)
+    if plan and plan.commands and with_commands:
+        yield "\n".join([paragraph(HOW_TO_RUN), *(f"  {command}" for command in plan.commands)])
+
+
+def _harm(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
+    shown = 1 if brief else 3
+    harm = plan.harm
+    effects = (("ends {} for good", harm.ends), ("may fail {}", harm.may_end), ("interrupts {}", harm.interrupts))
+    if clauses := [text.format(series(works, shown)) for text, works in effects if works]:
+        opening = "This" if brief else "No harmless plan was found: this one"
+        yield f"{opening} {', and '.join(clauses)}."
+    if harm.unknown_owners:
+        yield f"The input does not show whether {series(harm.unknown_owners, shown)} can survive an eviction."
+
+
+def _brief_steps(plan: AdvisedPlan) -> str:
+    turns = " in turns" * (len(plan.turns) > 1) + " for a budget" * bool(plan.budgets)
+    return f"Cordon {counted(len(plan.cordoned), 'node')}, evict {counted(len(plan.moves), 'pod')}{turns}, wait, and uncordon."
+
+
+def _steps(plan: AdvisedPlan) -> str:
+    pods = [move.pod for move in plan.moves]
+    cordoned = plan.cordoned
+    nodes = series(cordoned) if len(cordoned) <= _MAX_NAMES else counted(len(cordoned), "node")
+    if len({turn.cordoned for turn in plan.turns}) > 1:
+        nodes = f"all but one of {counted(len(cordoned), 'node')} in each turn"
+    evicted = series(pods) if len(pods) <= _MAX_NAMES else counted(len(pods), "pod")
+    if len(plan.turns) > 1:
+        evicted += f" in {len(plan.turns):,} turns"
+    if plan.budgets:
+        evicted += f" for the disruption budget {series(plan.budgets, 1)}"
+    awaited = "they are gone" if len(pods) > 1 else "it is gone"
+    awaited += " and replaced" * any(move.target for move in plan.moves)
+    return f"Cordon {nodes}, evict {evicted}, wait{' each time' * (len(plan.turns) > 1)} until {awaited}, and uncordon."
+
+
+def _effect(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
+    if plan.risk and brief:
+        yield f"Ties or timing decide whether {plan.gang} then starts."
+    elif plan.risk:
+        yield f"{plan.gang} may then start, but with other ties or timing, {plan.risk}."
+    elif not plan.all_orders_tried:
+        yield f"{plan.gang} then probably starts{'' if brief else '; not all ties and orders were tried'}."
+    elif plan.doubts:
+        yield f"{plan.gang} then starts in the model."
+    else:
+        yield f"{plan.gang} then starts."
+    if plan.doubts:
+        yield "A caveat applies." if brief else f"However, {plan.doubts[0]}."
