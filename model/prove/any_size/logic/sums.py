@@ -104,7 +104,8 @@ class Sums:
             if expr.kind == "sum":
                 return self.sum_of(expr.symbols, body)
             # No sort is empty.
-            return body if isinstance(body, Const) else rebuilt(expr, (body,))
+            is_constant = _uids(expr.symbols).isdisjoint(_uids(free_symbols(body)))
+            return body if is_constant else rebuilt(expr, (body,))
         if isinstance(expr, Lookup):
             values = set(expr.table.values.values())
             return Const(values.pop()) if len(values) == 1 and expr.table.name not in self._open else expr

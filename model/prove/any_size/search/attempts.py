@@ -70,7 +70,7 @@ def _from_random_runs(
     steps = [*read.keeping, *read.keeping_with_all_guards]
     for keeping in steps:
         keeping.termwise = True
-    for group in (guesses.likely, guesses.further):
+    for group in (guesses.likely, guesses.further, guesses.converses):
         if any(map(is_open, claims)):
             for lemma in group():
                 tried.setdefault(name_of(lemma.body).text, lemma)

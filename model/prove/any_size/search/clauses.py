@@ -16,8 +16,8 @@ import numpy as np
 
 from model.language import Const, Expr, Op, Read
 from model.language.terms.types import BOOL, EnumType
-from model.prove.any_size.logic.terms import all_of, key_of, name_of, no, op_of
-from model.prove.any_size.search.phrases import uids
+from model.prove.any_size.logic.terms import all_of, key_of, name_of, op_of
+from model.prove.any_size.search.phrases import opposite, uids
 from model.prove.any_size.search.walks import Rows, distinct
 
 # Sets of literals are listed up to this number for each length, which takes a tenth of a second.
@@ -29,7 +29,7 @@ def clauses(conditions: Sequence[Expr], sampled: Rows, length: int) -> Iterator[
     table = sampled.of(conditions)
     is_true = table[:, distinct(table)] != 0
     rows = [int.from_bytes(np.packbits(truth).tobytes()) for row in is_true for truth in (row, ~row)]
-    literals = [literal for condition in conditions for literal in (condition, no(condition))]
+    literals = [literal for condition in conditions for literal in (condition, opposite(condition))]
     mentioned = [uids(literal) for literal in literals]
     known = _Conflicts(conditions)
     seen: set[str] = set()
@@ -53,7 +53,7 @@ def clauses(conditions: Sequence[Expr], sampled: Rows, length: int) -> Iterator[
             name = min(name_of(all_of(order)).text for order in itertools.permutations(parts))
             if name not in seen:
                 seen.add(name)
-                yield op_of("=>", BOOL, all_of(parts[:-1]), no(parts[-1]))
+                yield op_of("=>", BOOL, all_of(parts[:-1]), opposite(parts[-1]))
 
 
 def _conflicts(rows: Sequence[int], length: int) -> Iterator[list[tuple[int, ...]]]:
@@ -105,7 +105,7 @@ class _Conflicts:
                 missing = conflict & ~bits
                 if not missing:
                     return True
-                if missing.bit_count() == 1 and not bits >> (opposite := (missing.bit_length() - 1) ^ 1) & 1:
-                    bits |= 1 << opposite
-                    true.append(opposite)
+                if missing.bit_count() == 1 and not bits >> (implied := (missing.bit_length() - 1) ^ 1) & 1:
+                    bits |= 1 << implied
+                    true.append(implied)
         return False

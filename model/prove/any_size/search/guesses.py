@@ -54,8 +54,17 @@ class Guesses:
         wider = (self._phrases.scope([*map(type, scope), sort]) for scope in self._scopes for sort in sorts)
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.inequalities(with_cases=True))
+            yield from self._checked(scope, relations.partitions())
         for scope in dict.fromkeys([*self._scopes, *wider]):
             yield from self._clauses(scope, length=3)
+
+    def converses(self) -> Iterator[Candidate]:
+        """That an element exists, such as the holder of a lock that is taken. Each adds elements to every query."""
+        for scope in self._phrases.scopes(1):
+            tests = self._phrases.tests.about(scope)
+            conditions = [*self._phrases.flags.about(scope), *tests, *self._phrases.existences(scope)]
+            bodies = clauses(conditions, self._rows(scope), length=3)
+            yield from self._checked(scope, (body for body in bodies if not is_local(body)))
 
     def _clauses(self, scope: Scope, length: int) -> Iterator[Candidate]:
         # A quantifier or a sum says what a clause about more elements says, and would displace that.

@@ -26,13 +26,17 @@ from model.prove.any_size.logic.terms import (
     key_of,
     minus,
     name_of,
+    no,
     op_of,
     rebuilt,
     replaced,
     same,
+    variables_in,
 )
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.candidates import Scope
+
+_OPPOSITES: Final = {"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">"}
 
 
 class Kind:
@@ -147,6 +151,8 @@ class Phrases:
         self.differences.add(difference)
         for coefficient, atom in linear(difference):
             self.numbers.add(Const(abs(coefficient)) if atom is ONE else atom)
+            if isinstance(atom, Lookup) and uids(comparison) and is_local(comparison):
+                self.amounts.add(atom)
 
     def _link(self, expr: Expr) -> Read | Lookup | None:
         """The cell or entry in ``expr``, if that says which element a map or an element variable holds."""
@@ -180,23 +186,30 @@ class Phrases:
         used = [(), *((pool[0],) for pool in self._symbols.values()), *self.flags.scopes(), *self.numbers.scopes()]
         return sorted(dict.fromkeys(self.scope(map(type, free)) for free in used if len(free) <= most), key=len)
 
-    def totals(self, scope: Scope) -> Iterator[Expr]:
-        """Sums about all of ``scope`` that the spec need not mention, such as what a queue's running jobs need."""
-        for summed in self.scopes(2)[1:]:
-            bound = tuple(bound_symbol(type(symbol)) for symbol in summed)
-            inner = (*scope, *bound)
-            flags = [flag for flag in self.flags.about(inner) if uids(flag) & uids(*bound)]
-            links = [flag for flag in flags if uids(flag) & uids(*scope)]
-            own = [flag for flag in flags if not uids(flag) & uids(*scope)]
-            conditions = [TRUE, *flags, *itertools.starmap(both, itertools.product(links, own))]
-            rows = [row for row in self.numbers.about(inner) if isinstance(row, Quantified) and len(bound) == 1]
-            pairs = itertools.product(conditions, self.amounts.about(inner))
-            for condition, amount in (*pairs, *((TRUE, row) for row in rows)):
-                is_joined = any(uids(*bound) <= uids(part) for part in (condition, amount))
-                is_linked = not scope or any(uids(*scope) < uids(part) for part in (condition, amount))
-                is_fixed = uids(amount) & uids(*bound) or not any(isinstance(part, Read) for part in walk(amount))
-                if is_joined and is_linked and is_fixed:
-                    yield ghost(bound, ite_of(condition, amount, ZERO))
+    def existences(self, scope: Scope) -> Iterator[Expr]:
+        """That some further element has a flag which is about all of ``scope``, or lacks it."""
+        for other in map(bound_symbol, self._symbols):
+            for flag in self.flags.about((*scope, other)):
+                if uids(flag) == uids(*scope, other) and variables_in(flag):
+                    yield Quantified("any", (other,), flag)
+                    yield Quantified("any", (other,), opposite(flag))
+
+    def totals(self, scope: Scope, summed: Scope) -> Iterator[Expr]:
+        """Sums about all of ``scope``, over the sorts of ``summed``, that the spec need not mention. An example is what
+        the running jobs of a queue need."""
+        bound = tuple(bound_symbol(type(symbol)) for symbol in summed)
+        inner = (*scope, *bound)
+        outside, inside = uids(*scope), uids(*bound)
+        flags = [flag for flag in self.flags.about(inner) if uids(flag) & inside]
+        links = [TRUE, *(flag for flag in flags if uids(flag) & outside)]
+        own = [flag for flag in flags if not uids(flag) & outside]
+        tests = [test for test in self.tests.about(bound) if uids(test) and is_local(test)]
+        amounts = [amount for amount in self.amounts.about(inner) if uids(amount) & inside or not variables_in(amount)]
+        for condition, link, amount in itertools.product([TRUE, *own, *map(opposite, own), *tests], links, amounts):
+            is_linked = outside < uids(link) or (link is TRUE and outside < uids(amount)) or not scope
+            is_pair = isinstance(condition, Read) and inside <= uids(condition) and link is TRUE
+            if is_linked and (len(bound) == 1 or inside <= uids(amount) or is_pair):
+                yield ghost(bound, ite_of(both(link, condition), amount, ZERO))
 
 
 def _selections(expr: Quantified) -> list[tuple[Expr, Expr]]:
@@ -217,6 +230,13 @@ def _relates_two(comparison: Op) -> bool:
     if comparison.op in ("==", "!="):
         return all(isinstance(side, Read) for side in comparison.args)
     return isinstance(comparison.args[0], Symbol)
+
+
+def opposite(condition: Expr) -> Expr:
+    """The negation, as people write it."""
+    if isinstance(condition, Op) and condition.op in _OPPOSITES:
+        return op_of(_OPPOSITES[condition.op], BOOL, *condition.args)
+    return no(condition)
 
 
 def uids(*exprs: Expr) -> set[int]:

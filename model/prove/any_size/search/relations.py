@@ -9,25 +9,32 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 import numpy as np
 
 from model.language import Const, Expr, Lookup, Op, Quantified, Read
+from model.language.terms.indexing import bound_symbol
 from model.language.terms.types import BOOL
 from model.prove.any_size.logic.linear import linear
-from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, no, op_of, plus, times
+from model.prove.any_size.logic.sums import ghost
+from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, op_of, plus, same, times
 from model.prove.any_size.search.candidates import Scope, variables_in
-from model.prove.any_size.search.phrases import Phrases, is_local, uids
+from model.prove.any_size.search.phrases import Phrases, is_local, opposite, uids
 from model.prove.any_size.search.walks import Array, Rows, distinct
 from model.prove.any_size.search.weights import signs
+
+Parts = list[tuple[int, Expr]]
+"""Terms with their weights."""
 
 # These limits keep the guesses for one scope within a fraction of a second.
 _MAX_TOTALS: Final = 150
 _MAX_FORMS: Final = 20_000
 _MAX_CASES: Final = 60
 _FEW_ROWS: Final = 800
+_MANY_ROWS: Final = 4_000
 # A longer equation, or one with fractions beyond these, has been fitted to too few states.
 _MAX_TERMS: Final = 7
 _DENOMINATORS: Final = (1, 2, 3, 4)
@@ -48,7 +55,15 @@ class Relations:
         tests = [test for test in phrases.tests.about(scope) if _is_case(test)]
         links = [flag for flag in flags if len(uids(flag)) > 1]
         linked = [both(link, flag) for link in links for flag in flags if len(uids(flag)) == 1]
-        cases = [TRUE, *flags, *map(no, flags), *phrases.situations.about(scope), *tests, *map(no, tests), *linked]
+        cases = [
+            TRUE,
+            *flags,
+            *map(opposite, flags),
+            *phrases.situations.about(scope),
+            *tests,
+            *map(opposite, tests),
+            *linked,
+        ]
         self._cases: Final = cases[:_MAX_CASES]
 
     def _tables(self, terms: Sequence[Expr]) -> Iterator[tuple[int, list[int], Array]]:
@@ -69,19 +84,20 @@ class Relations:
         fixed = [number for number in self._numbers if not variables_in(number)]
         cells = sorted((number for number in self._numbers if isinstance(number, Read)), key=lambda c: -len(c.indices))
         sums = [number for number in self._numbers if variables_in(number) and not isinstance(number, Read)]
-        totals = list(itertools.islice(self._phrases.totals(self._scope), _MAX_TOTALS))
-        invented = set(map(id, totals))
-        terms = [ONE, *fixed, *sums, *totals, *cells]
+        totals = _Totals(self._phrases, self._rows, self._numbers)
+        terms = [ONE, *fixed, *sums, *totals.independent, *cells]
+        is_invented = np.isin(list(map(id, terms)), list(map(id, totals.independent)))
         explained: dict[int, set[int]] = {}
         for case, wider, values in self._tables(terms):
             explained[case] = set()
-            for number, weights in _dependencies(values[:, : 4 * _FEW_ROWS]):
+            for number, weights in _dependencies(values[:, :_MANY_ROWS]):
                 explained[case].add(number)
-                if any(number in explained[other] for other in wider):
-                    continue
-                used = [terms[place] for place in np.flatnonzero(weights)]
-                if id(terms[number]) not in invented or not (wider or _is_termwise(used)):
-                    yield from self._lemma(case, weights, terms, "==", 0)
+                is_new = not any(number in explained[other] for other in wider)
+                # Each further sum slows down every query, so under a condition only a cell may need one.
+                is_cheap = not wider or isinstance(terms[number], Read) or not weights[is_invented].any()
+                if is_new and is_cheap and weights.any():
+                    invented = totals.shortest(_parts(weights * is_invented, terms))
+                    yield self._lemma(case, [*_parts(weights * ~is_invented, terms), *invented], "==")
 
     def inequalities(self, *, with_cases: bool) -> Iterator[Expr]:
         """The tight bounds of each case that no wider case has."""
@@ -114,7 +130,15 @@ class Relations:
                     continue
                 faces.append(face)
                 kept[case].append(form)
-                yield from self._lemma(case, forms[form], self._numbers, "<=", int(bounds[case][form]))
+                yield self._lemma(case, _parts([*forms[form], -bounds[case][form]], [*self._numbers, ONE]), "<=")
+
+    def partitions(self) -> Iterator[Expr]:
+        """That a sum is the total of those of each queue, or whatever else divides its elements."""
+        wholes = [number for number in self._numbers if isinstance(number, Quantified)]
+        for group in (bound_symbol(type(symbol)) for (symbol,) in self._phrases.scopes(1)[1:]):
+            for row in self._phrases.numbers.about((*self._scope, group)):
+                if isinstance(row, Quantified) and group.uid in uids(row):
+                    yield from (same(whole, ghost((group,), row)) for whole in wholes)
 
     def _own_forms(self) -> Array:
         """The spec's comparisons, whole and without each term. ``used + need[j] <= quota`` leaves ``used <= quota``."""
@@ -128,11 +152,10 @@ class Relations:
         table = np.array(forms, np.float32).reshape(-1, len(self._numbers))
         return np.unique(np.concatenate([table, -table]), axis=0)
 
-    def _lemma(self, case: int, weights: Array, terms: Sequence[Expr], sign: str, bound: int) -> Iterator[Expr]:
-        parts = [(int(weight), term) for weight, term in zip([*weights, -bound], [*terms, ONE], strict=True) if weight]
+    def _lemma(self, case: int, parts: Parts, sign: str) -> Expr:
         left = functools.reduce(plus, (times(weight, term) for weight, term in parts if weight > 0), ZERO)
         right = functools.reduce(plus, (times(-weight, term) for weight, term in parts if weight < 0), ZERO)
-        yield op_of("=>", BOOL, self._cases[case], op_of(sign, BOOL, left, right))
+        return op_of("=>", BOOL, self._cases[case], op_of(sign, BOOL, left, right))
 
 
 def _is_case(test: Expr) -> bool:
@@ -143,14 +166,42 @@ def _is_case(test: Expr) -> bool:
     return is_sign or (test.op in ("==", "!=") and is_local(test))
 
 
-def _is_termwise(terms: Sequence[Expr]) -> bool:
-    """Whether all are sums over the same sorts. A lemma about one element says more than their equation."""
-    sorts = [frozenset(map(type, term.symbols)) if isinstance(term, Quantified) else None for term in terms]
-    return len(set(sorts)) == 1
+class _Totals:
+    """The sums that equations may add to the spec's ``numbers``. ``independent`` leaves out those that other sums over
+    the same sorts determine, because a lemma about one element says more than that equation."""
+
+    def __init__(self, phrases: Phrases, rows: Rows, numbers: Sequence[Expr]) -> None:
+        self._rows: Final = rows.fewer(_MANY_ROWS)
+        self._by_values: Final[dict[bytes, Expr]] = {}
+        self.independent: Final[list[Expr]] = []
+        for summed in phrases.scopes(2)[1:]:
+            sorts = Counter(map(type, summed))
+            own = [n for n in numbers if isinstance(n, Quantified) and Counter(map(type, n.symbols)) == sorts]
+            totals = list(itertools.islice(phrases.totals(rows.scope, summed), _MAX_TOTALS))
+            table = self._rows.of([*own, *totals])
+            dependent = {number for number, _ in _dependencies(table)}
+            for number, total in enumerate(totals, len(own)):
+                self._by_values.setdefault(table[number].tobytes(), total)
+                if number not in dependent:
+                    self.independent.append(total)
+
+    def shortest(self, parts: Parts) -> Parts:
+        """One sum in place of ``parts``, if there is one: the jobs that are not queued, for all less the queued."""
+        values = np.array([weight for weight, _ in parts], np.int64) @ self._rows.of([total for _, total in parts])
+        for weight, _ in parts:
+            total = self._by_values.get((values // weight).tobytes())
+            if total is not None and not (values % weight).any():
+                return [(weight, total)]
+        return parts
+
+
+def _parts(weights: Iterable[float], terms: Sequence[Expr]) -> Parts:
+    return [(int(weight), term) for weight, term in zip(weights, terms, strict=True) if weight]
 
 
 def _dependencies(values: Array) -> Iterator[tuple[int, Array]]:
-    """Each row of ``values`` that depends on earlier ones, with integer weights whose total is 0 everywhere."""
+    """Each row of ``values`` that depends on earlier ones, with integer weights whose total is 0 everywhere. They are all 0
+    if there are no simple ones."""
     floats = values.astype(float)
     matrix = floats @ floats.T
     scale = np.maximum(matrix.diagonal() * _ROUNDING**2, _ROUNDING)
@@ -162,11 +213,9 @@ def _dependencies(values: Array) -> Iterator[tuple[int, Array]]:
             continue
         weights = -matrix[:, number]
         weights[number] = 1
-        for denominator in _DENOMINATORS:
-            whole = np.rint(weights * denominator)
-            if np.abs(weights * denominator - whole).max() < _ROUNDING and np.count_nonzero(whole) <= _MAX_TERMS:
-                yield number, whole
-                break
+        multiples = (weights * denominator for denominator in _DENOMINATORS)
+        whole = next((np.rint(w) for w in multiples if np.abs(w - np.rint(w)).max() < _ROUNDING), 0 * weights)
+        yield number, whole * (np.count_nonzero(whole) <= _MAX_TERMS)
 
 
 def _maxima(forms: Array, values: Array, limits: Array) -> Array:

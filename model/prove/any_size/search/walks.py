@@ -53,7 +53,10 @@ class States:
             return _apply(expr.op, [self.value(operand, env) for operand in expr.args])
         if isinstance(expr, Read | Lookup):
             cells = self.cells[expr.variable.name if isinstance(expr, Read) else expr.table.name]
-            return np.asarray(cells[(*(self.value(index, env) for index in expr.indices), np.arange(self.count))])
+            indices = [self.value(index, env) for index in expr.indices]
+            if all(index.shape[-1] == 1 < index.ndim for index in indices):  # the same cells in all states: much faster
+                return np.asarray(cells[tuple(index[..., 0] for index in indices)])
+            return np.asarray(cells[(*indices, np.arange(self.count))])
         if isinstance(expr, Symbol):
             return env[expr.uid]
         if isinstance(expr, Const):
@@ -73,7 +76,7 @@ class States:
 
     def only(self, rows: Array) -> States:
         """The states with these numbers."""
-        return States(self.sizes, len(rows), {name: cells[..., rows] for name, cells in self.cells.items()})
+        return States(self.sizes, len(rows), {name: cells.take(rows, -1) for name, cells in self.cells.items()})
 
 
 class Rows:
@@ -89,6 +92,10 @@ class Rows:
             if all(sum(type(other) is type(s) for other in scope) <= some.sizes[type(s)] for s in scope):
                 self._parts.append((some, {symbol.uid: next(orders[type(symbol)]) for symbol in scope}))
         self._count: Final = sum(some.count for some, _ in self._parts)
+
+    def fewer(self, count: int) -> Rows:
+        """About ``count`` of the states."""
+        return Rows([some.only(np.arange(count // len(self._parts))) for some, _ in self._parts], self.scope)
 
     def of(self, exprs: Sequence[Expr]) -> Array:
         """The values of ``exprs``, with shape (expressions, rows)."""
