@@ -212,6 +212,8 @@ class InductionFailureJson(TypedDict):
     call: str | None
     state: StateJson
     conditions: list[str]
+    real: bool
+    parameters: dict[str, int | list[int]]
 
 
 class SearchJson(TypedDict):

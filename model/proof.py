@@ -65,6 +65,12 @@ class Blocked:
     instance: str | None = field(default=None, kw_only=True)
     sizes: Mapping[str, int] = field(default_factory=dict, kw_only=True)
     """For any size, an estimate of the size parameters that the state needs."""
+    needed: str | None = field(default=None, kw_only=True)
+    """The built-in property that ``call`` violates, if the proof fails only for want of that."""
+    is_real: bool = field(default=True, kw_only=True)
+    """False if ``state`` has only some cells and sums, whose values may contradict each other."""
+    parameters: Mapping[str, Any] = field(default_factory=dict, kw_only=True)
+    """Those parameters of a real state that differ from the given ones."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,6 +156,8 @@ class Claimed:
                 "call": blocked.call,
                 "state": dict(blocked.state),
                 "conditions": list(blocked.conditions),
+                "real": blocked.is_real,
+                "parameters": {name: list(v) if isinstance(v, tuple) else v for name, v in blocked.parameters.items()},
             },
             "found_by": None if self.found_by is None else self.found_by.to_json(),
             "command": self.command,

@@ -37,7 +37,9 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof, 
         parts += ["", paragraph(left, indent="  ")]
     for note in unbounded_text(proof):
         parts += ["", paragraph(note, indent="  ")]
-    parts += [*basis_text(family, report, proof), *blocked_text(proof), *searches_text(proof)]
+    parts += [*basis_text(family, report, proof), *blocked_text(proof)]
+    if verbose or proof.outcome is Outcome.UNKNOWN:
+        parts += searches_text(proof)
     if verbose:
         parts += [*effort_text(family, proof), *lemmas_text(proof)]
     parts += warnings_text(family.machine.warnings)

@@ -7,7 +7,8 @@ from collections.abc import Collection, Iterator
 from gangproof.render.text import counted, paragraph
 from gangproof.render.verdict import also_violated, heading, properties_text, trace_text, warnings_text
 from model.language import Machine, PropertyKind
-from model.proof import Claimed, Proof, assumptions
+from model.language.terms.properties import NO_FAULT
+from model.proof import Blocked, Claimed, Proof, assumptions
 from model.trace import in_steps
 from model.verdict import CHECKS_NOTHING, Outcome, assignment, changed, typed
 from specs._support.subjects import subject_of
@@ -104,6 +105,8 @@ def lemmas_text(proof: Proof) -> Iterator[str]:
 
 def blocked_text(proof: Proof, *, in_python: bool = False) -> Iterator[str]:
     """Yield the first counterexample to induction."""
+    if any(verdict.name in NO_FAULT and verdict.trace is not None for verdict in proof.properties):
+        return  # the faulty step is the likely cause, and a run does reach it
     blocked = [c for c in proof.claimed if c.blocked is not None]
     for claimed in blocked[:1]:
         yield from _induction_failure(claimed)
@@ -113,18 +116,29 @@ def blocked_text(proof: Proof, *, in_python: bool = False) -> Iterator[str]:
         yield paragraph(f"Induction also fails for {others}; {option} shows why.", indent="  ")
 
 
+def _advice(blocked: Blocked) -> str:
+    step = blocked.instance or blocked.call or "a step"
+    if blocked.is_real:
+        changed = " ".join(assignment(name, value) for name, value in blocked.parameters.items())
+        where = f"with {changed}, " if changed else ""
+        return (
+            f"{where}{step} violates {blocked.needed or 'it'} from the state below, which no known run reaches. If the "
+            "state is unreachable, exclude it with an @m.auxiliary invariant."
+        )
+    sizes = " ".join(assignment(name, size) for name, size in blocked.sizes.items() if size > _SMALL_SIZE)
+    larger = f"It may need {sizes} or more, so first check the spec there. " if sizes else ""
+    return (
+        f"the prover cannot rule out that {step} violates {blocked.needed or 'it'} with the values below, but found no "
+        f"such state at small sizes. {larger}The values may contradict each other: the prover knows only some laws of "
+        "sums, and not how many elements a sort has, or all that by_size computes."
+    )
+
+
 def _induction_failure(claimed: Claimed) -> Iterator[str]:
     blocked = claimed.blocked
     assert blocked is not None
-    does = blocked.instance or blocked.call or "a step"
     yield ""
-    sizes = " ".join(assignment(name, size) for name, size in blocked.sizes.items() if size > _SMALL_SIZE)
-    needs = f"It may need {sizes} or more, so first check the spec there. " if sizes else ""
-    yield paragraph(
-        f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {does} violates it from the state below, "
-        f"which no known run reaches. {needs}If the state is unreachable, exclude it with an @m.auxiliary invariant.",
-        indent="  ",
-    )
+    yield paragraph(f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {_advice(blocked)}", indent="  ")
     yield ""
     if blocked.conditions:
         yield from (paragraph(f"  {condition}", indent="      ") for condition in blocked.conditions[:_MAX_CONDITIONS])

@@ -15,7 +15,7 @@ from model.language import Machine, PropertyKind, Quantified, SpecError
 from model.language.python.errors import standing_at
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, IN_RANGE, NO_FAULT, ONE_WRITE
-from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
+from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Notice, Proof
 from model.prove.any_size.family.building import for_proofs
 from model.prove.any_size.family.open_family import open_family
 from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
@@ -137,7 +137,7 @@ class _Prover:
             for name in self._open:
                 self._unknown(name, str(why))
         with contextlib.suppress(OutOfTime):
-            refuter.search(self._undecided)
+            refuter.search([name for name in self._undecided if not self._needs_what_is_violated(name)])
             if self._any_values and IN_RANGE not in (*self._wanted, *self._proved_built_in()):
                 refuter.search_fixed_ranges()
         if IN_RANGE in refuter.violated:
@@ -161,6 +161,11 @@ class _Prover:
             subject=self._family,
         )
 
+    def _needs_what_is_violated(self, name: str) -> bool:
+        """If so, every run ends at a faulty step before it violates the property, and a search would be in vain."""
+        blocked = self._answers[name].blocked
+        return blocked is not None and blocked.needed in self._refuter.violated
+
     def _find_family(self) -> Family:
         self._tell("building the spec at several sizes")
         try:
@@ -168,6 +173,8 @@ class _Prover:
                 return family_of(self._build_in_time, self._parameters)
             return open_family(self._build_in_time, self._parameters, self._any_values, self._deadline)
         except Unreadable as why:
+            if self._open:
+                self._tell(Notice(f"nothing can be proved: {why}. Now searching only for a counterexample."))
             for point in why.points:
                 self._refuter.explore(point)
             raise
@@ -317,20 +324,16 @@ class _Prover:
         if name not in self._open_safety:
             self._unknown(name, self._staged[name].reason)
             return
-        if (missing := missing_built_in(name, supports[-1], read)) is not None:
+        if (missing := missing_built_in(name, supports, read)) is not None:
             how, blocking = missing
         elif own := next(filter(None, (each.blocking(name, read.candidates) for each in reversed(supports))), None):
             how, blocking = f"not inductive for any size: {own.step.name} may break it", own
         else:
             self._unknown(name, "the induction for any size is too large to decide")
             return
-        failure = blocking.failure
-        self._refuter.failures.insert(0, failure)
-        sizes = self._refuter.points().sizes_at(failure)
-        blocked = Blocked(
-            1, blocking.state, blocking.step.name, conditions=failure.conditions, instance=failure.call, sizes=sizes
-        )
-        self._unknown(name, how, blocked)
+        self._refuter.failures.insert(0, blocking.failure)
+        needed = None if blocking.claim == name else blocking.claim
+        self._unknown(name, how, replace(self._refuter.explained(blocking), needed=needed))
 
     def _holds(self, name: str, invariant: Sequence[Candidate], staged: Argument | None = None) -> None:
         """Answer HOLDS if the logic confirms what the search has found."""

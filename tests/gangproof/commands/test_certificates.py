@@ -33,7 +33,7 @@ def test_a_certificate_without_a_spec_is_of_the_one_that_it_names(
     file = str(tmp_path / "gang.smt2")
     assert run(["prove", "gang", "apps=1", "--property", "quota_never_exceeded", "--certificate", file]) == 0
     assert run(["verify-certificate", file]) == 0
-    assert "VERIFIED: 1 property of gang apps=1 size=2" in capsys.readouterr().out
+    assert "VERIFIED: 3 properties of gang apps=1 size=2" in capsys.readouterr().out
     (tmp_path / "gang.smt2").write_text("(exit)")
     assert run(["verify-certificate", file]) == 2
     assert "gang.smt2:1: not a certificate" in capsys.readouterr().err

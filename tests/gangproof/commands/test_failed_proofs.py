@@ -10,6 +10,7 @@ from gangproof import Outcome
 from gangproof.cli import run
 from model import language
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
+from model.proof import Notice
 from tests.helpers.gangproof.command_line import answer
 
 pytestmark = pytest.mark.no_cover
@@ -142,3 +143,59 @@ def test_the_text_and_the_reports_have_the_command(capsys, tmp_path):
     assert run(["prove", f"{Path(__file__)}:unchecked", "--any-size", "--junit", str(report)]) == 1
     for text in (capsys.readouterr().out, report.read_text()):
         assert "jobs=5 --property quota_never_exceeded" in text
+
+
+def counts_its_jobs(jobs: int = 2, quota: int = 4) -> Machine:
+    """The property is true, but the prover does not know that there are only ``jobs`` jobs."""
+    m = unchecked(jobs, quota)
+    (runs,) = m.variables
+
+    @m.always
+    def no_more_than_there_are():
+        return count_(runs[j] for j in Job) <= jobs
+
+    return m
+
+
+@pytest.mark.slow
+def test_no_invariant_is_advised_against_a_state_that_cannot_exist():
+    proof = gangproof.prove(counts_its_jobs, any_values=["quota"], only=["no_more_than_there_are"], samples=200)
+    assert not proof["no_more_than_there_are"].blocked.is_real
+    assert "auxiliary" not in str(proof)
+
+
+def locks_late(jobs: int = 2, size: int = 3) -> Machine:
+    m = Machine("locks_late")
+    m.sort(Job, jobs)
+    holder = m.element("holder", Job)
+    uses = m.scalar("uses", by_size(lambda: range(size + 1)), init=0)
+
+    @m.action
+    def lock(j: Job):
+        require(uses < size)
+        holder.next = j
+        uses.next += 1
+
+    @m.always
+    def is_rarely_used():
+        return uses < 90_000
+
+    return m
+
+
+@pytest.mark.slow
+def test_a_real_state_is_shown_in_the_terms_of_the_spec():
+    proof = gangproof.prove(locks_late, any_values=["size"], only=["is_rarely_used"], samples=200)
+    blocked = proof["is_rarely_used"].blocked
+    assert blocked.is_real
+    assert blocked.parameters["size"] == 90_000
+    assert blocked.conditions == ("uses == 89999", "holder == none")
+
+
+@pytest.mark.slow
+def test_a_parameter_that_cannot_be_opened_is_reported_before_the_search():
+    told = []
+    gangproof.prove("volcano", any_values=["size"], progress=told.append, stop=lambda: Notice in map(type, told))
+    (notice,) = (line for line in told if isinstance(line, Notice))
+    assert "must stay fixed" in notice
+    assert not any("looking for a counterexample" in line for line in told)

@@ -54,7 +54,7 @@ from model.language.terms.sizes import Term
 from model.language.terms.variables import expression_of
 from model.proof import OpenValue
 from model.prove.any_size.family.forms import Form, Point
-from model.prove.any_size.family.paths import ADVICE, Path, paths
+from model.prove.any_size.family.paths import ADVICE, LEAVE_FIXED, Path, advice_on, paths
 from model.prove.any_size.family.regions import Region, Regions, is_linear, negated
 from model.prove.any_size.family.sizes import SIZES, Family, built, difference, format_values, sorts_sized_by
 from model.prove.any_size.family.uses import MAX_COMPARED, Build
@@ -109,7 +109,7 @@ def _with_most_sizes(opening: Callable[[list[str]], _Opening], names: Collection
             found = opening([name, *opened])
             opened.insert(0, name)
         except Unreadable as why:
-            fixed[name] = str(why).removesuffix(f". {ADVICE}")
+            fixed[name] = str(why).removesuffix(f". {ADVICE}").removesuffix(f". {LEAVE_FIXED}")
     return replace(found.tested().family(), fixed_sizes=fixed)
 
 
@@ -182,7 +182,7 @@ class _Opening:
                 why = f", because {uses[0]}" if uses else ""
                 points = [point, self._point_in(self._widest.path.region, ())]
                 problem = f"the spec differs at {self._shown(point)}{why}: {_readable(line)}"
-                raise Unreadable(f"{problem}. {_SAME_FOR_ALL}" if uses else problem, points=points)
+                raise Unreadable(f"{problem}. {advice_on(uses[0], _SAME_FOR_ALL)}" if uses else problem, points=points)
             self._widest.form.keep_ends_of(other.form)
             self._compare(point)
 

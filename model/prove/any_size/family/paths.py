@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from model.language import Machine, SpecError
+from model.language.python.marks import is_bundled
 from model.language.terms.open_values import Open, OpenItems
 from model.language.terms.sizes import Record, Term, Use
 from model.prove.any_size.family.regions import Region, Regions, negated
@@ -16,6 +17,7 @@ from model.prove.any_size.logic.terms import Unreadable
 # A path that builds a machine takes up to a second. A loop up to a parameter has no end of paths.
 _MAX_PATHS: Final = 100
 _MAX_BRANCHES: Final = 40
+LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
 ADVICE: Final = (
     "An open parameter may be used in expressions, in comparisons and in integer arithmetic (+, -, *, and // or % "
     "by a positive number), and given to m.sort, m.constant or init. "
@@ -38,6 +40,11 @@ class Path:
     """The parameters that have become part of an expression."""
 
 
+def advice_on(use: Use, edit: str = ADVICE) -> str:
+    """What to do about a ``use`` that cannot be followed. Users cannot ``edit`` our own specs."""
+    return LEAVE_FIXED if is_bundled(use.at) else edit
+
+
 def paths(build: Build, parameters: Mapping[str, Any], regions: Regions) -> Iterator[Path]:
     """Yield paths whose regions cover all values of the parameters in ``regions``. A parameter that is a tuple stands
     for all tuples. Raises Unreadable with the line of an unsupported use."""
@@ -47,7 +54,9 @@ def paths(build: Build, parameters: Mapping[str, Any], regions: Regions) -> Iter
         if not pending:
             return
     last = next(reversed(pending[-1].values()))
-    raise Unreadable(f"there are too many comparisons to try every outcome; the last is where {last}. {ADVICE}")
+    raise Unreadable(
+        f"there are too many comparisons to try every outcome; the last is where {last}. {advice_on(last)}"
+    )
 
 
 class _Call:
@@ -74,7 +83,7 @@ class _Call:
             if record.uses:  # the message has shown the value
                 raise Unreadable(f"{record.uses[0].name} cannot be open here: {error.message}", error.at)
         if uses := record.uses + ([] if error else record.told):
-            raise Unreadable(f"{uses[0]}. {ADVICE}")
+            raise Unreadable(f"{uses[0]}. {advice_on(uses[0])}")
         if machine is not None and record.has_by_size:
             check_excuses(machine)
         return Path(tuple(self._branches), self._branches, machine, error, is_rejection, frozenset(record.parameters))

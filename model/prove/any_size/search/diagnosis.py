@@ -14,11 +14,17 @@ from model.prove.any_size.search.failures import Blocking, blocking
 from model.prove.any_size.search.support import Support
 
 
-def missing_built_in(claim: str, support: Support, read: Translation) -> tuple[str, Blocking] | None:
+def missing_built_in(claim: str, supports: Sequence[Support], read: Translation) -> tuple[str, Blocking] | None:
     """The reason for UNKNOWN and the step that fails, or None if ``claim`` has no proof for another reason."""
-    if claim != ONE_WRITE and support.invariant([]) is None and (found := support.blocking(ONE_WRITE, read.candidates)):
+    support = supports[-1]
+    may_clash = claim != ONE_WRITE and all(attempt.invariant([]) is None for attempt in supports)
+    if may_clash and (found := support.blocking(ONE_WRITE, read.candidates)):
         return f"needs {ONE_WRITE}, which is not proved: {found.step.name} may write a cell twice", found
-    unproved = [end for end in read.ends if support.invariant([end]) is None]
+    # To try every end with lemmas is slow, and usually no end is the cause. The first attempt has no lemmas.
+    doubtful = [end for end in read.ends if supports[0].invariant([end]) is None]
+    if not doubtful or not (claim == IN_RANGE or _follows_from(doubtful, claim, support, read)):
+        return None
+    unproved = [end for end in doubtful if all(attempt.invariant([end]) is None for attempt in supports)]
     if claim != IN_RANGE:
         if not unproved or not _follows_from(unproved, claim, support, read):
             return None
@@ -45,5 +51,4 @@ def _follows_from(ends: Sequence[End], claim: str, support: Support, read: Trans
         within = replace(step, known=(*step.known, *kept))
         restricted.append(Keeping(within, read.patterns, goals, keeping) if kept else keeping)
     supposing = Support(restricted, support.tried, read.words.deadline)
-    supposing.implying.update(support.implying)
     return supposing.of(claim, read.candidates) is not None

@@ -45,11 +45,14 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class Blocking:
-    """A partial counterexample to induction: values by the name of the cell or counter."""
+    """A partial counterexample to induction for ``claim`` where ``assumed`` hold. ``state`` has values by the name of
+    the cell or counter."""
 
     step: Step
     state: NamedState
     failure: Failure
+    claim: str | None
+    assumed: Sequence[Candidate]
 
 
 def blocking(
@@ -64,7 +67,8 @@ def blocking(
     ground = query.ground
     model = smallest(model, ground, functools.partial(query.model_with, deadline))
     failure = failure_of(model, ground, keeping.step, query.arguments, query.own)
-    return Blocking(keeping.step, state_of(model, ground, ground.words.machine), failure)
+    claim = goal if isinstance(goal, str) else goal.claim
+    return Blocking(keeping.step, state_of(model, ground, ground.words.machine), failure, claim, holding)
 
 
 def smallest(model: z3.ModelRef, ground: Ground, solve: Callable[..., z3.ModelRef | None]) -> z3.ModelRef:

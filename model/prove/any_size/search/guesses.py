@@ -41,7 +41,7 @@ class Guesses:
 
     def likely(self) -> Iterator[Candidate]:
         """What most schedulers need."""
-        for scope, body in _guarantees(self._read.words.machine):
+        for scope, body in guarantees(self._read.words.machine):
             yield self._candidate(scope, body)
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.inequalities(with_cases=False))
@@ -84,7 +84,7 @@ class Guesses:
         return Candidate(scope, self._read.sums.normal(body), None, variables_in(body))
 
 
-def _guarantees(machine: Machine) -> Iterator[tuple[Scope, Expr]]:
+def guarantees(machine: Machine) -> Iterator[tuple[Scope, Expr]]:
     """What the language's elements, queues and channels maintain. A mutant may break it, so it is proved too."""
     for view in machine.views:
         variable = view.variables[0]

@@ -12,23 +12,27 @@ import numpy as np
 from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.export.columns import Column
-from model.language import Machine
+from model.language import Machine, SpecError
 from model.language.terms.properties import IN_RANGE
 from model.language.terms.variables import Parameter
-from model.proof import Claimed, Method
+from model.proof import Blocked, Claimed, Method
 from model.prove.any_size.family.forms import Point
 from model.prove.any_size.family.sizes import Build, Family, built, format_values, resized, sorts_sized_by
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.counterexamples import Finder, Found
-from model.prove.any_size.search.failures import Failure
+from model.prove.any_size.search.failures import Blocking, Failure
 from model.prove.any_size.search.points import Points, fixed_range_ends, thresholds_in
-from model.prove.solving import Deadline
+from model.prove.any_size.search.real_states import real_state
+from model.prove.solving import Deadline, OutOfTime
 from model.trace import in_steps
 from model.verdict import PropertyVerdict
 
 _SMALL: Final = (1, 2, 3)
 _DEEPER: Final = 5
 """Where a fault is likely, the search visits this many times the samples of a small size."""
+_MAX_SHOWN_POINTS: Final = 8
+_MAX_SHOWN_ELEMENTS: Final = 12
+"""A whole state with more elements of a sort is too long to read, and lemmas about pairs are slow to ground."""
 
 
 class Refuter:
@@ -91,18 +95,49 @@ class Refuter:
 
     def samples(self) -> Samples:
         """The samples as states of the translated machine."""
+        return [
+            (machine, np.asfortranarray(states))  # templates read whole columns
+            for other, states, values in self._samples
+            if (machine := self._translated(other, values)) is not None
+        ]
+
+    def _translated(self, other: Machine, values: Point) -> Machine | None:
+        """The family's machine with the sizes and constants of ``other``, which is the spec at ``values``."""
         assert self._family is not None
         parameters = self._family.known.parameters
-        found = []
-        for other, states, values in self._samples:
-            if any(isinstance(values[name], tuple) and not table.sorts for name, table in parameters.items()):
-                continue  # the proof does not cover this tuple
-            machine = resized(
-                self._family.machine, {sort.__name__: declared.size for sort, declared in other.sorts.items()}
-            )
-            machine.tables = [*other.tables, *(_filled(table, values, machine) for table in parameters.values())]
-            found.append((machine, np.asfortranarray(states)))  # templates read whole columns
-        return found
+        if any(isinstance(values[name], tuple) and not table.sorts for name, table in parameters.items()):
+            return None  # the proof does not cover this tuple
+        sizes = {sort.__name__: declared.size for sort, declared in other.sorts.items()}
+        machine = resized(self._family.machine, sizes)
+        machine.tables = [*other.tables, *(_filled(table, values, machine) for table in parameters.values())]
+        return machine
+
+    def explained(self, blocking: Blocking) -> Blocked:
+        """``blocking`` as a real state if one is found, or else as the logic sees it."""
+        failure, points = blocking.failure, self.points()
+        sizes = points.sizes_at(failure)
+        near = [self._given, *points.promising([failure], ()), *points.beyond(max(_SMALL) - 1)]
+        small = {
+            format_values(point): point for point in near if all(point[name] <= _MAX_SHOWN_ELEMENTS for name in sizes)
+        }
+        for point in itertools.islice(small.values(), _MAX_SHOWN_POINTS):
+            try:
+                machine = built(self._build, point)
+                translated = machine and self._translated(machine, point)
+                if machine and translated and (real := real_state(blocking, machine, translated, self._deadline)):
+                    changed = {name: value for name, value in point.items() if value != self._given[name]}
+                    return replace(real, sizes=sizes, parameters=changed)
+            except (OutOfTime, SpecError):
+                break
+        return Blocked(
+            1,
+            blocking.state,
+            blocking.step.name,
+            conditions=failure.conditions,
+            instance=failure.call,
+            sizes=sizes,
+            is_real=False,
+        )
 
     def search(self, names: Sequence[str]) -> None:
         """Look for a violation of each of these properties, at other sizes and values."""
