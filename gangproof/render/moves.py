@@ -49,7 +49,8 @@ def _harm(plan: AdvisedPlan, brief: bool) -> Iterator[str]:
 
 def _brief_steps(plan: AdvisedPlan) -> str:
     turns = " in turns" * (len(plan.turns) > 1) + " for a budget" * bool(plan.budgets)
-    return f"Cordon {counted(len(plan.cordoned), 'node')}, evict {counted(len(plan.moves), 'pod')}{turns}, wait, and uncordon."
+    nodes = counted(len(plan.cordoned), "node")
+    return f"Cordon {nodes}, evict {counted(len(plan.moves), 'pod')}{turns}, wait, and uncordon."
 
 
 def _steps(plan: AdvisedPlan) -> str:

@@ -10,11 +10,11 @@ from gangproof.api.comparison.pod_replay import PodReplay, ReplayedSetting
 from gangproof.render.comparison.finding import Change, Subject, verb
 from gangproof.render.losses import amount_text
 from gangproof.render.text import counted
-from reference.cluster import MEMORY, VCORE
+from reference.cluster import MEMORY
 from reference.cluster.edits import own_foreign_pods
 from reference.errors import series
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
-from solver_placement.comparison.scarce_resource import amount_of
+from solver_placement.comparison.scarce_resource import CPU, amount_of
 from solver_placement.disruption import was_placed
 
 _REPLAY = "a replay of the running pods"
@@ -54,7 +54,7 @@ def _other_schedulers(subject: Subject) -> list[str]:
     moved = {move.pod for move in (*stranding.plan.moves, *(subject.plan.moves if subject.plan else ()))}
     others = (pod for pod in cluster.foreign if pod.name not in own and was_placed(pod))
     # Every cluster has system pods that hold a little CPU and memory.
-    is_device = stranding.resource not in (VCORE, MEMORY)
+    is_device = stranding.resource not in (CPU, MEMORY)
     in_the_way = (
         pod for pod in others if pod.name in moved or (is_device and amount_of(stranding.resource, pod.resources))
     )
