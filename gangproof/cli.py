@@ -137,7 +137,8 @@ class _Lazy(click.Group):
         if args[0] not in _COMMANDS and not args[0].startswith("-") and not ctx.resilient_parsing:
             from difflib import get_close_matches
 
-            hint = "".join(f" (did you mean {name}?)" for name in get_close_matches(args[0], _COMMANDS, 1, 0.7))
+            meant = ["check or prove"] if args[0] == "verify" else get_close_matches(args[0], _COMMANDS, 1, 0.7)
+            hint = "".join(f" (did you mean {name}?)" for name in meant)
             ctx.fail(f"No such command {args[0]!r}{hint}")
         return super().resolve_command(ctx, args)
 
@@ -253,8 +254,20 @@ def _is_from_a_spec(error: Exception) -> bool:
 def _in_one_line(error: click.ClickException) -> str:
     """Return click's message with a pointer to the command's help."""
     message = " ".join(error.format_message().split())
+    if isinstance(error, click.NoSuchOption) and (advice := _instead_of_option(error)):
+        message = f"No such option {error.option_name!r}; {advice}"
     where = error.ctx.command_path if isinstance(error, click.UsageError) and error.ctx is not None else None
     return message if where is None else f"{message.rstrip('.')}; see {where} --help"
+
+
+def _instead_of_option(error: click.NoSuchOption) -> str:
+    """Return advice for a guess that is no misspelling, which click would notice."""
+    known = {word for parameter in error.ctx.command.params for word in parameter.opts} if error.ctx else set()
+    if error.option_name == "--format":
+        return "write --to FORMAT" if "--to" in known else "for JSON, write --json" if "--json" in known else ""
+    if known & {"spec", "words"} and error.option_name.startswith("--") and not error.possibilities:
+        return f"for a parameter of the spec, write {error.option_name[2:].replace('-', '_')}=VALUE"
+    return ""
 
 
 _OUTPUT_IS_FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO)

@@ -109,6 +109,7 @@ def _pairs(entries: Sequence[str], form: str) -> dict[str, Any]:
         if not (name and equals and value) or value.startswith("="):
             raise click.UsageError(f"expected {form}, found {entry!r}")
         if name in pairs:
-            raise click.UsageError(f"{name} is given twice")
+            advice = f"; to compare, write --old {name}={pairs[name]} --new {entry}" if form == "NAME=VALUE" else ""
+            raise click.UsageError(f"{name} is given twice{advice}")
         pairs[name] = value
     return pairs

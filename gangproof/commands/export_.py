@@ -12,11 +12,6 @@ from gangproof.api.export import FORMATS
 from gangproof.commands.terminal import Bar, warn
 
 
-def _point_to_option(_context: click.Context, _option: click.Parameter, given: str | None) -> None:
-    if given is not None:
-        raise click.UsageError(f"there is no option --format; write --to {given}")
-
-
 @click.command("export")
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
@@ -34,7 +29,6 @@ def _point_to_option(_context: click.Context, _option: click.Parameter, given: s
     help="Merge states that agree on these expressions, such as 'state[app1]'. Repeat for more diagrams. "
     "[default: the enum variables of each entity, or of one entity of a symmetric sort]",
 )
-@click.option("--format", hidden=True, is_eager=True, expose_value=False, callback=_point_to_option)
 @click.option("--loops", is_flag=True, help="Show self-loops in diagrams.")
 @click.option(
     "-o",

@@ -8,6 +8,8 @@ import gangproof
 from gangproof.commands.terminal import print_answer
 from gangproof.render.catalogue import overview_text, spec_text
 
+_LISTED_BY = {"policies": "schedule --help", "schedulers": "schedule --help", "examples": "example"}
+
 
 @click.command("list")
 @click.argument("name", required=False)
@@ -16,8 +18,8 @@ from gangproof.render.catalogue import overview_text, spec_text
 )
 def command(name: str | None, as_json: bool) -> int:
     """List the bundled specs, or explain the spec NAME and each of its parameters."""
-    if name in ("policy", "policies", "schedulers"):
-        raise click.ClickException("this command lists specs; for the policies, run gangproof schedule --help")
+    if name in _LISTED_BY:
+        raise click.ClickException(f"this command lists specs; for the {name}, run gangproof {_LISTED_BY[name]}")
     if as_json:
         print_answer(gangproof.list_specs(name))
     elif name is None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import math
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
@@ -41,6 +42,8 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
         if not equals:
             raise ParameterError(f"{assignment!r} is not NAME=VALUES, such as apps=1..4")
         check_known(by_name, name)
+        if re.fullmatch(r"\d+-\d+", text):
+            raise ParameterError(f"for a range, write {name}={text.replace('-', '..')}")
         parameter = by_name[name]
         parts = [text] if tuple in parameter.kinds else text.split(",")
         more = [value_text(parameter.parse(each)) for part in parts for each in expanded(name, part)]

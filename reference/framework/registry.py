@@ -56,6 +56,8 @@ def unknown_policy(name: str, *more: str) -> InputError:
     error = unknown_name("policy", name, [*dict.fromkeys((*_LOCATIONS, *more)), "FILE.py:NAME", "exec:COMMAND"])
     if name == "greedy":
         error.message += ". Many of these are greedy; for the simplest, write --policy first-fit"
+    if name == "optimal":
+        error.message += ". gangproof place computes the optimum, and gangproof compare always includes it"
     return error
 
 

@@ -15,6 +15,8 @@ import functools
 import importlib.util
 import inspect
 import linecache
+import os
+import shlex
 import sys
 import traceback
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -217,7 +219,12 @@ def _advice_on_name(spec: str) -> str:
         return f"write {spelled}"
     if name in SOURCE_DESIGNS and edition in ("design", *editions(spec_function(name))):
         return f"an edition is a parameter, as in gangproof check {name} edition={edition}"
-    return f"expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION"
+    if os.path.isfile(f"{spec}.py"):  # noqa: PTH113 - never raises
+        return f"write {spec}.py"
+    expected = f"expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION"
+    if os.path.exists(spec):  # noqa: PTH110 - as above
+        return f"{expected}. For a cluster, run gangproof review {shlex.quote(spec)}"
+    return expected
 
 
 def _function_in(path: str, name: str) -> SpecFunction:

@@ -85,7 +85,10 @@ def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) ->
     for text in assignments:
         name, equals, value = text.partition("=")
         if not equals:
-            raise ParameterError(f"expected NAME=VALUE, found {text!r}")
+            advice = (
+                "; check and prove select a property with --only" if text.isidentifier() and text not in by_name else ""
+            )
+            raise ParameterError(f"expected NAME=VALUE, found {text!r}{advice}")
         check_known(by_name, name)
         if name in values:
             raise ParameterError(f"{name} is given twice")

@@ -15,6 +15,8 @@ from specs._support.editions import EDITION, of_edition
 from specs._support.legacy import LEGACY
 from specs._support.parameters import shown
 
+_OUR_FOLDERS: Final = (*BUNDLED, str(Path(__file__).parents[2] / "gangproof" / "api"))
+"""`gangproof.vary` creates a machine too."""
 _DOCUMENT: Final = "the design document"
 _MODELLED: Final = {
     ("yunikorn", "current"): "the code of YuniKorn near 1.9.0",
@@ -36,7 +38,7 @@ _MODELLED: Final = {
 def subject_of(machine: Machine) -> str:
     """Return whether ``machine`` is the user's, a design document, a model of released code, or a slice."""
     files = [code.co_filename for code, _ in machine._audit.scopes.values()]
-    if own := [file for file in files if not file.startswith(BUNDLED)]:
+    if own := [file for file in files if not file.startswith(_OUR_FOLDERS)]:
         is_file = own[-1].endswith(".py") and cell_label(own[-1]) is None
         return f"your file {Path(own[-1]).name}" if is_file else "your own spec"
     if machine.sized_by is None:
@@ -50,7 +52,8 @@ def subject_of(machine: Machine) -> str:
     if file.parent.name == "slice":
         return "a slice, which abstracts the spec"
     if modelled := _MODELLED.get((machine.name, edition)):
-        return f"models {modelled}" + (", with repairs" if values.get("repaired") else "")
+        is_changed = values.get("repaired") or (file.name == "machine.py" and unchanged(machine) is not None)
+        return f"models {modelled}" + (", with changes" if is_changed else "")
     if file.name != "design.py" and edition is None:
         return "a bundled spec"
     if unchanged(machine) is not None or (edition and selects_a_variation(machine.name, values)):

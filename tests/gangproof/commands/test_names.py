@@ -32,7 +32,7 @@ def test_machines_of_one_name_have_different_subjects(tmp_path):
     subjects = [subject_of(built(words)) for words in ("ray", "ray edition=design", file, copy)]
     assert len(set(subjects)) == 4
     assert subject_of(design()) == subjects[2]
-    assert subject_of(gangproof.vary(design)) not in subjects
+    assert subject_of(gangproof.vary("gang").remove("node_capacity")) == "your file test_names.py"
 
 
 @pytest.mark.parametrize("command", ["check", "show", "prove", "simulate --walks 1", "sweep", "diff --new quota=2"])
@@ -102,6 +102,7 @@ def example(tmp_path, monkeypatch):
         "fuzz yunikorn",
         "check yunikorn-current",
         "list policies",
+        "list examples",
         "explain gang quota_never_exceeded",
         "review greedy-loses --policy yunikorn-current:config=+pack",
     ],
@@ -131,6 +132,21 @@ def test_the_policy_that_compare_prints_is_accepted(capsys):
         assert len(answer(command, printed)["admitted"]) == 2
     assert len(answer("compare", "first-fit,best-fit")["policies"]) == 2
     assert run(["schedule", "greedy-loses", "--policy", "first-fit,best-fit"]) == 2
+
+
+@pytest.mark.parametrize(
+    ("guess", "spelling"),
+    [
+        ("export gang --format tla", "--to"),
+        ("check gang --quota 3", "quota=VALUE"),
+        ("check gang node_capacity", "--only"),
+        ("diff gang quota=2 quota=3", "--old quota=2 --new quota=3"),
+        ("schedule . --policy greedy", "--policy first-fit"),
+    ],
+)
+def test_the_error_of_a_guess_has_the_spelling(guess, spelling, capsys):
+    assert run(guess.split()) == 2
+    assert spelling in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("use", [lambda size: size + 1, lambda size: 2 * size, lambda size: size < 3])
