@@ -16,11 +16,11 @@ from specs._support.parameters import Parameter, shown
 from specs.registry import SHIPPED, SOURCE_DESIGNS
 
 _BEYOND_THE_DESIGN: Final = {
-    "yunikorn": "The same rules, with capacity=2 instead of 3.",
-    "ray": "The code of Ray 2.60, with timeouts, lost instances and crashes, and with 2 instances and jobs, not 3.",
-    "volcano": "No preemption and no change of quotas.",
-    "predicate_cache": "The same rules and sizes.",
-    "kubernetes": "The code of Kubernetes 1.37.2, with a binding that fails.",
+    "yunikorn": "has the same rules, with capacity=2 instead of 3",
+    "ray": "models the code of Ray 2.60, adds timeouts and faults, and has 2 instances and jobs instead of 3",
+    "volcano": "leaves out preemption and changes of quotas",
+    "predicate_cache": "has the same rules and sizes",
+    "kubernetes": "models the code of Kubernetes 1.37.2, and lets a binding fail",
 }
 """How each name, without parameters, differs from its design.py."""
 
@@ -32,8 +32,10 @@ def overview_text() -> str:
         table([title, "about"], [(name, summary_of(name)) for name in names])
         for title, names in (("source design", SOURCE_DESIGNS), ("other spec", others))
     ]
-    differences = [(f"{name}:design", text) for name, text in _BEYOND_THE_DESIGN.items()]
-    tables.append(table(["its design.py", "how the name alone differs"], differences))
+    differences = [paragraph(f"  {name} {text}.", indent="    ") for name, text in _BEYOND_THE_DESIGN.items()]
+    tables.append(
+        "\n".join(["NAME:design is the design.py of a source design. Compared with that file,", *differences])
+    )
     return "\n\n".join([*tables, "`gangproof list NAME` explains a spec and its parameters."])
 
 
@@ -41,7 +43,7 @@ def spec_text(entry: SpecInfo) -> str:
     """Return the parameters of a spec, and the commands that show its other parts."""
     lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  ")]
     if difference := _BEYOND_THE_DESIGN.get(entry.name):
-        lines += ["", paragraph(f"Compared with its design.py, which is {entry.name}:design: {difference}")]
+        lines += ["", paragraph(f"Compared with its design.py ({entry.name}:design), it {difference}.")]
     lines += ["", "Parameters:"]
     editions = {m.value: spelled(m) for p in entry.parameters if p.name == EDITION for m in type(p.default)}
     parameters = {parameter.name: parameter for parameter in entry.parameters}

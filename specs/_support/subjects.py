@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import inspect
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from gangproof._cells import cell_label
-from model.language import Machine
+from model.language import Machine, Variation
 from model.language.python.marks import BUNDLED
 from model.language.variations.inheritance import unchanged
 from specs._support.designs import selects_a_variation
 from specs._support.editions import EDITION, of_edition
-from specs._support.legacy import LEGACY
 from specs._support.parameters import shown
+from specs.registry import SOURCE_DESIGNS
 
 _OUR_FOLDERS: Final = (*BUNDLED, str(Path(__file__).parents[2] / "gangproof" / "api"))
 """`gangproof.vary` creates a machine too."""
@@ -37,25 +38,34 @@ _MODELLED: Final = {
 
 def subject_of(machine: Machine) -> str:
     """Return whether ``machine`` is the user's, a design document, a model of released code, or a slice."""
+    call = machine.sized_by
     files = [code.co_filename for code, _ in machine._audit.scopes.values()]
+    if call is not None and inspect.isfunction(function := inspect.unwrap(call.func)):
+        files.insert(0, function.__code__.co_filename)
     if own := [file for file in files if not file.startswith(_OUR_FOLDERS)]:
         is_file = own[-1].endswith(".py") and cell_label(own[-1]) is None
         return f"your file {Path(own[-1]).name}" if is_file else "your own spec"
-    if machine.sized_by is None:
-        return "a bundled spec"
-    function = machine.sized_by.func
-    file = Path(inspect.unwrap(function).__code__.co_filename)
-    values = of_edition(function, machine.sized_by.keywords)
-    edition = shown(values.get(EDITION))
-    if values.get(LEGACY) or (machine.bundled and machine.bundled.is_frozen):
+    if machine.bundled and machine.bundled.is_frozen:
         return "as in an earlier release of gangproof"
+    if call is None:
+        return ""
+    return _bundled_subject(machine, Path(files[0]), of_edition(call.func, call.keywords))
+
+
+def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) -> str:
+    """``file`` has the function that was called with ``values``. The result is empty for a part of a spec."""
+    root = machine
+    while isinstance(root, Variation):  # a variation may have another name
+        root = root.base
+    edition = shown(values.get(EDITION))
+    is_varied = unchanged(machine) is not None
     if file.parent.name == "slice":
         return "a slice, which abstracts the spec"
-    if modelled := _MODELLED.get((machine.name, edition)):
-        is_changed = values.get("repaired") or (file.name == "machine.py" and unchanged(machine) is not None)
+    if modelled := _MODELLED.get((root.name, edition)):
+        is_changed = values.get("repaired") or (is_varied and file.name == "machine.py")
         return f"models {modelled}" + (", with changes" if is_changed else "")
-    if file.name != "design.py" and edition is None:
-        return "a bundled spec"
-    if unchanged(machine) is not None or (edition and selects_a_variation(machine.name, values)):
+    if root.name not in SOURCE_DESIGNS or (edition is None and file.name != "design.py"):
+        return ""
+    if is_varied or (edition and selects_a_variation(root.name, values)):
         return f"a variation of {_DOCUMENT}"
     return f"{_DOCUMENT}, in design.py" if file.name == "design.py" else _DOCUMENT

@@ -31,6 +31,7 @@ def test_machines_of_one_name_have_different_subjects(tmp_path):
     copy = shutil.copy(file, tmp_path)
     subjects = [subject_of(built(words)) for words in ("ray", "ray edition=design", file, copy)]
     assert len(set(subjects)) == 4
+    assert subject_of(gangproof.vary("ray")) == subjects[0]
     assert subject_of(design()) == subjects[2]
     assert subject_of(gangproof.vary("gang").remove("node_capacity")) == "your file test_names.py"
 
