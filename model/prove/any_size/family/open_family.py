@@ -321,6 +321,7 @@ class _Opening:
         fewer = [self._point_in(accepted.path.region, ()) for accepted in narrower] or self._fewer
         union = [tuple(c for c in region if each.keys().isdisjoint(names_in_term(c))) for region in self._union()]
         is_restricted = self._regions.is_inhabited([_between(bounds)], outside=self._union())
+        known = replace(known, sizes=self._counted_sizes())
         return Family(
             machine,
             self._sizes,
@@ -344,6 +345,15 @@ class _Opening:
     def _is_number(self, name: str) -> bool:
         """Whether the proof has a term for the parameter, and so may rely on its bounds."""
         return name in self._widest.path.operands | self._widest.form.numbers()
+
+    def _counted_sizes(self) -> dict[type[Sort], str]:
+        """The sorts whose size is, on every path, a parameter that the proof has a term for."""
+        sizes = [{sort.__name__: term for sort, term in accepted.form.sizes.items()} for accepted in self._accepted]
+        return {
+            sort: term
+            for sort, term in self._widest.form.sizes.items()
+            if isinstance(term, str) and self._is_number(term) and all(on.get(sort.__name__) == term for on in sizes)
+        }
 
     def _is_limited(self, size: str, least: int, most: int | None) -> bool:
         """Whether the proof may rely on bounds that "any number" would hide. Those of the language go unsaid."""

@@ -88,6 +88,7 @@ class Ground:
         """The terms of open parameters that occur, by id, each with the parameter's name."""
         self.unknowns: Final[list[Formula]] = []
         """The elements and named subformulas that this instance has introduced."""
+        self.has_product = False
         self._opaque: Final = opaque
         self._known: Final[dict[tuple[int | str, tuple[int, ...], str], tuple[Expr, Env, Formula]]] = {}
         self._universals: Final[list[Universal]] = []
@@ -110,6 +111,7 @@ class Ground:
         if not witnesses:
             other._counted_at.update(self._counted_at)
         other._everywhere.extend(self._everywhere)
+        other.has_product = self.has_product
         other._images.update(self._images)
         return other
 
@@ -236,6 +238,7 @@ class Ground:
             case "-":
                 return a - b
             case "*":
+                self.has_product |= not any(isinstance(factor, Const) for factor in args)
                 return a * b
             case "//":
                 return a / b  # of integers, rounded down for what is positive
@@ -298,6 +301,8 @@ class Ground:
         if self._opaque:
             name = self.words.name(expr)
             return self.words.function(name.text, [env[s.uid] for s in name.free], expr.type == BOOL)
+        if (there := self._at_image(expr, env)) is not None:
+            return self.truth(expr.body, there, sign)
         generation = self._generation
         if expr.kind in ("min", "max"):
             found = self.words.terms.variable(f"{expr.kind}!{next(self.words.fresh)}")
@@ -430,8 +435,8 @@ class Ground:
             found, expr, env = self.counters[key]
             if key not in counted and (total := self.words.split(expr)) is not None:
                 self.clauses.append(found == self.number(total, env))
-            if key not in counted:
-                self._at_image(found, expr, env)
+            if key not in counted and (there := self._at_image(expr, env)) is not None:
+                self.clauses.append(found == self.number(expr.body, there))
             counted[key] = sizes[key]
             if (never_negative := self.words.never_negative(expr)) is None:
                 continue
@@ -446,14 +451,12 @@ class Ground:
         self._generation = 0
         return bool(fresh)
 
-    def _at_image(self, whole: Formula, counter: Quantified, env: Env) -> None:
-        """A sum whose terms are 0 except at an image, such as ``limit[queue_of[j]]``, equals its term there."""
-        match counter:
-            case Quantified(symbols=(symbol,), body=Ite(condition=condition, otherwise=Const(raw=0))):
-                for table, source, target in _links(condition):
-                    if target.uid == symbol.uid != source.uid:
-                        there = {**env, symbol.uid: self._image(table, env[source.uid])}
-                        self.clauses.append(whole == self.number(counter.body, there))
+    def _at_image(self, expr: Quantified, env: Env) -> Env | None:
+        """If only an image matters to ``expr``, as in ``limit[queue_of[j]]``, then ``env`` with that element."""
+        if (link := _deciding_link(expr)) is None:
+            return None
+        table, source = link
+        return {**env, expr.symbols[0].uid: self._image(table, env[source.uid])}
 
     def _vanishing(self) -> None:
         """A counter is 0 if a universal fact makes each of its summands 0."""
@@ -514,14 +517,31 @@ class Ground:
         return z3.Sum(terms) if terms else self.words.terms.constant(0)
 
 
-def _links(condition: Expr) -> Iterator[tuple[MappingTable, Symbol, Symbol]]:
-    """The map, source and target of each conjunct such as ``queue_of[j] == q``."""
-    for conjunct in operands(condition, "&"):
-        match conjunct:
-            case Op(op="==", args=(Lookup(table=MappingTable() as table, indices=indices), Const(raw=1))):
-                source, target = indices
-                if isinstance(source, Symbol) and isinstance(target, Symbol):
-                    yield table, source, target
+def _deciding_link(expr: Quantified) -> tuple[MappingTable, Symbol] | None:
+    """A map and a source such that ``expr`` equals its body at their image.
+
+    A sum or an ``any`` with the conjunct ``queue_of[j] == q`` has nothing at another q. And two images agree on all q
+    just if they agree on the first.
+    """
+    match expr:
+        case Quantified(kind="sum", symbols=(target,), body=Ite(condition=condition, otherwise=Const(raw=0))):
+            links = [_link(conjunct, target) for conjunct in operands(condition, "&")]
+        case Quantified(kind="any", symbols=(target,), body=condition):
+            links = [_link(conjunct, target) for conjunct in operands(condition, "&")]
+        case Quantified(kind="all", symbols=(target,), body=Op(op="==", args=(left, right))) if _link(right, target):
+            links = [_link(left, target)]
+        case _:
+            links = []
+    return next(filter(None, links), None)
+
+
+def _link(condition: Expr, target: Symbol) -> tuple[MappingTable, Symbol] | None:
+    """The map and its source, if ``condition`` says that ``target`` is the image of another symbol."""
+    match condition:
+        case Op(op="==", args=(Lookup(table=MappingTable() as table, indices=(source, image)), Const(raw=1))):
+            if isinstance(source, Symbol) and isinstance(image, Symbol) and source.uid != image.uid == target.uid:
+                return table, source
+    return None
 
 
 def is_ordering(expr: Expr) -> bool:

@@ -38,6 +38,8 @@ class Known:
     """The values that the entries of a constant may have."""
     starts: Mapping[str, Start] = field(default_factory=dict)
     ends: Mapping[str, Ends] = field(default_factory=dict)
+    sizes: Mapping[type[Sort], str] = field(default_factory=dict)
+    """The parameter that is the number of elements of a sort, if the spec also computes with it."""
 
 
 @dataclass(eq=False, kw_only=True)

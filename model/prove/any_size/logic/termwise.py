@@ -20,10 +20,14 @@ from typing import Final
 
 import z3
 
-from model.language import Expr, Quantified, Sort
+from model.language import Const, Expr, Ite, Lookup, Quantified, Sort
+from model.language.terms.indexing import bound_symbol
+from model.language.terms.types import INT
+from model.language.terms.walking import free_symbols
 from model.prove.any_size.logic.ground import Env, Ground
+from model.prove.any_size.logic.signature import Known
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.logic.terms import elements, replaced
+from model.prove.any_size.logic.terms import ONE, ZERO, elements, ite_of, op_of, replaced, same
 from model.prove.arithmetic import Formula
 
 Sorts = tuple[type[Sort], ...]
@@ -88,6 +92,7 @@ class Comparison:
 def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparison]:
     """One comparison for each sort, or tuple of sorts, that the closed ``ground`` sums over. It adds the terms of the
     named elements to ``ground``. Raises TooLarge."""
+    ground.clauses.extend([ground.truth(fact, {}) for fact in size_facts(ground.words.known)])
     named = {sort: ground.summed(sort) for sort in ground.elements}
     sums: dict[Sorts, list[_Sum]] = {}
     done: set[str] = set()
@@ -95,11 +100,30 @@ def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparis
     while new := [key for key in ground.counters if key not in done]:
         done.update(new)
         for whole, counter, env in map(ground.counters.__getitem__, new):
+            if ground.has_product and (product := _as_product(counter)) is not None:
+                ground.clauses.append(whole == ground.number(product, env))
             for symbols, term in _readings(counter, normal):
                 rest = whole - ground.total(symbols, term, env, named)
                 sums.setdefault(tuple(map(type, symbols)), []).append(_Sum(counter, env, symbols, term, rest))
     ground.close()
     return [Comparison(ground, sorts, alike, [named[sort] for sort in sorts]) for sorts, alike in sums.items()]
+
+
+def size_facts(known: Known) -> Iterator[Expr]:
+    """A sort has as many elements as the parameter that it was declared with."""
+    for sort, name in known.sizes.items():
+        yield same(ghost((bound_symbol(sort),), ONE), Lookup(known.parameters[name], ()))
+
+
+def _as_product(counter: Quantified) -> Expr | None:
+    """A sum of equal terms is their count times one of them. Only a query that has a product needs to know."""
+    match counter.body:
+        case Ite(condition=condition, then=term, otherwise=Const(raw=0)):
+            count = ghost(counter.symbols, ite_of(condition, ONE, ZERO))
+        case term:
+            count = ghost(counter.symbols, ONE)
+    varies = {symbol.uid for symbol in counter.symbols} & {symbol.uid for symbol in free_symbols(term)}
+    return None if varies or isinstance(term, Const) else op_of("*", INT, count, term)
 
 
 def _readings(counter: Quantified, normal: Callable[[Expr], Expr]) -> Iterator[tuple[tuple[Sort, ...], Expr]]:

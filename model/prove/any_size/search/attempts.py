@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
@@ -47,7 +48,9 @@ def attempts(
     templates = _from_templates(read, samples, simple, is_open, tell)
     runs = _from_random_runs(read, samples, is_open, tell)
     if _size(read.words.machine) <= _MAX_SMALL:
-        yield from runs
+        # Invariants rarely need the last group, which says that elements exist. Progress often does.
+        has_invariant = any(is_open(part.claim) for part in read.candidates)
+        yield from itertools.islice(runs, 2 if has_invariant else None)
     yield next(templates)
     if before_costly():
         yield from templates
@@ -67,16 +70,13 @@ def _from_random_runs(
     broken = {part.claim for part in read.candidates if part not in parts}
     claims = {*(claim.name for claim in read.words.machine.properties), *BUILT_IN} - broken
     tried = {name_of(part.body).text: part for part in parts}
-    steps = [*read.keeping, *read.keeping_with_all_guards]
-    for keeping in steps:
-        keeping.termwise = True
     for group in (guesses.likely, guesses.further, guesses.converses):
         if any(map(is_open, claims)):
             for lemma in group():
                 tried.setdefault(name_of(lemma.body).text, lemma)
+            for keeping in (*read.keeping, *read.keeping_with_all_guards):
+                keeping.termwise = True
             yield read.keeping_with_all_guards, list(dict.fromkeys([*parts, *tried.values()]))
-    for keeping in steps:
-        keeping.termwise = False  # many templates are false, and each would cost a search for weights
 
 
 def _from_templates(
@@ -87,6 +87,8 @@ def _from_templates(
     tell: Callable[[str], None],
 ) -> Iterator[Attempt]:
     tell("looking for lemmas")
+    for keeping in read.keeping:
+        keeping.termwise = False  # many templates are false, and each would cost a search for weights
     vocabulary = Vocabulary(_words_of(read, read.steps, simple))
     lemmas: dict[str, Candidate] = {}
 
@@ -100,6 +102,8 @@ def _from_templates(
 
     tell("looking for more lemmas, with all guards")
     whole = read.keeping_with_all_guards
+    for keeping in whole:
+        keeping.termwise = False
     vocabulary = Vocabulary(_words_of(read, [kept.step for kept in whole], read.candidates))
     parts = [c for c in read.candidates if c in simple or is_open(c.claim)]
     yield whole, [*parts, *with_lemmas(*candidates(vocabulary, samples, read.words.deadline.check))]

@@ -55,6 +55,7 @@ class Guesses:
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.inequalities(with_cases=True))
             yield from self._checked(scope, relations.partitions())
+            yield from self._checked(scope, relations.ceilings())
         for scope in dict.fromkeys([*self._scopes, *wider]):
             yield from self._clauses(scope, length=3)
 

@@ -79,6 +79,8 @@ class Phrases:
         """Comparisons and quantified conditions."""
         self.situations: Final = Kind()
         """Conditions that a guard requires together."""
+        self.filters: Final = Kind()
+        """The conditions that select the terms of sums."""
         self.numbers: Final = Kind()
         self.differences: Final = Kind()
         """The left side of each comparison minus its right side."""
@@ -142,6 +144,9 @@ class Phrases:
             self._learn_comparison(expr)
         elif isinstance(expr, Op) and expr.type == BOOL and _relates_two(expr):
             self.tests.add(expr)
+        if isinstance(expr, Quantified) and isinstance(expr.body, Ite):
+            for conjunct in operands(expr.body.condition, "&"):
+                self.filters.add(conjunct)
         for child in children(expr):
             self._learn(child)
 
@@ -165,16 +170,16 @@ class Phrases:
 
     def _named(self, expr: Expr, bound: frozenset[int], images: dict[str, Sort]) -> Expr:
         """Give each computed element a symbol, so that ``used[queue_of[j]]`` suggests lemmas about ``used[q]``."""
-        if isinstance(expr, Quantified):
-            symbol = expr.symbols[0]
-            for selector, value in _selections(expr):
-                link = self._link(selector)
-                if link is not None and link.indices[-1] is symbol and not bound & uids(link):
-                    name = key_of(Quantified("any", (symbol,), link))
-                    image = images.setdefault(name, bound_symbol(type(elements([symbol])[0])))
-                    return self._named(replaced(value, {symbol.uid: image}), bound, images)
-            bound |= {each.uid for each in expr.symbols}
-        return rebuilt(expr, [self._named(child, bound, images) for child in children(expr)])
+        if not isinstance(expr, Quantified):
+            return rebuilt(expr, [self._named(child, bound, images) for child in children(expr)])
+        expr = Quantified(expr.kind, expr.symbols, self._named(expr.body, bound | uids(*expr.symbols), images))
+        symbol = elements(expr.symbols)[0]
+        for selector, value in _selections(expr):
+            link = self._link(selector)
+            if link is not None and link.indices[-1] is symbol and not bound & uids(link):
+                image = images.setdefault(key_of(Quantified("any", (symbol,), link)), bound_symbol(type(symbol)))
+                return replaced(value, {symbol.uid: image})
+        return expr
 
     def scope(self, sorts: Iterable[type[Sort]]) -> Scope:
         """The symbols for at most three elements of ``sorts``."""
@@ -200,7 +205,8 @@ class Phrases:
         bound = tuple(bound_symbol(type(symbol)) for symbol in summed)
         inner = (*scope, *bound)
         outside, inside = uids(*scope), uids(*bound)
-        flags = [flag for flag in self.flags.about(inner) if uids(flag) & inside]
+        distinct = {key_of(flag): flag for flag in (*self.filters.about(inner), *self.flags.about(inner))}
+        flags = [flag for flag in distinct.values() if uids(flag) & inside]
         links = [TRUE, *(flag for flag in flags if uids(flag) & outside)]
         own = [flag for flag in flags if not uids(flag) & outside]
         tests = [test for test in self.tests.about(bound) if uids(test) and is_local(test)]

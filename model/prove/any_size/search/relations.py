@@ -20,7 +20,7 @@ from model.language.terms.indexing import bound_symbol
 from model.language.terms.types import BOOL
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, op_of, plus, same, times
+from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, minus, op_of, plus, same, times
 from model.prove.any_size.search.candidates import Scope, variables_in
 from model.prove.any_size.search.phrases import Phrases, is_local, opposite, uids
 from model.prove.any_size.search.walks import Array, Rows, distinct
@@ -51,6 +51,7 @@ class Relations:
         self._rows: Final = rows
         self._scope: Final = scope
         self._numbers: Final = [number for number in phrases.numbers.about(scope) if not is_const(number, 1)]
+        self._totals: Final = _Totals(phrases, rows, self._numbers)
         flags = phrases.flags.about(scope)
         tests = [test for test in phrases.tests.about(scope) if _is_case(test)]
         links = [flag for flag in flags if len(uids(flag)) > 1]
@@ -84,7 +85,7 @@ class Relations:
         fixed = [number for number in self._numbers if not variables_in(number)]
         cells = sorted((number for number in self._numbers if isinstance(number, Read)), key=lambda c: -len(c.indices))
         sums = [number for number in self._numbers if variables_in(number) and not isinstance(number, Read)]
-        totals = _Totals(self._phrases, self._rows, self._numbers)
+        totals = self._totals
         terms = [ONE, *fixed, *sums, *totals.independent, *cells]
         is_invented = np.isin(list(map(id, terms)), list(map(id, totals.independent)))
         explained: dict[int, set[int]] = {}
@@ -132,6 +133,13 @@ class Relations:
                 kept[case].append(form)
                 yield self._lemma(case, _parts([*forms[form], -bounds[case][form]], [*self._numbers, ONE]), "<=")
 
+    def ceilings(self) -> Iterator[Expr]:
+        """Bounds on sums that the spec does not mention. A counter that may leak is only at least what it counts."""
+        limits = [number for number in self._numbers if not variables_in(number)]
+        cells = [number for number in self._numbers if isinstance(number, Read)]
+        for ceiling in (*limits, *cells, *itertools.starmap(minus, itertools.product(limits, cells))):
+            yield from (op_of("<=", BOOL, total, ceiling) for total in self._totals.greatest_below(ceiling))
+
     def partitions(self) -> Iterator[Expr]:
         """That a sum is the total of those of each queue, or whatever else divides its elements."""
         wholes = [number for number in self._numbers if isinstance(number, Quantified)]
@@ -172,27 +180,34 @@ class _Totals:
 
     def __init__(self, phrases: Phrases, rows: Rows, numbers: Sequence[Expr]) -> None:
         self._rows: Final = rows.fewer(_MANY_ROWS)
-        self._by_values: Final[dict[bytes, Expr]] = {}
+        self._groups: Final[list[tuple[list[Expr], Array]]] = []
         self.independent: Final[list[Expr]] = []
         for summed in phrases.scopes(2)[1:]:
             sorts = Counter(map(type, summed))
+            if len(sorts) < len(summed):
+                continue
             own = [n for n in numbers if isinstance(n, Quantified) and Counter(map(type, n.symbols)) == sorts]
             totals = list(itertools.islice(phrases.totals(rows.scope, summed), _MAX_TOTALS))
             table = self._rows.of([*own, *totals])
             dependent = {number for number, _ in _dependencies(table)}
-            for number, total in enumerate(totals, len(own)):
-                self._by_values.setdefault(table[number].tobytes(), total)
-                if number not in dependent:
-                    self.independent.append(total)
+            self._groups.append((totals, table[len(own) :]))
+            self.independent.extend(total for number, total in enumerate(totals, len(own)) if number not in dependent)
 
-    def shortest(self, parts: Parts) -> Parts:
-        """One sum in place of ``parts``, if there is one: the jobs that are not queued, for all less the queued."""
-        values = np.array([weight for weight, _ in parts], np.int64) @ self._rows.of([total for _, total in parts])
-        for weight, _ in parts:
-            total = self._by_values.get((values // weight).tobytes())
-            if total is not None and not (values % weight).any():
-                return [(weight, total)]
-        return parts
+    def shortest(self, parts: Parts) -> Iterator[tuple[int, Expr]]:
+        """``parts`` with one sum for several, where possible: the jobs that are not queued, for all less the queued."""
+        for totals, table in self._groups:
+            alike = [(weight, total) for weight, total in parts if any(total is other for other in totals)]
+            values = np.array([weight for weight, _ in alike], np.int64) @ self._rows.of([total for _, total in alike])
+            equal = [(w, totals[n]) for w, _ in alike for n in np.flatnonzero((w * table == values).all(axis=1))]
+            yield from equal[:1] or alike
+
+    def greatest_below(self, ceiling: Expr) -> Iterator[Expr]:
+        """For each sort, the greatest sum that reaches ``ceiling`` and never exceeds it, unless they are equal."""
+        (most,) = self._rows.of([ceiling])
+        for totals, table in self._groups:
+            fits = (table <= most).all(axis=1) & ((table == most) & (table > 0)).any(axis=1)
+            if fits.any() and (table[best := int(np.argmax(fits * table.sum(axis=1)))] < most).any():
+                yield totals[best]
 
 
 def _parts(weights: Iterable[float], terms: Sequence[Expr]) -> Parts:
@@ -200,8 +215,8 @@ def _parts(weights: Iterable[float], terms: Sequence[Expr]) -> Parts:
 
 
 def _dependencies(values: Array) -> Iterator[tuple[int, Array]]:
-    """Each row of ``values`` that depends on earlier ones, with integer weights whose total is 0 everywhere. They are all 0
-    if there are no simple ones."""
+    """Each row of ``values`` that depends on earlier ones, with integer weights whose total is 0 everywhere. The
+    weights are all 0 if there are no simple ones."""
     floats = values.astype(float)
     matrix = floats @ floats.T
     scale = np.maximum(matrix.diagonal() * _ROUNDING**2, _ROUNDING)

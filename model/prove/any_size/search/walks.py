@@ -22,6 +22,7 @@ from model.language.terms.variables import Parameter, Table
 from model.prove.any_size.logic.effects import Step, uniform_start
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import TRUE, all_of, key_of
+from model.prove.any_size.logic.termwise import size_facts
 from model.prove.any_size.search.candidates import Samples, Scope
 
 Array = NDArray[Any]
@@ -143,6 +144,7 @@ class _Walker:
             choices = [Const(value).raw for value in uniform_start(machine, variable).values]
             states.cells[variable.name] = self._random.choice(choices, _shape(variable.sorts, states))
         constraints = [body for symbols, body in self._start.known if not symbols]
+        constraints += size_facts(known)
         is_valid = states.value(all_of([TRUE if known.accepted is None else known.accepted, *constraints]), {})
         self._take(self._start, states, np.arange(states.count), {})
         return states.only(np.flatnonzero(np.broadcast_to(is_valid, states.count))[:_RUNS])
@@ -159,6 +161,9 @@ class _Walker:
         if not isinstance(table, Parameter):
             return self._random.choice(sorted(set(seen)), shape)
         least, most = known.bounds[table.label]
+        for sort, name in known.sizes.items():
+            if name == table.label:
+                return np.clip(np.full(shape, states.sizes[sort]), least, most)
         spread = min(max(max(seen) - least, 3), _MAX_VALUE)
         # The least value is often 0, at which little happens, so it gets a smaller share.
         above = np.ceil(self._random.uniform(-0.4, spread, shape)).astype(np.int64)
