@@ -42,7 +42,7 @@ def elements_for(
 
 class Keeping:
     """Checks which candidates one step preserves. ``goals`` are its other obligations, by property name. ``simpler`` is
-    the same step with fewer guards, which is tried first. ``termwise`` is passed to each `Query`, and may change."""
+    the same step with fewer guards, which is tried first."""
 
     def __init__(
         self,
@@ -54,7 +54,7 @@ class Keeping:
         termwise: bool = False,
     ) -> None:
         self.step: Final = step
-        self.termwise = termwise
+        self._termwise = termwise
         self._patterns: Final = assumed
         self._goals: Final = goals
         self._simpler: Final = simpler
@@ -63,6 +63,17 @@ class Keeping:
         self._proofs: Final[dict[Candidate | str, list[list[Candidate]]]] = {}
         self._combinations: Final[dict[Candidate | str, list[Combination]]] = {}
         self._failures: Final[dict[tuple[Candidate | str, bool], list[set[Candidate]]]] = {}
+
+    @property
+    def termwise(self) -> bool:
+        """Whether further queries compare sums term by term. That proves more, but makes each failure slower."""
+        return self._termwise
+
+    @termwise.setter
+    def termwise(self, value: bool) -> None:
+        self._termwise = value
+        if self._simpler is not None:
+            self._simpler.termwise = value
 
     @property
     def counters(self) -> set[str]:

@@ -74,7 +74,7 @@ def _from_random_runs(
         if any(map(is_open, claims)):
             for lemma in group():
                 tried.setdefault(name_of(lemma.body).text, lemma)
-            for keeping in (*read.keeping, *read.keeping_with_all_guards):
+            for keeping in read.keeping_with_all_guards:
                 keeping.termwise = True
             yield read.keeping_with_all_guards, list(dict.fromkeys([*parts, *tried.values()]))
 

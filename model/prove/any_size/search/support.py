@@ -42,11 +42,17 @@ class Support:
         """Drop the chosen lemmas one by one, the last first, while the rest is inductive and implies ``claims``."""
         left = self.chosen
         goals: list[Candidate | str] = [*claims, *(c for c in left if c.claim is not None and not isinstance(c, End))]
+        # Most of these tries fail. The proofs that have compared sums are remembered.
+        paused = [keeping for keeping in self.keeping if keeping.termwise]
+        for keeping in paused:
+            keeping.termwise = False
         for lemma in reversed(self.chosen):
             if lemma.claim is None and lemma in left:
                 without = Support(self.keeping, [c for c in left if c is not lemma], self._deadline)
                 found = without.invariant(goals)
                 left = left if found is None else found
+        for keeping in paused:
+            keeping.termwise = True
         return left
 
     def invariant(self, goals: Sequence[Candidate | str]) -> list[Candidate] | None:
