@@ -39,8 +39,7 @@ class Consequences:
         """``body`` holds for all ``symbols``."""
         sums = self.read.sums
         goal = Goal(symbols, sums.normal(freshened(body)))
-        plain = staying(sums, witnesses=False)
-        return self._consequence(goal, plain, plain, staying(sums))
+        return self._consequence(goal, staying(sums), staying(sums))
 
     def at_start(self, goal: Goal) -> Consequence:
         """Initialisation establishes ``goal``."""
@@ -59,11 +58,11 @@ class Consequences:
             self._growth[key] = linear(minus(step.after(before), before)).expr()
         return self._growth.get(key, ZERO)
 
-    def _consequence(self, goal: Goal, plain: Step, termwise: Step, *others: Step) -> Consequence:
+    def _consequence(self, goal: Goal, plain: Step, termwise: Step) -> Consequence:
         name = f"{plain.name}: {key_of(Quantified('all', goal.symbols, goal.condition))}"
         if name not in self._known:
             way = functools.partial(Keeping, assumed=self.read.patterns, goals={name: [goal]})
-            self._known[name] = Consequence(name, (way(plain), way(termwise, termwise=True), *map(way, others)))
+            self._known[name] = Consequence(name, (way(plain), way(termwise, termwise=True)))
         return self._known[name]
 
     def follow(self, consequences: Sequence[Consequence], invariant: Sequence[Candidate]) -> bool:

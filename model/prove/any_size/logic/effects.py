@@ -50,7 +50,6 @@ class Step:
     guards: tuple[Expr, ...] = ()
     known: tuple[tuple[tuple[Sort, ...], Expr], ...] = ()
     is_start: bool = False
-    has_witnesses: bool = field(default=False, kw_only=True)
     _after: dict[int, tuple[Expr, Expr]] = field(default_factory=dict)
 
     @property
@@ -180,10 +179,9 @@ def start_of(machine: Machine, sums: Sums, starts: Mapping[str, Start] | None = 
     return Step(None, sums, reads, frozenset(values), known=(*known, *constraints), is_start=True)
 
 
-def staying(sums: Sums, *, witnesses: bool = True) -> Step:
-    """The stuttering step, for conditions that must follow from the invariant alone. ``witnesses`` names an element
-    for each positive sum, which may be the argument of an enabled action."""
-    return Step(None, sums, lambda read: read, frozenset(), has_witnesses=witnesses)
+def staying(sums: Sums) -> Step:
+    """The stuttering step, for conditions that must follow from the invariant alone."""
+    return Step(None, sums, lambda read: read, frozenset())
 
 
 def is_value(read: Expr, value: object) -> Expr:

@@ -43,7 +43,7 @@ class Query:
         witnessed: Quantified | None = None,
         termwise: bool = False,
     ) -> None:
-        self.ground: Final = Ground(patterns.words, witnesses=step.has_witnesses)
+        self.ground: Final = Ground(patterns.words)
         self._step: Final = step
         self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
         self.arguments: Final[dict[int, Formula]] = {}

@@ -77,7 +77,7 @@ class ProgressSearch:
             return None
         read = self._logic.read
         assumed = list(dict.fromkeys([*read.ends, *support.holding]))
-        found = (blocking(way, self._missing.name, assumed, read.words.deadline) for way in self._missing.ways[1::-1])
+        found = (blocking(way, self._missing.name, assumed, read.words.deadline) for way in self._missing.ways[::-1])
         return next(filter(None, found), None)
 
     def _prove(self, support: Support, consequence: Consequence) -> bool:
@@ -111,20 +111,24 @@ class ProgressSearch:
 
     def _find_rank(self, support: Support) -> Rank | None:
         logic = self._logic
+        search = self._ranks
         unbounded: list[Expr] = []
-        while True:
-            rank, endless = self._ranks.guess(without=unbounded)
-            if endless:
-                break
-            terms = [term for level in rank.levels for term in level]
-            if failed := [term.body for term in terms if not self._prove(support, is_bounded(logic, term))]:
+        # The first guess has only the plain terms.
+        for is_cautious in (False, False, True):
+            rank, failing = search.guess(unbounded, is_cautious=is_cautious)
+            while not failing and (failed := self._unbounded(rank, support)):
                 unbounded += failed
-                continue
-            endless = [action for action in logic.steps if not self._prove(support, lowers(logic, action, rank))]
-            if not self._ranks.imagine(endless):
-                break
-        self.reason = f"runs may go on for ever: found no rank that falls with {', '.join(endless)}"
-        return None if endless else rank
+                rank, failing = search.guess(unbounded, is_cautious=is_cautious)
+            failing = failing or [name for name in logic.steps if not self._prove(support, lowers(logic, name, rank))]
+            if not failing:
+                return rank
+            search.widen(failing)
+        self.reason = f"runs may go on for ever: found no rank that falls with {', '.join(failing)}"
+        return None
+
+    def _unbounded(self, rank: Rank, support: Support) -> list[Expr]:
+        terms = (term for level in rank.levels for term in level)
+        return [term.body for term in terms if not self._prove(support, is_bounded(self._logic, term))]
 
     def _find_waiting(self, claim: Property, support: Support) -> Expr:
         """The strongest guess that can be proved. The last one is True, which always can."""

@@ -17,11 +17,11 @@ import z3
 
 from model.argument import Rank, RankTerm
 from model.export.columns import Column, Columns
-from model.language import Const, Expr, Op, Sort, Symbol
+from model.language import Const, Expr, Op, Read, Sort, Symbol
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.walking import free_symbols, operands
 from model.prove.any_size.logic.consequences import Consequences
-from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.effects import Step, is_value
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.liveness import changes_nothing, total
 from model.prove.any_size.logic.terms import (
@@ -42,6 +42,8 @@ from model.prove.any_size.search.candidates import Samples, values_in
 from model.prove.any_size.search.stages import cells_of, generalized
 from model.prove.solving import limited, limited_work
 
+_PLAIN_TIERS: Final = 2
+"""Counts and amounts suffice for most specs, and the other terms are slow to sample."""
 _MAX_WORK: Final = 20_000_000
 """In z3's resource units, several seconds. YuniKorn's levels take a small fraction of that."""
 
@@ -61,26 +63,33 @@ class RankSearch:
         self._logic: Final = logic
         self._samples: Final = samples
         self._words: Final = logic.read.words
-        counts = _distinct(_counts(logic))
-        amounts = _distinct(_amounts(logic))
-        self._terms: Final = [*counts, *amounts, *_distinct(_rooms(logic, samples))]
-        self._tiers: Final = (len(counts), len(counts) + len(amounts), len(self._terms))
+        tiers = [_counts(logic), _amounts(logic), _rooms(logic, samples), _phases(logic, samples)]
+        self._tiers: Final = [_distinct(bodies) for bodies in tiers]
+        self._terms: Final[list[RankTerm]] = []
+        self._steps: Final = dict(logic.steps)
         self._moves: Final[list[_Move]] = []
         self._idle: Final[set[str]] = set()
-        for action, step in logic.steps.items():
+        self._use(self._tiers[:_PLAIN_TIERS])
+
+    def _use(self, tiers: Sequence[Sequence[RankTerm]]) -> None:
+        self._terms[:] = itertools.chain.from_iterable(tiers)
+        self._moves.clear()
+        for action, step in self._steps.items():
             self._words.deadline.check()
             self._sample(action, step)
 
-    def imagine(self, actions: Sequence[str]) -> bool:
-        """Add the steps that ``actions`` would take without the guards that no sample satisfies, such as
-        ``size > 100``. Return whether any is new."""
-        known = set(self._moves)
-        for action in actions:
-            step = self._logic.steps[action]
-            guards = operands(all_of(step.guards), "&")
+    def widen(self, failing: Sequence[str]) -> None:
+        """Use all terms. Also sample the ``failing`` actions without the guards that no sample satisfies, such as
+        ``size > 100``."""
+        is_new = len(self._terms) < sum(map(len, self._tiers))
+        for action in failing:
+            step = self._steps[action]
+            guards = list(operands(all_of(step.guards), "&"))
             kept = tuple(guard for guard in guards if any(sample_steps(replace(step, guards=(guard,)), self._samples)))
-            self._sample(action, replace(step, guards=kept))
-        return not known.issuperset(self._moves)
+            self._steps[action] = replace(step, guards=kept)
+            is_new |= len(kept) < len(guards)
+        if is_new:
+            self._use(self._tiers)
 
     def _sample(self, action: str, step: Step) -> None:
         measures = [
@@ -98,25 +107,31 @@ class RankSearch:
         for _, changes in sorted(by_direction.items()):
             self._moves.append(_Move(action, tuple(sorted(changes, key=lambda row: (sum(map(abs, row)), row)))))
 
-    def guess(self, without: Collection[Expr]) -> tuple[Rank, list[str]]:
-        """A rank with none of the bodies in ``without``, and the actions that have a step which does not lower it."""
+    def guess(self, without: Collection[Expr], *, is_cautious: bool) -> tuple[Rank, list[str]]:
+        """A rank with none of the bodies in ``without``, and the actions that have a step which does not lower it.
+
+        A cautious rank has many small levels, so it does not weigh one term against another where it need not.
+        """
         usable = [n for n, term in enumerate(self._terms) if not any(term.body is body for body in without)]
         # Counts depend on no value, and a level that a whole action lowers depends on no rare case.
-        tiers = [[number for number in usable if number < end] for end in self._tiers]
+        ends = dict.fromkeys(itertools.accumulate(map(len, self._tiers)))
+        tiers = [[number for number in usable if number < end] for end in ends if end <= len(self._terms)]
         choices = list(itertools.product((True, False), tiers))
         levels = []
         moves = self._moves
         while moves:
-            tries = (self._weights(moves, numbers, by_action) for by_action, numbers in choices)
+            tries = (self._weights(moves, numbers, by_action, is_cautious) for by_action, numbers in choices)
             if (weights := next(filter(None, tries), None)) is None:
                 break
             levels.append(tuple(replace(self._terms[number], weight=weight) for number, weight in weights.items()))
             moves = [move for move in moves if sum(move.changes[0][n] * weight for n, weight in weights.items()) == 0]
         return Rank(tuple(levels), frozenset(self._idle)), list(dict.fromkeys(move.action for move in moves))
 
-    def _weights(self, moves: Sequence[_Move], numbers: Sequence[int], by_action: bool) -> dict[int, int]:
-        """Positive weights of some of the terms ``numbers``. No move raises their sum, and as many as possible lower
-        it. ``by_action`` counts only the actions of which all moves do."""
+    def _weights(
+        self, moves: Sequence[_Move], numbers: Sequence[int], by_action: bool, is_cautious: bool
+    ) -> dict[int, int]:
+        """Positive weights of some of the terms ``numbers``. No move raises their sum, and one or as many as
+        possible lower it. ``by_action`` counts only the actions of which all moves do."""
         context = z3.Context()
         zero = z3.IntVal(0, context)
         weights = {number: z3.Int(f"weight {number}", context) for number in numbers}
@@ -129,7 +144,8 @@ class RankSearch:
             # An amount that varies in the samples may be of any size, so no fixed weight can make up for it.
             solver.add(smallest <= 0, *(other <= smallest for other in others))
             falls.setdefault(move.action if by_action else move, []).append(smallest < 0)
-        for together in falls.values():
+        solver.add(z3.Or([z3.And(together) for together in falls.values()]))
+        for together in () if is_cautious else falls.values():
             solver.add_soft(z3.And(together))
         # The later terms are the more complex ones.
         solver.minimize(z3.Sum(zero, *((len(self._terms) + n) * weight for n, weight in weights.items())))
@@ -188,12 +204,33 @@ def _rooms(logic: Consequences, samples: Samples) -> Iterator[Expr]:
         if cell.type == INT:
             yield from (linear(minus(end.bound, cell)).expr() for end in words.ends[cell.variable.name] if end.is_upper)
     for step in logic.steps.values():
-        for guard in operands(all_of(step.guards), "&"):
-            room = _room(guard)
-            symbols = tuple(free_symbols(guard))
-            if room is not None and variables_in(room) & step.written and all(isinstance(s, Sort) for s in symbols):
-                is_natural = values_in(room, elements(symbols), samples).min() >= 0
-                yield room if is_natural else ite_of(op_of(">", BOOL, room, ZERO), room, ZERO)
+        yield from _guarded_rooms(step, samples)
+
+
+def _guarded_rooms(step: Step, samples: Samples) -> Iterator[Expr]:
+    for guard in _element_guards(step):
+        room = _room(guard)
+        if room is not None and variables_in(room) & step.written:
+            is_natural = values_in(room, elements(free_symbols(room)), samples).min() >= 0
+            yield room if is_natural else ite_of(op_of(">", BOOL, room, ZERO), room, ZERO)
+
+
+def _phases(logic: Consequences, samples: Samples) -> Iterator[Expr]:
+    """A number may rise in one phase and fall in another. So count what an action uses up only in its own phase."""
+    for step in logic.steps.values():
+        used_up = list(_guarded_rooms(step, samples))
+        for update in step.action.updates if step.action else ():
+            if update.value.type == BOOL and isinstance(update.value, Const):
+                used_up.append(ite_of(is_value(Read(update.variable, update.indices), not update.value.raw), ONE, ZERO))
+        for guard in _element_guards(step):
+            if _room(guard) is None and variables_in(guard):
+                yield from (ite_of(guard, number, ZERO) for number in used_up)
+
+
+def _element_guards(step: Step) -> list[Expr]:
+    """The conjuncts of the guard that mention no chosen value."""
+    guards = operands(all_of(step.guards), "&")
+    return [guard for guard in guards if all(isinstance(symbol, Sort) for symbol in free_symbols(guard))]
 
 
 def _room(guard: Expr) -> Expr | None:

@@ -30,8 +30,8 @@ _MAX_PREMISES: Final = 3
 """The sets of premises to try grow with this power. A fact that needs more gets all of them."""
 _MAX_TRIES: Final = 8
 """A stage that fails has tried every candidate lemma, which takes a second in a large spec."""
-_MAX_LAST_RESORTS: Final = 3
-"""Trying every way to prove it takes about five times as long."""
+_MAX_LAST_RESORTS: Final = 4
+"""Comparing sums term by term takes several times as long."""
 
 _Guess = tuple[Stage, tuple[int, ...]]
 """A fact, and the numbers of its premises."""
@@ -70,7 +70,7 @@ class StageSearch:
             fact = facts.get(name_of(stage.body).text)
             if fact is None or stage.conditions or not set(stage.disabled).issubset(actions):
                 return
-            if not self._add(fact, tuple(map(actions.index, stage.disabled)), in_every_way=True):
+            if not self._add(fact, tuple(map(actions.index, stage.disabled)), termwise=True):
                 return
 
     def run(self) -> bool:
@@ -80,10 +80,10 @@ class StageSearch:
             likely = list(self._likely())
             for guess in [guess for guess in likely if guess not in tried][:_MAX_TRIES]:
                 tried.add(guess)
-                if self._add(*guess, in_every_way=False):
+                if self._add(*guess, termwise=False):
                     break
             else:
-                if not any(self._add(*guess, in_every_way=True) for guess in self._last_resorts(likely)):
+                if not any(self._add(*guess, termwise=True) for guess in self._last_resorts(likely)):
                     return False
         return True
 
@@ -92,8 +92,10 @@ class StageSearch:
         failing = {fact: found & self._left for fact, found in self._failing.items()}
         for chosen, allowed in self._allowed.items():
             for fact in [fact for fact, found in failing.items() if not found & allowed]:
-                del failing[fact]
-                yield fact, chosen
+                # Premises that no sample satisfies would support any fact.
+                if allowed & self._left or fact is self._contradiction:
+                    del failing[fact]
+                    yield fact, chosen
 
     def _last_resorts(self, likely: Sequence[_Guess]) -> Iterator[_Guess]:
         """An action that only large values enable seems needless in the samples, so all premises get a try."""
@@ -102,10 +104,10 @@ class StageSearch:
         yield from ((fact, everything) for fact, _ in likely[:_MAX_LAST_RESORTS])
         yield self._contradiction, everything
 
-    def _add(self, fact: Stage, chosen: Sequence[int], *, in_every_way: bool) -> bool:
+    def _add(self, fact: Stage, chosen: Sequence[int], *, termwise: bool) -> bool:
         stage = self._stage(fact, chosen)
         needed = stage_follows(self._logic, self._stuck, self.stages, stage)
-        if not self._prove(needed if in_every_way else replace(needed, ways=needed.ways[:1])):
+        if not self._prove(needed if termwise else replace(needed, ways=needed.ways[:1])):
             return False
         self.stages.append(stage)
         self._left &= ~self._failing.pop(fact)
