@@ -58,7 +58,7 @@ class StageSearch:
         """The samples in which all stages so far hold."""
         self._allowed: Final = {
             chosen: functools.reduce(operator.and_, (sets[number] for number in chosen), self._left)
-            for chosen in _choices(premises, len(stuck.disabled))
+            for chosen in _choices(premises)
         }
         """For each choice of premises, the samples in which they hold."""
 
@@ -92,10 +92,15 @@ class StageSearch:
         failing = {fact: found & self._left for fact, found in self._failing.items()}
         for chosen, allowed in self._allowed.items():
             for fact in [fact for fact, found in failing.items() if not found & allowed]:
-                # Premises that no sample satisfies would support any fact.
-                if allowed & self._left or fact is self._contradiction:
+                if fact is self._contradiction or self._is_telling(chosen):
                     del failing[fact]
                     yield fact, chosen
+
+    def _is_telling(self, chosen: tuple[int, ...]) -> bool:
+        """Premises that no sample satisfies would support any fact. The samples at rest are all terminal, so the
+        conditions that rule them out are kept for the last stage."""
+        actions = len(self._stuck.disabled)
+        return bool(self._allowed[chosen] & self._left) and not (actions and max(chosen, default=0) >= actions)
 
     def _last_resorts(self, likely: Sequence[_Guess]) -> Iterator[_Guess]:
         """An action that only large values enable seems needless in the samples, so all premises get a try."""
@@ -120,15 +125,12 @@ class StageSearch:
         return replace(fact, disabled=disabled, conditions=conditions)
 
 
-def _choices(premises: Sequence[Expr], actions: int) -> Iterator[tuple[int, ...]]:
-    """Sets of premises, the smallest first. Those about ``actions`` alone are preferred, as other claims share them."""
+def _choices(premises: Sequence[Expr]) -> Iterator[tuple[int, ...]]:
+    """Sets of premises, the smallest first."""
     sizes = [len(list(walk(premise))) for premise in premises]
-
-    def cost(chosen: tuple[int, ...]) -> tuple[bool, int]:
-        return any(number >= actions for number in chosen), sum(sizes[number] for number in chosen)
-
     for count in range(_MAX_PREMISES + 1):
-        yield from sorted(itertools.combinations(range(len(premises)), count), key=cost)
+        choices = itertools.combinations(range(len(premises)), count)
+        yield from sorted(choices, key=lambda chosen: sum(sizes[number] for number in chosen))
 
 
 def _true_in(conditions: Sequence[Expr], samples: Samples) -> list[int]:

@@ -15,6 +15,7 @@ from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import FALSE, TRUE, minus
 from model.prove.any_size.logic.translation import Translation
 from model.verdict import Outcome
+from tests.helpers.model.ending_designs import OPEN_VALUES
 from tests.helpers.model.stuck_specs import (
     CLAIMS,
     DEADLOCK_FREE,
@@ -130,6 +131,13 @@ def test_proofs_follow_the_meaning_of_fairness_and_terminals(changes, holding):
     spec = spec_with(**changes)
     assert violated_at(spec, (2, 2, 3), (1, 2, 1)) == set(CLAIMS) - holding
     assert {claim.name for claim in proved_blindly(spec).properties if claim.outcome is Outcome.HOLDS} == holding
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("design", OPEN_VALUES)
+def test_every_gang_of_a_small_design_ends(design):
+    proof = gangproof.prove(design, any_values=OPEN_VALUES[design], only=[DEADLOCK_FREE, "every_gang_ends"])
+    assert proof.outcome is Outcome.HOLDS
 
 
 @pytest.mark.slow
