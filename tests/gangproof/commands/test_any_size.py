@@ -47,7 +47,7 @@ def test_the_answer_names_the_open_values(capsys: pytest.CaptureFixture[str]) ->
         ("gang --any ,", "no parameter ''"),
         ("yunikorn --any-size --certificate proof.txt", "a certificate cannot show that yunikorn refines it"),
         ("yunikorn --any policy", "policy is not a number"),
-        ("yunikorn --any quota queues=two_leaves", "design.py:design: there is no parameter 'queues'"),
+        ("yunikorn --any quota restarts=1", "it belongs to edition=current"),
     ],
 )
 def test_what_cannot_be_open_is_bad_input(capsys: pytest.CaptureFixture[str], arguments: str, message: str) -> None:
