@@ -6,6 +6,7 @@ import itertools
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -41,6 +42,7 @@ from solver_placement.comparison.compare import Comparison, Contender, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import decisive, fair_objectives
@@ -116,7 +118,6 @@ def compare_policies(
     studies = Studies(preferences, regrets=is_thorough, losses=True, spare_seconds=time_limit * _SETTINGS_SHARE)
     deadline = time.monotonic() + time_limit
     found = _compare_rows(rows, chosen, time_limit, studies, BRIEF, seed=0, witness=is_thorough)
-    found = _with_plans(rows, found, deadline)
     return _with_settings(rows, found, time_limit, deadline, least_runs=0 if quick else _LEAST_RUNS)
 
 
@@ -130,16 +131,31 @@ def _compare_rows(
     seed: int,
     witness: bool,
 ) -> Compared:
+    deadline = time.monotonic() + time_limit
+    inputs = {row.label: row.cluster for row in rows}
     rows, caveats, lacking = _with_common_rules(rows, (*objectives, *studies.preferences))
     cluster = rows[0].cluster
     runners = {row.label: _Runner(row) for row in rows}
     only_admission = set(decisive(objectives)) <= _OF_ADMITTED_GANGS and "topology" not in studies.preferences
+    plans: dict[str, AdvisedPlan] = {}
+
+    def plan_moves(row: Row, stranding: Stranding) -> None:
+        """The steps keep all rules of the input, also those that the comparison drops."""
+        from gangproof.moves.search import advise
+
+        gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
+        known = None if lacking or len(rows) > 1 else runners[row.label].whole
+        seconds = max(deadline - time.monotonic(), studies.spare_seconds) / len(rows)
+        plans[row.label] = advise(inputs[row.label], gangs, seconds, row.policy, row.options, known)
+
     contenders = {}
     for row in rows:
         contender = Contender(row.cluster, order=runners[row.label].order)
         if not is_external(row.policy) and profile_of(row.policy):
             ties = TieSearch(row.cluster, row.policy, row.options, budget, only_admission=only_admission, seed=seed)
             contender = replace(contender, outcomes=ties)
+        if not is_external(row.policy):
+            contender = replace(contender, on_stranding=partial(plan_moves, row))
         contenders[row.label] = contender
     found = compare_with_optimum(
         cluster,
@@ -168,6 +184,7 @@ def _compare_rows(
         runners,
         dropped_rules=dropped_for_all(lacking, list(runners), own_options),
         clusters={row.label: row.cluster for row in rows},
+        plans=plans,
     )
 
 
@@ -326,7 +343,6 @@ def compare(
         )
         deadline = time.monotonic() + time_limit
         found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
-        found = _with_plans(rows, found, deadline)
         found = _with_settings(rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
@@ -367,19 +383,6 @@ def _configured(row: Row, cluster: Cluster) -> Row:
     options = without_config(row.policy, row.options)
     config = None if options is row.options else config_of(row.options)
     return replace(row, options=options, cluster=cluster, config=config or "")
-
-
-def _with_plans(rows: Sequence[Row], found: Compared, deadline: float) -> Compared:
-    """Follow the steps under all rules of the input, also those that the comparison has dropped."""
-    plans = {}
-    for row, result in zip(rows, found.comparison.policies, strict=True):
-        if (stranding := result.stranding) and not is_external(row.policy):
-            from gangproof.moves.search import advise
-
-            gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
-            known = None if found.dropped_rules or len(rows) > 1 else found.runs[row.label]
-            plans[row.label] = advise(row.cluster, gangs, deadline - time.monotonic(), row.policy, row.options, known)
-    return replace(found, plans=plans)
 
 
 def _with_settings(

@@ -18,6 +18,8 @@ def any_nodes_will_do(model: Model, start: State, turns: Turns, pods: Sequence[R
     has_placed = any(step.event is not Event.ENQUEUE for step in start.steps)
     if has_placed or model.may_evict or start.base.resource_quotas or len({turn.cordoned for turn in turns}) > 1:
         return False
+    if "reservations" in model.scheduler.races and any(pod.queue for pod in pods):
+        return False  # a waiting pod keeps others off a node that it cannot use yet
     cluster = with_waiting_pods(start, pods)
     avoided = {term.selector for pod in cluster.foreign for term in pod.neighbours.anti_affinity}
     if any(matches_all(selector, pod.neighbours.label_map) for selector in avoided for pod in pods):

@@ -128,7 +128,7 @@ class Following:
                 own += scheduler.single_bindings(state)  # each waiting pod has a back-off of its own
         elif not self._nodes_matter:
             retries = [action for action in own if action.event is Event.RETRY]
-            own = retries[:1] + [action for action in own if action.event not in (Event.RETRY, Event.BIND)]
+            own = retries[:1] + [action for action in own if not (action.subjects or action.pods)]
         elif not state.is_idle and any(gang.losses and gang.waiting for gang in state.gangs.values()):
             # Replacements that come together are placed in some order, which another run has.
             return [action for action in own if action.event is not Event.RETRY]

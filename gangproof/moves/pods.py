@@ -33,6 +33,8 @@ class BoundPods:
         self._budgets: dict[object, list[DisruptionBudget]] = {}
         for budget in cluster.disruption_budgets:
             self._budgets.setdefault(budget.selector, []).append(budget)
+        marks = ((pod, pod.origin.protection) for pod in self.by_name.values() if pod.origin)
+        self._protected = {self.work_of(pod): mark for pod, mark in marks if mark}
         workloads = cluster.settings.kueue.workloads if cluster.settings.kueue else ()
         self._assigned = {work.name for work in workloads if any(pod_set.domains for pod_set in work.admission)}
 
@@ -58,9 +60,11 @@ class BoundPods:
         """Return why no plan evicts a pod that the solver could move, or the empty string."""
         budgets = self.budgets_of(pod)
         if pod.name not in self.by_name or pod.is_placeholder:
-            return f"the scheduler gives the room to {pod.application}"
+            return f"{pod.application} gets its nodes first, so ask again when it runs"
         if pod.origin and pod.origin.protection:
             return f"{pod.name} is marked {pod.origin.protection}"
+        if self.harms[pod.name] >= Harm.INTERRUPTS_GANG and (mark := self._protected.get(self.work_of(pod))):
+            return f"another pod of {self.work_of(pod)} is marked {mark}"
         if len(budgets) > 1:
             names = series([budget.name for budget in budgets])
             return f"{pod.name} cannot be evicted, because it has several disruption budgets, {names}"
@@ -70,7 +74,7 @@ class BoundPods:
             return f"the template of {pod.name} names its node"
         if pod.application in self._assigned:
             return f"Kueue has assigned {pod.application} to its nodes"
-        if not pod.is_bare and any(toleration.tolerates(CORDON) for toleration in pod.constraints.tolerations):
+        if any(toleration.tolerates(CORDON) for toleration in pod.constraints.tolerations):
             return f"{pod.name} tolerates a cordon, so it can return to its node"
         return ""
 

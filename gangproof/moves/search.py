@@ -30,6 +30,8 @@ from solver_placement.comparison.moves import least_harmful_moves
 
 _MAX_PROPOSALS: Final = 5
 """Each costs a call of the solver, and the later ones seldom work if the earlier ones have not."""
+_SOLVER_SHARE: Final = 1 / 3
+"""Of the time that is left. The solver finds good moves early, and can spend any time on the proof."""
 _WORK: Final = 20_000
 """The steps of one search of all runs, times the nodes and pods of the cluster. That takes about a second."""
 _MIN_STEPS: Final = 16
@@ -136,7 +138,8 @@ class _PlanSearch:
         self._budget.spend()
         running = tuple(map(pinned, cluster.running))
         cluster = replace(cluster, running=running, foreign=tuple(map(pinned, cluster.foreign)), disruption_budgets=())
-        found = least_harmful_moves(cluster, gangs, Allowance(time.monotonic() + self._budget.seconds_left))
+        allowance = Allowance(time.monotonic() + self._budget.seconds_left * _SOLVER_SHARE)
+        found = least_harmful_moves(cluster, gangs, allowance)
         return found.placement if gangs[0] in found.gangs else None
 
     def _without_proposal(self, gang: str) -> AdvisedPlan:
@@ -209,8 +212,16 @@ class _PlanSearch:
     def _doubts(self, gang: str, pods: Sequence[RunningPod]) -> Iterator[str]:
         cluster = self._model.cluster
         support = Support(cluster, (*cluster.caveats, *self._known.caveats, *self._model.caveats))
-        yield support.against_start(gang)
+        yield support.against_start(gang) or support.against_starting_now(gang)
+        # Only this caveat shows another scheduler's waiting batch pod, which cannot keep a gang out for ever.
+        if any(caveat.subject == "other schedulers" and "its waiting" in caveat.text for caveat in cluster.caveats):
+            yield "pods that wait for another scheduler may take the room"
+        has_queue = (
+            any(not work.admission for work in cluster.settings.kueue.workloads) if cluster.settings.kueue else False
+        )
         for pod in pods:
+            if has_queue and pod.application and pod.origin and pod.origin.kind == "ReplicaSet":
+                yield f"the replacement of {pod.name} is a new Workload, and a waiting one may get its quota"
             if pod.application in self._model.snapshot.gangs:
                 yield support.against_start(pod.application)
             if pod.name in self._bound.of_other_schedulers and pod.origin and pod.origin.scheduler != DEFAULT_SCHEDULER:

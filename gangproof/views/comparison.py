@@ -115,8 +115,8 @@ def _picture_of_loss(report: ComparisonReport, result: PolicyResult) -> Iterator
     if not (losses and (better := losses.repacked)):
         return
     name = repacked_name(result)
-    marked = {*better.admitted} - {*result.placement.admitted}
-    marked.update(decision.gang for decision in losses.decisions.values())
+    lost = [gang for gang in (*losses.packing.gangs, *better.admitted) if gang in result.placement.pending]
+    marked = [*lost[:1], *(decision.gang for decision in losses.decisions.values()), *lost[1:]]
     if later := len({*result.placement.admitted} - {*better.admitted}):
         yield (
             f"The last panel stops at the turn of the lost gang, so it lacks {counted(later, 'gang')} "
@@ -130,7 +130,7 @@ def _picture_of_loss(report: ComparisonReport, result: PolicyResult) -> Iterator
 def _picture_of_optima(report: ComparisonReport) -> Iterator[Block]:
     results = report.comparison.policies
     shown = results if len(results) <= MAX_EXPLAINED_POLICIES else results[:1]
-    regretted = {regret.gang for result in shown for regret in result.regrets.found}
+    regretted = [regret.gang for result in shown for regret in result.regrets.found]
     for name, first, best in optima(report):
         if first in shown:
             alike = [first] if first.own_optimum else [result for result in shown if not result.own_optimum]

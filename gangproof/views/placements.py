@@ -127,7 +127,7 @@ def on_nodes(
     placed.update(pod.application for pod in cluster.running)
     placed.update(cell.application for placement in placements.values() for cell in placement.partial)
     # The figure of a single gang shows its task groups.
-    marked = placed.intersection(marked) if len(cluster.applications) > 1 else ()
+    marked = [gang for gang in dict.fromkeys(marked) if gang in placed] if len(cluster.applications) > 1 else ()
     if marked:
         yield "A star marks the gangs that are lost or cause a loss, and their nodes."
     yield from figure(

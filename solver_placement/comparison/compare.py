@@ -53,6 +53,8 @@ class Contender:
     outcomes: Callable[[Placement, float], Outcomes | None] = lambda usual, deadline: None
     """Returns the other outcomes of its random ties by a deadline, or None if it has none."""
     order: Callable[[Cluster], DecisionOrder] = order_of_submission
+    on_stranding: Callable[[Stranding], None] = lambda stranding: None
+    """Called before the lesser studies, which may use up the time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -293,6 +295,8 @@ def _with_losses(
         losses = search.losses(best, policy, for_losses, explains=studies.regrets)
     if losses and not result.placement.moves:
         result = replace(result, stranding=StrandingSearch(search, losses, hopeless).stranding(allowance))
+    if result.stranding:
+        contender.on_stranding(result.stranding)
     if not has_regrets:
         return replace(result, losses=losses, regrets=Regrets(order=order.text if losses and losses.has_loss else ""))
     regrets = find_regrets(yardstick, best, order, _share(allowance.deadline), allowance.calls)

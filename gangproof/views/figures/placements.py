@@ -21,6 +21,9 @@ _MAX_NODES: Final = 16
 _MAX_DIFFERING: Final = 10
 """Each node of a busy cluster brings several gangs, and the legend must stay readable."""
 _MAX_LEGEND: Final = 60
+_MAX_COLOURS: Final = 6
+"""With more gangs, only the first marked ones have a colour of their own."""
+_OTHER_GANGS: Final = "#5b6472"
 _BOUND: Final = ""
 """Stands for the bound pods that belong to no waiting gang."""
 
@@ -59,7 +62,10 @@ def node_picture(
     )
     holders = {holder for _, _, loads in shown for node in drawn.nodes for holder in loads[node.name]}
     gangs = sorted({gang for gang, _ in holders})
-    colours = dict(zip((gang for gang in gangs if gang != _BOUND), drawing.colours(), strict=False))
+    named = [gang for gang in gangs if gang != _BOUND]
+    if marked and len(named) > _MAX_COLOURS:
+        named = [gang for gang in marked if gang in named][:_MAX_COLOURS]
+    colours = dict.fromkeys(gangs, _OTHER_GANGS) | dict(zip(named, drawing.colours(), strict=False))
     colours[_BOUND] = drawing.GREY
     panels, domains = [], _domains(cluster, snapshot or cluster)
     for name, caption, loads in shown:
@@ -73,14 +79,18 @@ def node_picture(
             else:
                 parts += _profile(cluster, loads, resource)
         panels.append(Panel(name, caption, parts))
-    legend = [(Segment(colours[gang]), f"{gang} *" if gang in marked else gang or "other bound pods") for gang in gangs]
+    legend = [(Segment(colours[gang]), f"{gang} *" if gang in marked else gang) for gang in named]
+    if _OTHER_GANGS in colours.values():
+        legend.append((Segment(_OTHER_GANGS), "other gangs"))
+    if _BOUND in gangs:
+        legend.insert(0, (Segment(drawing.GREY), "other bound pods"))
     if any(state is PodState.PLACEHOLDER for _, state in holders):
         legend.append((Segment(drawing.INK, state=PodState.PLACEHOLDER), "pale: placeholders"))
-    return drawing.draw("The usage of each node", panels, legend if len(gangs) <= _MAX_LEGEND else ())
+    return drawing.draw("The usage of each node", panels, legend if len(named) <= _MAX_LEGEND else ())
 
 
 def _differing_nodes(compared: Sequence[Loads], resource: str, marked: Collection[str]) -> list[str]:
-    """Return the nodes whose pods differ. Those of the marked gangs alternate with those whose usage differs most."""
+    """Return the nodes whose pods differ. Those of the first marked gang alternate with those of the others."""
 
     def difference(node: str) -> int:
         used = [sum(amount.amount(resource) for amount in loads[node].values()) for loads in compared]
@@ -89,8 +99,10 @@ def _differing_nodes(compared: Sequence[Loads], resource: str, marked: Collectio
     differing = [node for node, first in compared[0].items() if any(loads[node] != first for loads in compared)]
     differing.sort(key=difference, reverse=True)
     starred = [[node for node in differing if any(gang in marked for gang, _ in loads[node])] for loads in compared]
-    alternating = itertools.chain.from_iterable(itertools.zip_longest(*starred, differing))
-    return list(dict.fromkeys(filter(None, alternating)))
+    first = next(iter(marked), None)
+    of_first = [node for node in differing if any(gang == first for gang, _ in compared[-1][node])]
+    alternating = itertools.chain.from_iterable(itertools.zip_longest(of_first, *starred))
+    return list(dict.fromkeys((*filter(None, alternating), *differing)))
 
 
 def _idle_text(cluster: Cluster, loads: Loads, resource: str) -> str:

@@ -149,6 +149,14 @@ def test_a_rival_gets_room_too_or_is_named(cluster, nodes, is_certain):
     assert len(plan["moves"]) == len(nodes) - 1
 
 
+@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("kind", ["Pod", "Deployment"])
+def test_no_start_is_promised_if_a_plain_pod_waits_for_the_same_room(cluster, system, kind):
+    objects = cluster(2, work("web", "01", kind="Job"), work("rival", "-", 8, kind), system=system)
+    answer = gp.what_if(objects.written(), gangs=["train"], moves=True, system=system)
+    assert not answer.gangs[0].advised_plan.is_certain
+
+
 def test_a_name_that_is_no_kubernetes_name_gets_no_commands(cluster):
     plan = advised(cluster(2, work("a$(b)", "01")))
     assert plan["turns"]
