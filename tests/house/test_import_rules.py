@@ -38,6 +38,8 @@ BOUND_FOLDERS = {("conformance",), ("seed",), ("current",), ("reclaim",)}
 LEAVES = {
     "gangproof._aliases",
     "gangproof._cells",
+    "gangproof._imports",
+    "gangproof._interrupts",
     "gangproof._notebook",
     "gangproof._progress",
     "gangproof._streams",
