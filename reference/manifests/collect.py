@@ -88,7 +88,7 @@ class Collection(Contents):
         """Also keep what the skipped files of that version have shown."""
         super().continue_from(earlier)
         if isinstance(earlier, Collection):
-            self.helm.unrendered |= earlier.helm.unrendered
+            self.helm.continue_from(earlier.helm)
 
     def add_document(self, root: Field, is_named: bool) -> None:
         """Add one document. One that is not a manifest is an error only if the user named its file."""
@@ -135,7 +135,7 @@ class Collection(Contents):
         elif root.document.prefix and isinstance(content, dict) and (not content or "LAST DEPLOYED" in content):
             pass  # Helm prints these between the manifests
         elif is_named:
-            raise root.error(_ANYTHING)
+            raise root.error(f"{_ANYTHING}; `gangproof example greedy-loses` writes a small example")
         else:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
 
@@ -344,6 +344,8 @@ class Collection(Contents):
                 f"{obj.kind} {obj.display_name!r} is defined twice (first at {first.name_field().location})"
             )
         if obj.field.value != first.field.value:
+            if obj.kind == "ConfigMap":
+                self.helm.repository.ambiguous.add(obj.name)
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.finding(obj.field, text)
             self.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None

@@ -40,6 +40,8 @@ class Contents:
         """Bare configurations of kube-scheduler, Volcano and Kueue."""
         self.unknown_configurations: dict[str, str] = {}
         """By system, where its configuration is, if the input points to one that it does not hold."""
+        self.unknown_admission = ""
+        """Why it is unknown which pods YuniKorn's admission controller hands over."""
         self.kueue_gates: dict[str, bool] = {}
         """The feature gates that the values of Kueue's chart pass as a flag."""
         self.tables: list[Table] = []

@@ -17,6 +17,7 @@ from reference.manifests.assembly.disagreements import disagreements
 from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.foreign_pods import ForeignPods
 from reference.manifests.assembly.gangs import pod_count
+from reference.manifests.assembly.named_nodes import note_named_nodes
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
@@ -27,7 +28,7 @@ from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
-from reference.manifests.helm.unknown import configuration_caveats
+from reference.manifests.helm.unknown import configuration_caveats, handover_caveats
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.configuration import default_spread_keys
 from reference.manifests.kubernetes.resource_quotas import note_executor_quota, refusing_quotas
@@ -158,6 +159,9 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     if why := _unknown_configuration(builder):
         for caveat in configuration_caveats(cluster, why):
             notices.general_caveat(caveat)
+    elif cluster.settings.yunikorn and (why := builder.collection.unknown_admission):
+        notices.caveats.update(dict.fromkeys(handover_caveats(builder.collection.members, why)))
+    note_named_nodes(cluster, builder.collection.members, notices)
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
     notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))

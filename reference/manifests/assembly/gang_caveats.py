@@ -55,19 +55,8 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
         found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
     found += _of_mixed_roles(parts, index.notices)
-    if direct := next((pod for pod in pods if pod.is_template and pod.named_node), None):
-        _note_named_node(index.notices, direct, gang)
     for field, caveat in found:
         index.notices.caveat(field, replace(caveat, gang=gang))
-
-
-def _note_named_node(notices: Notices, pod: Pod, gang: str) -> None:
-    """The model has such a pod wait for its node. It is right only if the pod fits at once, and has no rival."""
-    text = f"the pods of {gang} have a nodeName, so they skip the scheduler: the kubelet runs or fails them at once"
-    effects = Effect.BLOCKS_LATER | Effect.PROTECTS_VICTIMS | Effect.ADMITS | Effect.FREES_ROOM
-    notices.caveat(pod.source, Caveat("spec.nodeName", text, gang, effects=effects))
-    text = f"the pods of {gang} can take room on {pod.named_node} ahead of any other gang"
-    notices.caveat(pod.source, Caveat("spec.nodeName", text, effects=Effect.SKIPS_ADMISSION))
 
 
 def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:

@@ -23,6 +23,8 @@ class Index:
         """By system, the result of the search for schedulers, which looks at every pod."""
         self.installed_tags: dict[str, str] = {}
         """By system, the release that Helm values install."""
+        self.has_admission_controller = True
+        """False if Helm values install YuniKorn without it."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:

@@ -117,7 +117,9 @@ class Shapes:
         if pod.default_spread:
             shape.neighbours = self._with_peers(shape.neighbours, pod.default_spread)
         if (node := pod.named_node) and (pod.is_template or pod.node == node):
-            return replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
+            # The kubelet checks the required affinity too, but only when it admits a pod.
+            terms = both(on_node(node), shape.constraints.affinity_terms if pod.is_template else ())
+            return replace(shape, constraints=replace(shape.constraints, affinity_terms=terms))
         return shape
 
     def _with_peers(self, rules: InterPodConstraints, peers: Selector) -> InterPodConstraints:

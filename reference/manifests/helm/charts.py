@@ -17,6 +17,13 @@ ValuePath = tuple[str, ...]
 
 SHIM_SETTINGS: Final = ("yunikornDefaults",)
 """The data of the ConfigMap yunikorn-defaults."""
+ADMISSION_SWITCHES: Final = (("embedAdmissionController",), ("admissionController", "replicaCount"))
+"""If one of them is false or 0, nothing hands pods to YuniKorn."""
+NAMESPACE_FILTERS: Final = {
+    f"admissionController.filtering.{key}": ("admissionController", key)
+    for key in ("processNamespaces", "bypassNamespaces")
+}
+"""The deprecated values that the chart copies into yunikorn-defaults, unless that has the setting."""
 FEATURE_GATES: Final = ("controllerManager", "featureGates")
 VOLCANO_FILE: Final = ("basic", "scheduler_config_file")
 """The file of Volcano's chart that has the configuration, unless the values have its text."""
@@ -39,6 +46,8 @@ class Chart:
     """Whether a mapping has keys that only this chart has."""
     in_text: re.Pattern[bytes]
     """Finds the configuration in a file that cannot be parsed or is only a patch."""
+    other_settings: tuple[ValuePath, ...] = ()
+    """The other values that change what is scheduled."""
 
     def values_in(self, root: Field) -> Field:
         """Return the values of this chart. As a dependency of another chart, it has them under its name."""
@@ -71,6 +80,7 @@ def _text_at(values: Field, path: ValuePath) -> str:
 
 def _is_of_yunikorn(values: Field) -> bool:
     has_own_key = not values.mapping().keys().isdisjoint((*SHIM_SETTINGS, KEY, "embedAdmissionController"))
+    has_own_key = has_own_key or any(value_at(values, path) for path in NAMESPACE_FILTERS.values())
     return has_own_key or all(key in _text_at(values, ("configuration",)) for key in ("partitions:", "queues:"))
 
 
@@ -92,6 +102,7 @@ CHARTS: Final = (
         tags=(("image", "tag"),),
         is_values=_is_of_yunikorn,
         in_text=re.compile(rb"queues\.yaml\b[^\0]{0,500}?\bpartitions:"),
+        other_settings=(SHIM_SETTINGS, *ADMISSION_SWITCHES, *NAMESPACE_FILTERS.values()),
     ),
     Chart(
         System.VOLCANO,
@@ -108,6 +119,7 @@ CHARTS: Final = (
         tags=((*_KUEUE_IMAGE, "tag"),),
         is_values=_is_of_kueue,
         in_text=re.compile(rb"controllerManagerConfigYaml\b[^\0]{0,500}?config\.kueue\."),
+        other_settings=(FEATURE_GATES,),
     ),
 )
 

@@ -15,19 +15,20 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import PurePath
 from typing import Final
 
 from reference.errors import sample
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.contents import Contents
-from reference.manifests.core.objects import CORE, Object, namespace_of
-from reference.manifests.core.templates import at, section
+from reference.manifests.core.objects import CORE, Object
 from reference.manifests.helm.charts import (
+    ADMISSION_SWITCHES,
     CHARTS,
     DEFAULT_VOLCANO_FILE,
     FEATURE_GATES,
+    NAMESPACE_FILTERS,
     SHIM_SETTINGS,
     VOLCANO_FILE,
     Chart,
@@ -37,14 +38,18 @@ from reference.manifests.helm.charts import (
     value_at,
 )
 from reference.manifests.helm.releases import Inline, Reference, Release, scheduler_releases
+from reference.manifests.helm.repository import Repository
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.queue_source import CONFIG_MAPS, KEY
 from reference.parsing.document import Field, embedded_yaml, value_field
+from reference.parsing.gitops import Unrendered
 
 _PLACEHOLDER: Final = re.compile(r"^[^#\n]*(\{\{|\$\{)", re.MULTILINE)
 _EXACT_VERSION: Final = re.compile(r"(?:scheduler-)?(v?[0-9]+\.[0-9]+\.[0-9]+)")
 """Flux and Argo CD also accept a range, which names no release."""
+_PATCHED_VALUES: Final = re.compile(rb"valuesFrom|values?Files|[aA]dmissionController|featureGates")
+"""In a patch, these change where the values come from, or a setting outside the scheduler's configuration."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,20 +62,41 @@ class _Values:
     layers: tuple[Inline | Reference, ...]
     """A reference that is left is one that the input does not resolve."""
     version: str = ""
+    doubt: str = ""
+    """Why the layers may not be what the scheduler gets."""
+
+    def under(self, prefix: ValuePath) -> _Values:
+        """Return the values of the scheduler's chart, which a wrapper has under ``prefix``."""
+        layers: list[Inline | Reference] = []
+        for layer in self.layers:
+            if isinstance(layer, Inline) and not layer.target:
+                layers.append(Inline(value_at(layer.content, prefix) or value_field({})))
+            elif not layer.target or layer.target[: len(prefix)] == prefix:
+                layers.append(replace(layer, target=layer.target[len(prefix) :]))
+        return replace(self, layers=tuple(layers))
+
+    def as_read(self, prefix: ValuePath) -> _Values:
+        """Like ``under``, with a doubt for a value at another level: it is ignored, or we misjudge the chart."""
+        paths = (*self.chart.configuration, *self.chart.other_settings)
+        levels = (level for level in ((), (self.chart.system.value,)) if level != prefix)
+        for path in [(*prefix, KEY), *((*level, *path) for level in levels for path in paths)]:
+            if self.known(path):
+                doubt = f"{self.title} sets {'.'.join(path)}, where {self.chart.title}'s chart does not read it"
+                return replace(self.under(prefix), doubt=doubt)
+        return self.under(prefix)
 
     def settings(self, path: ValuePath) -> Iterator[Field | Reference]:
         """Yield what each layer sets or may set at a path, the strongest first."""
         for layer in reversed(self.layers):
-            target = layer.target[1:] if layer.target[:1] == (self.chart.system.value,) else layer.target
+            target = layer.target
             if path[: len(target)] != target:
                 continue
             if isinstance(layer, Reference):
                 yield layer
                 continue
-            values = layer.content if target else self.chart.values_in(layer.content)
-            if clears(values, path[len(target) :]):
+            if clears(layer.content, path[len(target) :]):
                 return
-            if found := value_at(values, path[len(target) :]):
+            if found := value_at(layer.content, path[len(target) :]):
                 yield found
 
     def known(self, path: ValuePath) -> list[Field]:
@@ -83,6 +109,13 @@ class _Values:
         stated = next((setting for path in self.chart.configuration for setting in self.settings(path)), None)
         file = next((str(file.value) for file in self.known(VOLCANO_FILE)), DEFAULT_VOLCANO_FILE)
         return stated or (None if file == DEFAULT_VOLCANO_FILE else Reference(file))
+
+    @property
+    def identity(self) -> str:
+        """Equal for two installations that schedule alike."""
+        others = [[setting.value for setting in self.known(path)] for path in self.chart.other_settings]
+        text = self.configuration
+        return str((text.value if isinstance(text, Field) else text, others, self.doubt))
 
     def feature_gates(self) -> dict[str, bool]:
         """Return Kueue's gates. Helm does not merge lists, but a single value can change or add an entry."""
@@ -107,12 +140,15 @@ class Installations:
     def __init__(self, contents: Contents) -> None:
         self._contents = contents
         self._releases: list[Release] = []
-        self._files: dict[str, list[Field]] = {}
-        """The documents that may be values, by file."""
-        self._referred: set[str] = set()
-        """The files that a release takes values from."""
+        self.repository = Repository(contents)
         self.unrendered: dict[System, str] = {}
         """For each scheduler that a skipped patch or template configures, a sentence about that."""
+
+    def continue_from(self, earlier: Installations) -> None:
+        """Keep what the skipped files of an earlier version of the input have shown."""
+        self.unrendered |= earlier.unrendered
+        self.repository.charts |= earlier.repository.charts
+        self.repository.ambiguous |= earlier.repository.ambiguous
 
     def add_release(self, obj: Field, group: str, kind: str) -> bool:
         """Add an object of Flux or Argo CD. Return False if it installs no scheduler."""
@@ -124,26 +160,33 @@ class Installations:
         """Add a document that is no object. Return False if nothing shows that it is the values of a scheduler."""
         if not isinstance(root.value, dict) or "kind" in root.value:
             return False
-        self._files.setdefault(root.document.file, []).append(root)
+        self.repository.files.setdefault(root.document.file, []).append(root)
         layers = (layer for release in self._releases for layer in release.layers)
         wanted = {PurePath(layer.file).name for layer in layers if isinstance(layer, Reference) and not layer.target}
         return bool(chart_of_values(root)) or PurePath(root.document.file).name in wanted
 
     def add_unrendered(self, file: str, data: bytes, command: str) -> None:
         """Note a file that is skipped, because it may set another configuration than those that we read."""
+        self.repository.add_skipped(file, data)
+        patches_values = command == Unrendered.PATCH.command and _PATCHED_VALUES.search(data)
         for chart in CHARTS:
-            if chart.in_text.search(data):
+            if chart.in_text.search(data) or (patches_values and chart.system.value in f"{file} {data!r}"):
                 wanted = f"the output of `{command}`" if command else "it with its variables filled in"
                 self.unrendered.setdefault(chart.system, f"{file} configures {chart.title}: pass {wanted}")
 
     def finish(self) -> None:
         """Apply the values, once all files are read. Raises ManifestError."""
-        releases = [self._resolved(release) for release in self._releases]
+        repository = self.repository
+        # Beside a chart, a folder of manifests only adds objects such as queues, and we have read those.
+        of_charts = [release for release in self._releases if not repository.has_manifests_of(release)]
+        installed = {release.chart.system for release in of_charts}
+        of_folders = [release for release in self._releases if release.chart.system not in installed]
+        releases = [self._resolved(release) for release in (*of_charts, *of_folders)]
         files = [
-            _Values(chart, root, file, (Inline(root),))
-            for file, roots in self._files.items()
+            self._of_file(chart, root)
+            for file, roots in repository.files.items()
             for root in roots
-            if file not in self._referred and (chart := chart_of_values(root))
+            if file not in repository.referred and (chart := chart_of_values(root))
         ]
         for chart in CHARTS:
             self._install(
@@ -155,90 +198,68 @@ class Installations:
     # The sources of a release's values
 
     def _resolved(self, release: Release) -> _Values:
+        values = _Values(release.chart, release.source, release.title, (), release.version)
+        prefix = self.repository.prefix_of(release)
+        if prefix is None:
+            return replace(values, doubt=f"{release.title} may configure {release.chart.title} in {release.folder}/")
         layers = tuple(
-            self._content_of(layer, release) or layer if isinstance(layer, Reference) else layer
+            self.repository.content_of(layer, release) or layer if isinstance(layer, Reference) else layer
             for layer in release.layers
         )
-        return _Values(release.chart, release.source, release.title, layers, release.version)
+        doubt = f"the postRenderers of {release.title} may change its configuration" if release.is_patched else ""
+        return replace(values, layers=layers, doubt=doubt).as_read(prefix)
 
-    def _content_of(self, wanted: Reference, release: Release) -> Inline | None:
-        if text := self._in_config_map(wanted, release):
-            if wanted.target:
-                return Inline(text, wanted.target)
-            return Inline(next(iter(embedded_yaml(text)), value_field({})))
-        if wanted.target or (file := self._file_of(wanted, release)) is None:
-            return None
-        self._referred.add(file)
-        return Inline(self._files[file][0])
-
-    def _in_config_map(self, wanted: Reference, release: Release) -> Field | None:
-        """kustomize often sets the namespace, so a manifest that has none is in that of the release."""
-        if wanted.kind != "ConfigMap":
-            return None
-        namespaces = (namespace_of(section(release.source, "metadata")), "default")
-        candidates = (self._contents.index.find(CORE, "ConfigMap", wanted.name, namespace) for namespace in namespaces)
-        config_map = next(filter(None, candidates), None)
-        return at(config_map.field, "data", wanted.file) if config_map else None
-
-    def _file_of(self, wanted: Reference, release: Release) -> str | None:
-        """Return the one file of the input that a reference can mean.
-
-        We do not know the root of the repository, so the end of the path must do. Many charts have a values.yaml, so
-        the name alone is enough only if something else ties the file to the release.
-        """
-        path = [part for part in PurePath(wanted.file).parts if part != ".." and not part.startswith("$")]
-        folder = PurePath(release.source.document.file).parent
-        of_chart = [file for file, roots in self._files.items() if chart_of_values(roots[0]) is release.chart]
-        same_name = [file for file in self._files if path and PurePath(file).name == path[-1]]
-        same_path = [file for file in same_name if len(path) > 1 and list(PurePath(file).parts[-len(path) :]) == path]
-        beside = [file for file in same_name if len(path) == 1 and PurePath(file).parent == folder]
-        if wanted.kind:  # a ConfigMap and a Secret often have the same key, but not the same content
-            beside = [file for file in beside if file not in self._referred]
-        named = [file for file in same_name if file in self._contents.named_files and file not in self._referred]
-        # A generator of kustomize makes the ConfigMap or Secret from a file of any name.
-        generated = [file for file in of_chart if wanted.kind and file not in self._referred]
-        candidates = same_path or beside or named or generated
-        return candidates[0] if len(candidates) == 1 else None
+    def _of_file(self, chart: Chart, root: Field) -> _Values:
+        """Without a Chart.yaml beside it, only the file itself shows whether it is for a wrapper."""
+        file = root.document.file
+        values = _Values(chart, root, file, (Inline(root),))
+        if (prefix := self.repository.prefix_in(str(PurePath(file).parent), chart)) is not None:
+            return values.as_read(prefix)
+        return values if chart.values_in(root) is root else values.as_read((chart.system.value,))
 
     # The choice among installations
 
     def _install(self, chart: Chart, releases: Sequence[_Values], files: Sequence[_Values]) -> None:
-        configuring = [values for values in files if values.configuration]
-        if changes := [values for values in configuring if self._is_named(values.source)]:
-            chosen = changes
-        elif any(values.configuration for values in releases):
-            chosen = [values for values in releases if self._is_named(values.source)] or list(releases)
+        named = [values for values in files if self._is_named(values.source)]
+        changes = [values for values in named if values.configuration or values.doubt]
+        loose = [values for values in files if not self._is_named(values.source)]
+        configuring = [values for values in loose if values.configuration or values.doubt]
+        if any(values.configuration or values.doubt for values in releases):
+            installed = [values for values in releases if self._is_named(values.source)] or list(releases)
         else:
-            chosen = configuring or [*releases, *files]
+            installed = [*releases, *configuring] or loose
+        chosen = changes or installed or named
         for values in (*releases, *files):
             if values.configuration and all(values is not other for other in chosen):
                 self._skip(values, f"{chosen[0].title} counts instead")
+        do_differ = len({values.identity for values in installed}) > 1
+        if stack := named if do_differ else [*installed[:1], *named]:
+            layers = tuple(layer for values in stack for layer in values.layers)
+            self._add_other_settings(replace(stack[0], layers=layers))
         if changes:  # two of them are treated like two files of the configuration itself
             for values in changes:
                 self._configure(values)
-                self._add_other_settings(values)
-        elif len({_identity(values.configuration) for values in chosen}) > 1:
+        elif do_differ:
             places = sample([values.source.location for values in chosen])
             self._set_unknown(chart, f"{places} configure {chart.title} in different ways: pass only one of them")
         elif chosen:
             self._configure(chosen[0])
-            self._add_other_settings(chosen[0])
         elif chart.system in self.unrendered:
             self._set_unknown(chart, self.unrendered[chart.system])
 
     def _configure(self, values: _Values) -> None:
         chart, text, contents = values.chart, values.configuration, self._contents
-        is_change = isinstance(text, Field) and self._is_named(text) and text.document.file in self._files
+        is_change = isinstance(text, Field) and self._is_named(text) and text.document.file in self.repository.files
         if self._has_own_configuration(chart) and not is_change:
             if text:
                 self._skip(values, f"the input has {chart.title}'s own configuration")
         elif chart.system in self.unrendered and not is_change:
             self._set_unknown(chart, self.unrendered[chart.system])
+        elif values.doubt:
+            self._set_unknown(chart, f"{values.doubt}: pass the rendered ConfigMap")
         elif isinstance(text, Reference):
-            self._set_unknown(
-                chart,
-                f"{values.title} may configure {chart.title} in {text}: pass that file, or the scheduler's ConfigMap",
-            )
+            doubt = f"{values.title} may configure {chart.title} in {text}"
+            self._set_unknown(chart, f"{doubt}: name that file, or pass the rendered ConfigMap")
         elif text is None:
             path = ".".join(chart.configuration[0])
             contents.notices.add(values.source, f"these values of {chart.title}'s chart do not set {path}")
@@ -258,12 +279,29 @@ class Installations:
         if system is System.KUEUE and (gates := values.feature_gates()):
             self._contents.kueue_gates = gates
         if system is System.YUNIKORN:
-            layers = reversed(values.known(SHIM_SETTINGS))
-            data = {key: _as_text(value) for layer in layers for key, value in layer.members() if key != KEY}
-            if data:
-                config_map = value_field({"metadata": {"name": CONFIG_MAPS[0]}, "data": data})
-                if all(other.name != CONFIG_MAPS[0] for other in index.of(CORE, "ConfigMap")):
-                    index.add(Object(config_map, "ConfigMap", CORE, -1))
+            self._add_shim_settings(values)
+            self._add_admission_controller(values)
+
+    def _add_shim_settings(self, values: _Values) -> None:
+        index = self._contents.index
+        keys = {key for layer in values.known(SHIM_SETTINGS) for key in layer.mapping()}
+        keys.update(layer.target[-1] for layer in values.layers if layer.target[:-1] == SHIM_SETTINGS)
+        paths = [*NAMESPACE_FILTERS.items(), *((key, (*SHIM_SETTINGS, key)) for key in sorted(keys - {KEY}))]
+        data = {key: _as_text(setting) for key, path in paths for setting in values.known(path)[:1]}
+        if data and all(other.name != CONFIG_MAPS[0] for other in index.of(CORE, "ConfigMap")):
+            config_map = value_field({"metadata": {"name": CONFIG_MAPS[0]}, "data": data})
+            index.add(Object(config_map, "ConfigMap", CORE, -1))
+
+    def _add_admission_controller(self, values: _Values) -> None:
+        switches = [next(values.settings(path), None) for path in ADMISSION_SWITCHES]
+        filters = [next(values.settings((*SHIM_SETTINGS, key)), None) for key in NAMESPACE_FILTERS]
+        if any(isinstance(switch, Field) and _as_text(switch) in ("false", "0") for switch in switches):
+            self._contents.index.has_admission_controller = False
+        elif missing := [setting for setting in (*switches, *filters) if isinstance(setting, Reference)]:
+            self._contents.unknown_admission = (
+                f"{values.title} may limit which pods reach YuniKorn in {missing[0]}: name that file, "
+                "or give the pods schedulerName: yunikorn"
+            )
 
     def _has_own_configuration(self, chart: Chart) -> bool:
         if chart.system is System.YUNIKORN:  # a state dump has queues, but not the rest of queues.yaml
@@ -278,10 +316,6 @@ class Installations:
 
     def _set_unknown(self, chart: Chart, why: str) -> None:
         self._contents.unknown_configurations[chart.system.value] = why
-
-
-def _identity(configuration: Field | Reference | None) -> str:
-    return str(configuration.value if isinstance(configuration, Field) else configuration)
 
 
 def _is_on(switch: Field) -> bool:

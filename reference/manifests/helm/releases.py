@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
 from reference.manifests.core.templates import at, section, text_at
-from reference.manifests.helm.charts import Chart, ValuePath, chart_named, chart_of_values
+from reference.manifests.helm.charts import Chart, ValuePath, chart_named, chart_of_values, value_at
 from reference.parsing.document import Field, ManifestError, embedded_yaml, value_field
 
 _FLUX: Final = ("helm.toolkit.fluxcd.io", "HelmRelease")
@@ -34,6 +35,8 @@ class Reference:
     target: ValuePath = ()
     kind: str = ""
     name: str = ""
+    is_in_git: bool = False
+    """Whether ``file`` is a path from the root of a repository, and not a part of a packaged chart."""
 
     def __str__(self) -> str:
         return f"{self.file} of {self.kind} {self.name}" if self.kind else self.file
@@ -50,6 +53,12 @@ class Release:
     version: str
     """The version of the chart. Empty if it is in a repository or a chart of the user's own."""
     layers: tuple[Inline | Reference, ...]
+    folder: str | None = None
+    """The path of the chart in Git. None for a packaged chart."""
+    is_wrapper: bool = False
+    """Whether a packaged chart has another name than the scheduler's, which is then its dependency."""
+    is_patched: bool = False
+    """Whether a post-renderer may change a ConfigMap."""
 
 
 def scheduler_releases(obj: Field, group: str, kind: str) -> list[Release]:
@@ -78,7 +87,7 @@ def _names_a_chart(value: object) -> bool:
 
 
 def _of_flux(obj: Field, title: str) -> Iterator[Release]:
-    """Flux merges the chart's own files, then ``valuesFrom``, then ``values``, and then the single values."""
+    """Flux merges the chart's own files, then ``valuesFrom`` in order, and then ``values``."""
     spec = section(obj, "spec")
     template = section(spec, "chart", "spec")
     name = text_at(template, "chart") or text_at(spec, "chartRef", "name")
@@ -101,17 +110,19 @@ def _of_flux(obj: Field, title: str) -> Iterator[Release]:
         )
         for entry in spec.list_of("valuesFrom")
     ]
+    # Whether a single value overrides the inline one depends on the release of Flux, and on the other sources.
+    contested = (reference for reference in references if reference.target and value_at(values, reference.target))
     layers: tuple[Inline | Reference, ...] = (
-        *map(Reference, files),
-        *(reference for reference in references if not reference.target),
+        *(Reference(file, is_in_git=is_in_repository) for file in files),
+        *references,
         Inline(values),
-        *(reference for reference in references if reference.target),
+        *(Reference(f"either its values or {reference}", reference.target) for reference in contested),
     )
-    if "ConfigMap" in str(spec.peek("postRenderers")):
-        patched = Reference("the result of its postRenderers")
-        layers += tuple(replace(patched, target=path) for path in chart.configuration)
     version = _version(at(template, "version")) if chart_named(name) and not is_in_repository else ""
-    yield Release(chart, obj, title, version, layers)
+    folder = name if is_in_repository else None
+    is_wrapper = not (chart_named(name) or spec.get("chartRef"))
+    is_patched = "ConfigMap" in str(spec.peek("postRenderers"))
+    yield Release(chart, obj, title, version, layers, folder, is_wrapper, is_patched)
 
 
 def _of_argo(obj: Field, title: str, source: Field) -> Iterator[Release]:
@@ -119,9 +130,12 @@ def _of_argo(obj: Field, title: str, source: Field) -> Iterator[Release]:
     helm = section(source, "helm")
     folder = text_at(source, "path").strip("/.")
     is_packaged = bool(text_at(source, "chart")) or text_at(source, "repoURL").startswith("oci://")
-    if not (is_packaged or helm.mapping()):  # a folder of plain manifests
+    if not (is_packaged or text_at(source, "path")):  # it only provides files for another source
         return
-    named = chart_named(text_at(source, "chart") or folder or text_at(source, "repoURL"))
+    names = [text_at(source, "chart") or folder or text_at(source, "repoURL")]
+    if not is_packaged:  # as in infra/yunikorn/overlays/prod
+        names += [*folder.split("/"), text_at(obj, "metadata", "name")]
+    named = next(filter(None, map(chart_named, names)), None)
     try:
         inline: Inline | Reference = _inline_values(helm)
     except ManifestError:
@@ -132,16 +146,24 @@ def _of_argo(obj: Field, title: str, source: Field) -> Iterator[Release]:
     if chart is None:
         return
     files = [file.string() for file in helm.list_of("valueFiles")]
-    if not is_packaged:  # the files are relative to the chart, unless they begin with $ and name another source
-        files = [file if file.startswith("$") or not folder else f"{folder}/{file}" for file in (_DEFAULT_FILE, *files)]
+    if not is_packaged:
+        files.insert(0, _DEFAULT_FILE)
+    in_git = None if is_packaged else folder
     layers: tuple[Inline | Reference, ...] = (
-        *map(Reference, files),
+        *(_value_file(file, in_git) for file in files),
         inline,
         *map(_parameter, helm.list_of("parameters")),
         *(Reference(text_at(entry, "path"), _path(text_at(entry, "name"))) for entry in helm.list_of("fileParameters")),
     )
     version = _version(at(source, "targetRevision")) if named and is_packaged else ""
-    yield Release(chart, obj, title, version, layers)
+    yield Release(chart, obj, title, version, layers, in_git, is_wrapper=not named)
+
+
+def _value_file(file: str, folder: str | None) -> Reference:
+    """A file is relative to the chart, unless it begins with / for the root, or with $ for that of another source."""
+    if file.startswith("$"):
+        return Reference(file.partition("/")[2], is_in_git=True)
+    return Reference(file) if folder is None else Reference(posixpath.join(folder, file), is_in_git=True)
 
 
 def _parameter(entry: Field) -> Inline:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from reference.cluster import Application, Caveat, Cluster, Effect, ReasonCode, Resources, total
+from reference.manifests.core.pods import Pod
 
 _SUBJECT: Final = "unknown configuration"
 _WHATEVER_THE_CONFIGURATION: Final = (
@@ -28,6 +29,13 @@ def configuration_caveats(cluster: Cluster, text: str) -> Iterator[Caveat]:
         is_waiting = gang.hold is not None or gang.name in waiting
         if is_waiting and not is_held and _may_fit(gang.definition, sizes, supply):
             yield Caveat(_SUBJECT, text, gang.name, effects=Effect.ADMITS)
+
+
+def handover_caveats(members: Mapping[str, Sequence[Pod]], text: str) -> Iterator[Caveat]:
+    """A pod that does not ask for YuniKorn may go to kube-scheduler, outside every queue."""
+    for gang, pods in members.items():
+        if any(pod.is_waiting and "yunikorn" not in (pod.scheduler, pod.requested_system) for pod in pods):
+            yield Caveat(_SUBJECT, text, gang, effects=Effect.BLOCKS | Effect.ADMITS)
 
 
 def _may_fit(gang: Application, sizes: set[Resources], supply: Resources) -> bool:

@@ -25,6 +25,8 @@ class AdmissionController:
 
     def takes(self, pod: Pod) -> bool:
         """Return whether it sets the pod's schedulerName. An exported template names the default scheduler."""
+        if not self._index.has_admission_controller:
+            return False
         if pod.scheduler and (pod.is_scheduler_final or pod.scheduler != DEFAULT_SCHEDULER):
             return False
         if pod.namespace not in self._known:

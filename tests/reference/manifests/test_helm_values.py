@@ -223,3 +223,69 @@ def test_parameters_set_feature_gates(repository):
     parameters = [{"name": f"controllerManager.featureGates[0].{key}", "value": text} for key, text in gate.items()]
     cluster = gangproof.load(repository("kueue", {"r.yaml": argo("kueue", parameters=parameters)})).cluster
     assert not cluster.settings.kueue.sorts_cohort_by_priority
+
+
+def in_git(path, **more):
+    return obj("argoproj.io/v1alpha1", "Application", "app", spec={"source": {"path": path, **more}})
+
+
+def values_map(*, starts, namespace=None):
+    data = {"values.yaml": yaml.safe_dump(values("yunikorn", starts=starts))}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "v", "namespace": namespace}, "data": data}
+
+
+ROOMY, TIGHT = (values("yunikorn", starts=starts) for starts in (True, False))
+FROM_MAP = flux("yunikorn", valuesFrom=[IN_CONFIG_MAP])
+WRAPPER = {"name": "yunikorn", "dependencies": [{"name": "yunikorn"}]}
+INEXACT = {
+    "unrelated file": {"prod/r.yaml": FROM_MAP, "dev/kind-values.yaml": ROOMY},
+    "file beside it": {"prod/r.yaml": FROM_MAP, "prod/values.yaml": ROOMY},
+    "no reference": {"prod/r.yaml": flux("yunikorn"), "dev/values.yaml": TIGHT},
+    "other namespace": {"r.yaml": FROM_MAP, "v.yaml": values_map(starts=True, namespace="other")},
+    "two ConfigMaps": {"r.yaml": FROM_MAP, "a.yaml": values_map(starts=True), "b.yaml": values_map(starts=False)},
+    "replaced ConfigMap": {
+        "base/r.yaml": FROM_MAP,
+        "base/v.yaml": values_map(starts=True),
+        "prod/kustomization.yaml": {"configMapGenerator": [{"name": "v", "behavior": "replace"}]},
+    },
+    "end of the path": {"r.yaml": argo("yunikorn", valueFiles=["$values/a/v.yaml"]), "old/a/v.yaml": ROOMY},
+    "file of the package": {"r.yaml": argo("yunikorn", valueFiles=["a/v.yaml"]), "a/v.yaml": ROOMY},
+    "as a subchart": {"r.yaml": flux("yunikorn", values={"yunikorn": ROOMY})},
+    "without its section": {"r.yaml": flux("yunikorn", values=ROOMY["yunikornDefaults"])},
+    "top of a wrapper": {"r.yaml": flux("platform", values=ROOMY)},
+    "top of a wrapper in Git": {"yunikorn/Chart.yaml": WRAPPER, "yunikorn/values.yaml": ROOMY},
+    "only a path": {"r.yaml": in_git("infra/yunikorn/overlays/prod")},
+}
+
+
+@pytest.mark.parametrize("form", INEXACT)
+def test_an_inexact_reference_or_path_is_unknown_until_the_config_map_is_passed(form, repository):
+    assert outcome(repository("yunikorn", INEXACT[form])) == "unknown"
+    assert outcome(repository("yunikorn", {"rendered.yaml": yunikorn_conf(a=2)})) == "never"
+
+
+@pytest.mark.parametrize(("chart", "own"), [(WRAPPER, {"yunikorn": TIGHT}), ({"name": "yunikorn"}, TIGHT)])
+def test_a_chart_in_git_is_read_if_the_input_has_its_folder(chart, own, repository):
+    files = {"infra/yunikorn/Chart.yaml": chart, "infra/yunikorn/values.yaml": own}
+    assert outcome(repository("yunikorn", {"apps/r.yaml": in_git("infra/yunikorn"), **files})) == "never"
+
+
+BYPASS = {"name": "yunikornDefaults.admissionController\\.filtering\\.bypassNamespaces", "value": ".*"}
+
+
+@pytest.mark.parametrize(
+    ("release", "expected"),
+    [
+        (flux("yunikorn", values=TIGHT), "never"),
+        (flux("yunikorn", values=TIGHT | {"embedAdmissionController": False}), "starts"),
+        (flux("yunikorn", values=TIGHT | {"admissionController": {"bypassNamespaces": ".*"}}), "starts"),
+        (flux("yunikorn", values=TIGHT | {"admissionController": {"processNamespaces": "^other$"}}), "starts"),
+        (argo("yunikorn", valuesObject=TIGHT, parameters=[BYPASS]), "starts"),
+        (flux("yunikorn", values=TIGHT, valuesFrom=[IN_SECRET]), "unknown"),
+    ],
+)
+def test_values_decide_whether_a_plain_pod_reaches_yunikorn(release, expected, tmp_path):
+    spec = {"containers": [{"name": "main", "resources": {"requests": {"cpu": "4"}}}]}
+    job = obj("batch/v1", "Job", "tune", spec={"template": {"metadata": {"labels": {"queue": "root.a"}}, "spec": spec}})
+    written(tmp_path / "cluster.json", [machine("n1", "a", 8), job, release])
+    assert outcome(tmp_path) == expected
