@@ -16,7 +16,7 @@ from reference.manifests.collect import Collection
 from reference.manifests.configurations import Replacement, systems_with_settings
 from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
-from reference.manifests.resource_names import cpu_name_warning, resource_warnings
+from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warning, resource_warnings
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
@@ -117,7 +117,7 @@ def _is_read(system: System, cluster: Cluster) -> bool:
 
 def _warn_of_resources(cluster: Cluster, collection: Collection, file: str) -> None:
     notices, is_native = collection.notices, collection.native is not None
-    if is_native and (text := cpu_name_warning(cluster)):
+    for text in filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster))) if is_native else ():
         notices.add_general(text, file)
     for each in resource_warnings(cluster, is_native=is_native):
         if (source := notices.source(each.of, each.name)) is not None:

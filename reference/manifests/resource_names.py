@@ -5,13 +5,16 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Collection, Iterator
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from reference.cluster import Cluster
 from reference.cluster.resources import PODS, VCORE
 from reference.errors import series
 from reference.manifests.notices import PlaceOf
 from reference.manifests.quantity import is_gpu
+
+_MOST_GPUS: Final = 32
+"""A larger number is more likely a small share of one GPU than the GPUs of one node."""
 
 
 class Suspect(NamedTuple):
@@ -59,11 +62,26 @@ def resource_warnings(cluster: Cluster, *, is_native: bool) -> Iterator[Suspect]
 
 
 def cpu_name_warning(cluster: Cluster) -> str | None:
-    """Return a warning if CPUs have two names. Reports call ``vcore`` cpu, so that is an easy mistake."""
+    """Return a warning if CPUs are called ``cpu``. Reports call ``vcore`` that, so it is an easy mistake."""
     amounts = [node.capacity for node in cluster.nodes] + [queue.maximum for queue in cluster.queues]
     amounts += [group.min_resource for app in cluster.applications for group in app.task_groups]
-    if {"cpu", VCORE} <= {name for each in amounts for name in each}:
-        return "'cpu' and 'vcore' are different resources in a Cluster; write CPUs as vcore, with 1000 for one CPU"
+    names = {name for each in amounts for name in each}
+    advice = "write CPUs as vcore, with 1000 for one CPU"
+    if {"cpu", VCORE} <= names:
+        return f"'cpu' and 'vcore' are different resources in a Cluster; {advice}"
+    return f"schedulers do not score 'cpu' when they choose a node; {advice}" if "cpu" in names else None
+
+
+def gpu_unit_warning(cluster: Cluster) -> str | None:
+    """Return a warning if GPUs seem to be written in whole units."""
+    sizes = [(f"node {node.name} has", node.capacity) for node in cluster.nodes]
+    sizes += [(f"node type {kind.name} has", kind.capacity) for kind in cluster.node_types]
+    for app in cluster.applications:
+        sizes += [(f"gang {app.name} requests", group.min_resource) for group in app.task_groups]
+    for subject, size in sizes:
+        for name, amount in size.items():
+            if is_gpu(name) and 0 < amount <= _MOST_GPUS:
+                return f"{subject} {amount} thousandths of {name!r}; for {amount} whole GPUs, write {amount * 1000}"
     return None
 
 

@@ -15,7 +15,7 @@ from gangproof.errors import UsageError
 from reference.cluster import Cluster, Queue, QueueTree, Resources
 from reference.cluster.gang import User
 from reference.cluster.topology import TopologyConstraint
-from reference.manifests.resource_names import cpu_name_warning, resource_warnings
+from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warning, resource_warnings
 
 _Convert = Callable[[Any], Any]
 _PLAIN = (str, int, bool, Resources)
@@ -169,6 +169,5 @@ def missing_names(cluster: Cluster) -> dict[str, str]:
 
 def name_warnings(cluster: Cluster) -> Iterator[str]:
     """Yield the warnings about resources that a native file gets when it is read."""
-    if text := cpu_name_warning(cluster):
-        yield text
+    yield from filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster)))
     yield from (each.text for each in resource_warnings(cluster, is_native=True))
