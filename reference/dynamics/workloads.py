@@ -302,9 +302,10 @@ def _sufficient_pods(cluster: Cluster, members: _Members, controller: Controller
     # A pod outside the minimum, such as a driver in no task group, may still be needed.
     optional = (group for _, group in groups if not group.min_member)
     fitting = (any(node.can_hold(g.pod_resource, g.constraints) for node in cluster.nodes) for g in optional)
-    if len(groups) > 1 and not all(fitting):
-        return Needs.ALL_PODS
     pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
+    are_replicas = is_service and len(pod_sets) == 1  # any of them make the minimum, and none has to finish
+    if len(groups) > 1 and not are_replicas and not all(fitting):
+        return Needs.ALL_PODS
     if is_service or len(pod_sets) > len(members.gangs) or any(gang.definition.is_gang for gang in members.gangs):
         return max(controller.may_need, Needs.MINIMUM, key=_ORDER.index)
     return controller.may_need

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from reference.cluster import Caveat
+from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.requests import is_pod_level
-from reference.manifests.core.templates import mapping_at, section
+from reference.manifests.core.templates import at, mapping_at, section
 from reference.manifests.quantity import is_fraction
 from reference.manifests.workloads.base import Workload
 from reference.parsing.document import Field
@@ -28,11 +29,26 @@ def pod_refusals(pod: Field) -> Iterator[Caveat]:
             f"{name} belongs in the resources of a container, not of the pod: "
             "the API server refuses the pod, or by default before 1.34 drops the request",
         )
+    yield from _limit_refusals(spec, "a pod")
     for container in (*spec.list_of("initContainers"), *spec.list_of("containers")):
+        yield from _limit_refusals(container, "a container")
         for key in _AMOUNTS:
             for name, quantity in section(container, "resources", key).members():
                 if _is_extended(name) and is_fraction(quantity.scalar()):
                     yield Caveat("resources", f"the API server refuses a container that asks for a fraction of {name}")
+
+
+def _limit_refusals(holder: Field, what: str) -> Iterator[Caveat]:
+    """A request may be below its limit only for a resource that can be overcommitted."""
+    for name, request in section(holder, "resources", "requests").members():
+        if (limit := at(holder, "resources", "limits", name)) is None:
+            continue
+        excess = amount_of(request, name) - amount_of(limit, name, is_limit=True)
+        must_be_equal = _is_extended(name) or name.startswith("hugepages-")
+        if excess > 0 or (excess and must_be_equal):
+            relation = "differs from" if must_be_equal else "exceeds"
+            fault = f"{name} request of {request.scalar()} {relation} its limit of {limit.scalar()}"
+            yield Caveat("resources", f"the API server refuses {what} whose {fault}")
 
 
 def job_refusals(workload: Workload) -> Iterator[Caveat]:

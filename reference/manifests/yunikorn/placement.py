@@ -84,6 +84,8 @@ class PlacementManager:
                 refusals.append(Reason(text, ReasonCode.MISSING_QUEUE, queue=name))
             elif acls and not self._may_submit(submission, name):
                 text = f"rejected: no ACL lets user {user.name} submit to queue {name}"
+                if not self._acls(name):
+                    text += ": neither it nor a parent has a submitacl or adminacl"
                 refusals.append(Reason(text, ReasonCode.REJECTED, queue=name, user=user.name))
             else:
                 return name

@@ -68,7 +68,9 @@ def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices
     if len(sources) > 1:
         files = f"{sources[0].document.file} and {sources[1].document.file}"
         raise sources[1].invalid(f"the input has two queue configurations, {files}: pass only one")
-    return read_queue_config(configs[0] if configs else _unpacked(config_maps[0]), notices)
+    if configs:
+        return read_queue_config(configs[0], notices)
+    return read_queue_config(_unpacked(config_maps[0]), notices, is_live=is_stored(config_maps[0]))
 
 
 def shim_options(index: Index) -> dict[str, str]:

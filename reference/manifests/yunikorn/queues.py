@@ -91,8 +91,8 @@ def default_queues() -> QueueConfig:
     return QueueConfig(tree, rules=(PlacementRule(RuleKind.TAG, "namespace", create=True),), dynamic=(DEFAULT_QUEUE,))
 
 
-def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
-    """Read the ``default`` partition. Raise ManifestError."""
+def read_queue_config(config: Field, notices: Notices, *, is_live: bool = False) -> QueueConfig:
+    """Read the ``default`` partition. Unless it ``is_live``, it may be shortened. Raise ManifestError."""
     only_keys(config, "partitions", "checksum", *(() if config.document.host else _REST_KEYS))
     partition = _default_partition(config.need("partitions", "a list of partitions"), notices)
     only_keys(
@@ -110,7 +110,9 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     built: dict[str, tuple[_Declared, QueueProperties]] = {}
     tree = QueueTree(_build(root, "", {}, notices, built))
     acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
-    if not acls:
+    if not acls and (is_live or config.get("checksum")):  # the REST API adds the checksum
+        acls = {ROOT: ()}
+    elif not acls:
         text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"
         notices.caveats[Caveat("submitacl", text, effects=Effect.ASSUMES)] = None
     resolver = partition.get("usergroupresolver")
