@@ -128,7 +128,7 @@ def _submission(row: Row, columns: Mapping[str, Column], gangs: _Gangs) -> Submi
     cells = {field: row[column.name] for field, column in columns.items() if column.name in row}
 
     def instant(field: str) -> int:
-        return values.instant(cells[field], *columns[field])
+        return values.instant(cells[field], *columns[field], field)
 
     if "start" in cells and values.is_unknown(cells["start"]):
         raise NoJob("it never started")

@@ -21,7 +21,7 @@ from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.traces.rows import Row, Skipped, whole_row
-from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits
+from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits, without_spaces
 from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
@@ -94,7 +94,7 @@ def _columns(file: str, text: str, cluster: Cluster) -> tuple[tables.Header, _So
     others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
     for _, row in tables.records(file, text, head, others) if others else ():
         if not isinstance(row, int):
-            others = [c for c in others if "/" in c or tables.whole_number(row[c]) is not None]
+            others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
     sources, notes = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}, []
     for column in head.columns:
         if column in _WHOLE_UNITS and column not in offered:
@@ -152,7 +152,7 @@ def _whole(row: Row, column: str, least: int, default: int | None = None) -> int
     text = row.get(column, "")
     if not text and default is not None:
         return default
-    number = tables.whole_number(text)
+    number = tables.whole_number(without_spaces(text))
     if number is None or not least <= number <= INT64_MAX:
         refuse_grouped_digits(text, column)
         if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):

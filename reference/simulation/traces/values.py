@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final
@@ -31,6 +32,23 @@ _NUMBER: Final = re.compile(r"[+-]?([0-9]{1,20}([.,][0-9]{0,20})?|\.[0-9]{1,20})
 _GROUPED: Final = re.compile(
     r"[1-9][0-9]{0,2}(([,'\u2019_\s][0-9]{2,3})*[,'\u2019_\s][0-9]{3}|(\.[0-9]{3})+)([.,][0-9]+)?"
 )
+_SPACED: Final = re.compile(r"[1-9][0-9]{0,2}(\s[0-9]{3})+([.,][0-9]+)?")
+_MONTHS: Final = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+_MONTH: Final = rf"(?P<month>{'|'.join(_MONTHS)})[a-z]*"
+_DATES: Final = tuple(
+    re.compile(rf"{date}(,? +(?P<hour>[0-9]{{1,2}})(?P<rest>:.*))?", re.IGNORECASE | re.ASCII)
+    for date in (
+        r"(?P<year>[0-9]{4})[/.](?P<month>[0-9]{1,2})[/.](?P<day>[0-9]{1,2})",
+        r"(?P<day>[0-9]{1,2})\.(?P<month>[0-9]{1,2})\.(?P<year>[0-9]{4})",
+        rf"(?P<day>[0-9]{{1,2}})[ /-]{_MONTH}[ /-](?P<year>[0-9]{{4}})",
+        rf"{_MONTH} (?P<day>[0-9]{{1,2}}),? (?P<year>[0-9]{{4}})",
+    )
+)
+"""The dates besides ISO 8601 that have one reading."""
+_DAY_OR_MONTH_FIRST: Final = re.compile(
+    r"[0-9]{1,2}(?P<mark>[/-])[0-9]{1,2}[/-](?P<century>[0-9]{2})?[0-9]{2}"
+    r"(?P<clock> [0-9]{1,2}:[0-9]{2}(?P<seconds>:[0-9]{2})?(?P<half> [AP]M)?)?"
+)
 _CLOCK: Final = re.compile(r"(?:([0-9]{1,6})(?:-| days?,? ))?([0-9]{1,6}):([0-5][0-9]):([0-5][0-9](?:\.[0-9]{1,9})?)")
 _FULL_WIDTH: Final = {code + 0xFEE0: code for code in range(ord("+"), ord("9") + 1)}
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -54,9 +72,14 @@ def is_unknown(text: str) -> bool:
     return text.lower() in _UNKNOWN
 
 
+def without_spaces(text: str) -> str:
+    """Return ``1 500,25`` as ``1500.25``, and any other text as it is. A space is never a decimal mark."""
+    return "".join(text.split()).replace(",", ".") if _SPACED.fullmatch(text) else text
+
+
 def refuse_grouped_digits(text: str, what: str) -> None:
     """Raise Ambiguous for a number such as ``1,500`` or ``1.500``."""
-    if _GROUPED.fullmatch(text):
+    if _GROUPED.fullmatch(without_spaces(text)):
         raise Ambiguous(f"{what} may have a thousands separator; save plain numbers, with commas between columns", text)
 
 
@@ -65,7 +88,7 @@ def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
     if text.isdigit() and text.isascii() and len(text) <= 20:
         number = round(int(text) * unit)
     else:
-        text = text.translate(_FULL_WIDTH)
+        text = without_spaces(text.translate(_FULL_WIDTH))
         is_number = _NUMBER.fullmatch(text)
         if not is_number or "," in text:
             refuse_grouped_digits(text, what)
@@ -113,10 +136,10 @@ def estimate(text: str, what: str, unit: str) -> int | None:
     return span(text, what, unit) or None
 
 
-def instant(text: str, what: str, unit: str) -> int:
-    """Read a point in time in milliseconds. ``unit`` is that of a number, a strptime format, or empty for ISO 8601.
+def instant(text: str, what: str, unit: str, field: str = "arrival") -> int:
+    """Read a point in time in milliseconds. ``unit`` is that of a number, a strptime format, or empty for a date.
 
-    A date without an offset is taken as UTC. Raises NoJob.
+    A date without an offset is taken as UTC. ``field`` is what ``--column`` calls the column ``what``. Raises NoJob.
     """
     if unit in TIME_UNITS:
         return amount(text, what, TIME_UNITS[unit])
@@ -125,9 +148,36 @@ def instant(text: str, what: str, unit: str) -> int:
     if not unit and _NUMBER.fullmatch(text):  # some numbers are also ISO dates
         raise NoJob(f"{what} is a number, but has no unit such as {what}:s", text)
     try:
-        time = datetime.strptime(text, unit) if unit else datetime.fromisoformat(text.removesuffix(" UTC"))
+        time = datetime.strptime(text, unit) if unit else _date(text.removesuffix(" UTC"))
     except (ValueError, re.error):
         if unit:  # with day and month swapped, some of the dates would still match
             raise Ambiguous(f"{what} does not have the format {unit}", text) from None
+        if formats := _formats(text):
+            choices = " or ".join(f"--column {shlex.quote(f'{field}={what}:{each}')}" for each in formats)
+            raise Ambiguous(f"{what} may begin with the day or the month; choose {choices}", text) from None
         raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01; --column takes other formats", text) from None
     return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND
+
+
+def _date(text: str) -> datetime:
+    """Raises ValueError."""
+    try:
+        return datetime.fromisoformat(text)
+    except ValueError:
+        found = next(filter(None, (pattern.fullmatch(text) for pattern in _DATES)), None)
+        if found is None:
+            raise
+    month = int(found["month"]) if found["month"].isdigit() else _MONTHS.index(found["month"].lower()) + 1
+    clock = f" {found['hour']:0>2}{found['rest']}" if found["hour"] else ""
+    return datetime.fromisoformat(f"{found['year']}-{month:02}-{found['day']:0>2}{clock}")
+
+
+def _formats(text: str) -> list[str]:
+    """Return the two formats that a date such as ``02/03/2026 09:00`` may have."""
+    if not (found := _DAY_OR_MONTH_FIRST.fullmatch(text)):
+        return []
+    rest = "%Y" if found["century"] else "%y"
+    if found["clock"]:
+        minutes = "%M:%S" if found["seconds"] else "%M"
+        rest += f" %I:{minutes} %p" if found["half"] else f" %H:{minutes}"
+    return [found["mark"].join((*order, rest)) for order in (("%d", "%m"), ("%m", "%d"))]

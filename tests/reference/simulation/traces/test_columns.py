@@ -1,5 +1,7 @@
 """Slurm's accounting, tables with a mapping of columns, and whole units. All rows are made up."""
 
+import shlex
+
 import pytest
 
 from reference.errors import InputError
@@ -108,3 +110,20 @@ def test_nothing_is_guessed(tmp_path, text, columns, error):
 def test_base_units_keep_their_meaning_and_tiny_amounts_get_a_warning(tmp_path, column, value, pods, warnings):
     trace = read(tmp_path, f"name,arrival_ms,duration_ms,{column}\na,0,1,{value}\n")
     assert (jobs(trace)[0][3], len(trace.warnings)) == (pods, warnings)
+
+
+@pytest.mark.parametrize("date", ["2026/03/02 09", "2 Mar 2026 09", "02.03.2026 09", "March 2, 2026 9"])
+def test_a_date_with_one_reading_needs_no_format(tmp_path, date):
+    text = f"a;r;n\n2026-03-02 08:59:00;1 500;1\n{date}:00:00;1\u202f500,250;1\n"
+    found = jobs(read(tmp_path, text, columns=mapping("arrival=a,duration=r:s,gpus=n")))
+    assert [job[1:3] for job in found] == [(0, 1_500_000), (60_000, 1_500_250)]
+
+
+@pytest.mark.parametrize("rest", ["2026", "2026 09:00:00", "26 9:00 PM"])
+def test_both_columns_that_an_ambiguous_date_suggests_work(tmp_path, rest):
+    text = f"a,r,n\n02/03/{rest},1,1\n03/03/{rest},1,1\n"
+    with pytest.raises(InputError) as refused:
+        read(tmp_path, text, columns=mapping("arrival=a,duration=r:s,gpus=n"))
+    choices = [word for word in shlex.split(str(refused.value)) if word.startswith("arrival=")]
+    traces = [read(tmp_path, text, columns=mapping(f"{choice},duration=r:s,gpus=n")) for choice in choices]
+    assert [jobs(trace)[1][1] // 86_400_000 for trace in traces] == [1, 28]
