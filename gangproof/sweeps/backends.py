@@ -8,10 +8,12 @@ from __future__ import annotations
 import importlib
 import logging
 import os
+import pickle
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import BrokenExecutor, CancelledError, Future
 from contextlib import AbstractContextManager, ExitStack, contextmanager
+from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 from unittest.mock import patch
@@ -124,12 +126,36 @@ def _ray(workers: int, address: str | None) -> Iterator[None]:
         cores = int(ray.cluster_resources().get("CPU", 0))
         if not cores:
             _say_waiting(f"the Ray cluster at {address or _LOOPBACK}", "ray start --address ADDRESS")
-        task = ray.remote(num_cpus=1)(lambda batch: batch())
+        task = ray.remote(num_cpus=1)(_ray_task())
+
+        def submit(batch: Callable[[], object]) -> Future[Any]:
+            future: Future[Any] = task.remote(ray.cloudpickle.dumps(batch)).future()
+            return future
+
         try:
-            with parallel_config(_ClusterTasks(lambda batch: task.remote(batch).future(), cores), n_jobs=-1):
+            with parallel_config(_ClusterTasks(submit, cores), n_jobs=-1):
                 yield
         except (ray.exceptions.WorkerCrashedError, ray.exceptions.OutOfMemoryError):
             raise SweepError(_DIED) from None
+
+
+def _ray_task() -> Callable[[bytes], object]:
+    """Ray puts the current folder first on a worker's path, where a user's model.py would hide our package.
+
+    So the task imports our packages before it unpickles its batch. It is nested, so that Ray sends its code.
+    """
+
+    def run(batch: bytes) -> object:
+        home = Path(importlib.import_module("gangproof").__path__[0]).parent
+        sys.path.insert(0, str(home))
+        try:
+            for package in ("model", "reference", "solver_placement", "specs"):
+                importlib.import_module(package)
+        finally:
+            sys.path.remove(str(home))
+        return pickle.loads(batch)()
+
+    return run
 
 
 def _say_waiting(cluster: str, command: str) -> None:

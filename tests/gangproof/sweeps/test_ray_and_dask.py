@@ -121,3 +121,12 @@ def test_its_own_cluster_is_private_keeps_points_as_they_come_and_ends(backend: 
     assert [ip for ip in listening if not ipaddress.ip_address(ip.removeprefix("::ffff:")).is_loopback] == []
     assert [p for p in psutil.wait_procs(members, 30)[1] if p.status() != psutil.STATUS_ZOMBIE] == []
     assert_as_local(toy, process, output)
+
+
+def test_a_file_of_the_user_does_not_hide_our_packages(backend: str, library: Any, toy: str, tmp_path: Path) -> None:
+    for name in ("model", "specs", "reference"):
+        (tmp_path / f"{name}.py").touch()
+    words = ["sweep", toy, "jobs=1..3", "leak=false,true", "--json", f"--backend={backend}", "--workers=2"]
+    # With -P, the folder is not on the path of the sweep itself, as for the installed command.
+    process = psutil.Popen([sys.executable, "-P", "-m", "gangproof", *words], stdout=subprocess.PIPE, cwd=tmp_path)
+    assert_as_local(toy, process, process.communicate()[0])
