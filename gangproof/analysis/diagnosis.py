@@ -8,11 +8,11 @@ orders in which the work can then finish. No new gang arrives.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.outlook_results import BLOCKED, Answer, Diagnosis, Outlook, Prospects
-from reference.cluster import Cluster, Reason, ReasonCode
+from reference.cluster import Cluster
 from reference.framework import PolicyRun
 
 if TYPE_CHECKING:
@@ -44,15 +44,6 @@ def prospects(
     return Outlooks(analysis or Analysis(cluster, policy, options, run), time_limit).prospects(gangs)
 
 
-def with_doubt_about_now(analysis: Analysis, found: Diagnosis) -> Diagnosis:
-    """A gang that waits in the model may start at once because of something that is not modelled."""
-    doubt = analysis.support.against_waiting_now(found.gang, found.reason)
-    if not doubt or found.reason.code is ReasonCode.UNSUPPORTED:
-        return found
-    reason = Reason(f"{doubt}. In the model: {found.reason}", ReasonCode.UNSUPPORTED)
-    return replace(found, reason=reason, outlook=Outlook.WAIT if found.outlook is Outlook.WAIT else Outlook.UNKNOWN)
-
-
 def diagnose(
     cluster: Cluster,
     policy: str,
@@ -64,3 +55,7 @@ def diagnose(
 ) -> tuple[Diagnosis, ...]:
     """Return the diagnoses of ``prospects``."""
     return prospects(cluster, policy, run, options=options, gangs=gangs, time_limit=time_limit).pending
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

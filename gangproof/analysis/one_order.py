@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from gangproof.analysis.losses import loss_caveats, losses
@@ -12,8 +13,12 @@ from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model, Scheduler, State
 from reference.dynamics.model import DEADLINE
+from reference.dynamics.workloads import workloads_of
 from reference.errors import sample
 from reference.framework import PolicyRun
+
+_CYCLES_TO_START: Final = 3
+"""Enough for the first pods, those that wait for them, and a launcher. A longer chain is left in doubt."""
 
 
 def quota_races(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
@@ -32,6 +37,47 @@ def quota_races(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
         )
         for name in sorted(racing.intersection(run.placement.admitted)) if rivals[1:] else ():
             yield Caveat("quota race", text, name)
+
+
+def controller_doubts(
+    cluster: Cluster, run: PolicyRun, scheduler: Scheduler, later: Collection[str]
+) -> Iterator[Caveat]:
+    """Name the gangs that fare otherwise with their controllers, apart from those that start ``later``.
+
+    One run takes all pods to exist, and a minimum for a start. But a Spark driver does nothing without an executor, and
+    creates that only once it runs. Another gang may have taken the room by then.
+    """
+    if not _depends_on_controllers(cluster, run):
+        return
+    model = Model(cluster, scheduler, run)
+    *_, state = itertools.islice(model.cycles(model.initial), _CYCLES_TO_START)
+    admitted = set(run.placement.admitted).difference(later)
+    started = {
+        name for name, gang in state.gangs.items() if gang.was_admitted and (gang.has_started or gang.awaits_stage)
+    }
+    for name in sorted(admitted - started):
+        yield Caveat(
+            "controller", f"{name} is admitted, but may not get or keep all the pods that its work needs", name
+        )
+    for name in sorted(started.intersection(run.placement.pending)):
+        text = f"{name} may get room, because controllers create some pods only later"
+        yield Caveat("controller", text, name, effects=Effect.ADMITS)
+
+
+def _depends_on_controllers(cluster: Cluster, run: PolicyRun) -> bool:
+    """Return whether pods are left over, beside a gang that needs more than its minimum or has later pods."""
+    placed = Counter[str]()
+    for assignment in (*run.placement.assignments, *run.placement.partial):
+        placed[assignment.application] += assignment.count
+    short = {app.name for app in cluster.applications if placed[app.name] < sum(g.max_pods for g in app.task_groups)}
+    if not (short and cluster.statuses):
+        return False
+    admitted = set(run.placement.admitted)
+    return any(
+        work.late or (work.is_interdependent and short.intersection(work.gangs) and admitted.intersection(work.gangs))
+        for work in workloads_of(cluster).values()
+        if any(name in placed or name in short for name in work.gangs)
+    )
 
 
 def partial_starts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> Iterator[Caveat]:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.holders import Holder
 from gangproof.analysis.samples import PoolSamples
-from reference.cluster import Caveat, Placement, Reason
+from gangproof.analysis.start_status import Start, StartStatus
+from reference.cluster import Caveat, Placement, Reason, ReasonCode
 
 
 class Outlook(enum.Enum):
@@ -66,6 +67,35 @@ class Diagnosis:
     """If it needs a condition that is usually false, what happens then. This completes a sentence about the gang."""
     is_probable: bool = False
     """Whether ``likely`` also rests on several runs in which one job ends at a time."""
+    is_race: bool = False
+    """Whether the order of events decides if it starts now. ``depends_on_order`` is about starting at all."""
+    modelled_reason: Reason | None = None
+    """The model's own reason, if ``reason`` has become a doubt about it."""
+
+    @property
+    def cause(self) -> Reason:
+        """What a remedy has to remove."""
+        return self.modelled_reason or self.reason
+
+    @property
+    def status(self) -> StartStatus:
+        """Whether it starts now. The code UNSUPPORTED stands for both open statuses."""
+        if self.reason.code is ReasonCode.UNSUPPORTED:
+            start = Start.DEPENDS_ON_ORDER if self.is_race else Start.UNKNOWN
+        else:
+            start = Start.AFTER_TIMEOUT if self.after_timeouts else Start.WAITS
+        return StartStatus(start, self.reason, self.after_timeouts)
+
+    def with_status(self, status: StartStatus) -> Diagnosis:
+        """Return the diagnosis with an open status as its reason. A gang that may start now is not blocked for sure."""
+        if not status.is_open or self.status.is_open:
+            return self
+        is_race = status.start is Start.DEPENDS_ON_ORDER
+        text = status.reason if is_race else f"{status.reason}. In the model: {self.reason}"
+        found = replace(self, reason=Reason(text, ReasonCode.UNSUPPORTED), is_race=is_race, modelled_reason=self.reason)
+        if self.outlook in BLOCKED:
+            return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In the model: {self.advice}")
+        return found
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,6 +24,7 @@ from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.policies import POLICY_CODES, admission_conditions
 from gangproof.analysis.samples import PoolSamples, by_pool
+from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support, exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -43,6 +44,21 @@ _MAX_STATES: Final = 10**9
 _CONDITIONAL: Final = (CaveatCode.LEAKED_GROUP, *POLICY_CODES)
 """A start that only these caveats put in doubt is proved under a condition."""
 _HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
+_MAY_BE_OVERTAKEN: Final = (
+    "it gets its pods in the likeliest order of events, but another order may leave it without room"
+)
+
+
+def with_start_status(analysis: Analysis, found: Diagnosis) -> Diagnosis:
+    """Return a diagnosis with its start status. Those of ``prospects`` have it already."""
+    return _with_status(analysis.support, found)
+
+
+def _with_status(support: Support, found: Diagnosis) -> Diagnosis:
+    if found.starts_in_likeliest_order:
+        return found.with_status(start_status(support, found.gang, race=_MAY_BE_OVERTAKEN))
+    is_alone = found.outlook in (Outlook.NEVER, Outlook.EXTERNAL)
+    return found.with_status(start_status(support, found.gang, found.reason, is_alone=is_alone))
 
 
 class Outlooks:
@@ -109,10 +125,11 @@ class Outlooks:
             if answer.outlook is Outlook.UNKNOWN and self._may_need_more(name):
                 return self._diagnosis(name, self._partial_start(name), answer)
             is_likely = starts and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
-            return replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
-        if doubt := self._support.against_starting_now(name) or self._starts_without_its_pods(name):
+            found = replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
+            return _with_status(self._support, found)
+        if doubt := start_status(self._support, name).reason or self._starts_without_its_pods(name):
             answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
-            if not (self._support_without_policies.against_starting_now(name) or self._starts_without_its_pods(name)):
+            if not (start_status(self._support_without_policies, name).is_open or self._starts_without_its_pods(name)):
                 provided = admission_conditions(self._support.blocking(name, at_once=True))
                 answer = Answer(Outlook.UNKNOWN, "It starts now.", provided=provided)
             return self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer)
@@ -206,8 +223,7 @@ class Outlooks:
         if hold is not None and (is_permanent(hold) or (hold.code is ReasonCode.QUOTA and gang and gang.uncreated)):
             return hold
         if gang is not None and not gang.lacks_pods and name not in self._present.looping:
-            text = "it gets its pods in the likeliest order of events, but another order may leave it without room"
-            return Reason(text, ReasonCode.QUEUE_ORDER)
+            return Reason(_MAY_BE_OVERTAKEN, ReasonCode.QUEUE_ORDER)
         if self._is_given_up(name):
             return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
         cause, first = cause_of(self._present, name), self._first[name]

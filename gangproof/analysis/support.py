@@ -6,7 +6,7 @@ names, or for every gang if it names none.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
@@ -130,12 +130,19 @@ class Support:
             return ""
         return next((each.text for each in self._caveats_of(name) if Effect.ADMITS in each.effects), "")
 
-    def against_pending_now(self, name: str, reason: Reason) -> str:
+    def against_pending_now(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
         """Return why we cannot say that the present cycle leaves the gang pending for this reason.
 
-        Work that may end some day, as at a deadline, changes its outlook but not this cycle.
+        Work that may end some day, as at a deadline, changes its outlook but not this cycle. Room does not lift a hold.
         """
-        return self.against_waiting_now(name, reason) or self._before_work_ends.against_refusal(name, reason)
+        doubt = self.against_waiting_now(name, reason)
+        if doubt or name in self._holds or is_permanent(reason):
+            return doubt
+        return self._before_work_ends._against_cause(name, reason, is_hopeless=is_hopeless)
+
+    @cached_property
+    def _holds(self) -> Mapping[str, Reason]:
+        return self._cluster.on_hold()
 
     @cached_property
     def _before_work_ends(self) -> Support:
@@ -198,25 +205,30 @@ class Support:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return f"{name} is not modelled: {reason}"
+        return self._held_blocker(name, reason) or self._against_cause(name, reason, is_hopeless=is_hopeless)
+
+    def _against_cause(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
         if self._may_lack_vgpu_share(name, reason) and self._uses_vgpus(name):
             return f"{_VGPU_RULES}, and may count the memory and cores of cards that nodes do not list as resources"
-        return (
-            self._held_blocker(name, reason)
-            or self._lifting_caveat(name, reason, is_hopeless=is_hopeless)
-            or self._affinity_to_other_work(name)
-        )
+        return self._lifting_caveat(name, reason, is_hopeless=is_hopeless) or self._affinity_to_other_work(name)
 
     def _held_blocker(self, name: str, reason: Reason) -> str:
-        for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
+        for other, hold in self._holds.items() if reason.code in _BEHIND_OTHERS else ():
             if "check" in hold.details and self._gangs[other].holds_quota:
                 return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
-        for other, hold in self._cluster.on_hold().items() if "after" in reason.details else ():
+        for other, hold in self._holds.items() if "after" in reason.details else ():
             if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
                 return f"its pods are created only after those of {other}, which is on hold: {hold}"
         return ""
 
+    @cached_property
+    def _freeing(self) -> list[Caveat]:
+        """The caveats of one gang that can leave room for any other."""
+        effects = Effect.SKIPS_EVICTION | Effect.FREES_ROOM
+        return [caveat for own in self._caveats.values() for caveat in own if caveat.effects & effects]
+
     def _lifting_caveat(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
-        for each in (each for own in self._caveats.values() for each in own):
+        for each in self._freeing:
             may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
                 return each.text

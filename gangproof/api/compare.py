@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._progress import shows_progress
-from gangproof.analysis.support import Support
+from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, reading
 from gangproof.api.clusters.setups import Setups, config_of, unread_settings, without_config
@@ -27,8 +27,8 @@ from gangproof.api.place import objectives_of
 from gangproof.errors import UsageError
 from gangproof.files import make_directory
 from gangproof.moves.results import AdvisedPlan
-from gangproof.systems import default_policy, profile_of, run_scheduler
-from reference.cluster import Caveat, Cluster, Effect, Placement, Reason
+from gangproof.systems import default_policy, profile_of, run_scheduler, scheduler_of
+from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
 from reference.framework import PolicyRun, get_policy
@@ -38,7 +38,7 @@ from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compaction import compaction as fewest_nodes
-from solver_placement.comparison.compare import Comparison, Contender, Studies
+from solver_placement.comparison.compare import Comparison, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.scarce_resource import checked_resource
@@ -168,7 +168,7 @@ def _compare_rows(
         studies=studies,
     )
     runs = {label: runner.whole for label, runner in runners.items() if runner.whole}
-    results = tuple(replace(each, doubts=runners[each.name].doubts()) for each in found.policies)
+    results = tuple(runners[each.name].with_statuses(each) for each in found.policies)
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
         found = replace(found, witness_note="no policy falls short in the model, but the real gap is unknown")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
@@ -241,17 +241,16 @@ class _Runner:
         follows_priority = Feature.PRIORITY in get_policy(self._row.policy).features
         return decision_order(run, self._row.options, follows_priority=follows_priority)
 
-    def doubts(self) -> dict[str, str]:
-        """Return the gangs of which ``explain-pending`` cannot say what the cluster's own scheduler does."""
-        cluster = self._row.cluster
-        if self.whole is None or not cluster.system or self._row.policy != default_policy(cluster):
-            return {}
-        support = Support(cluster, self.whole.caveats)
-        found = {name: support.against_starting_now(name) for name in self.whole.placement.admitted}
-        for name in cluster.gangs().keys() & self.whole.placement.pending.keys():
-            reason = Reason.of(self.whole.placement.pending[name])
-            found[name] = support.against_pending_now(name, reason)
-        return {name: doubt for name, doubt in sorted(found.items()) if doubt}
+    def with_statuses(self, result: PolicyResult) -> PolicyResult:
+        """Add the starts that follow a timeout. Only the cluster's own scheduler is a prediction, and has doubts."""
+        row = self._row
+        if self.whole is None or is_external(row.policy):
+            return result
+        scheduler = scheduler_of(row.policy, row.options)
+        if not row.cluster.system or row.policy != default_policy(row.cluster):
+            return replace(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
+        statuses = statuses_in_run(row.cluster, self.whole, scheduler)
+        return replace(result, doubts=doubts_of(statuses), after_timeouts=timeouts_of(statuses))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from gangproof._progress import shows_progress
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects, with_doubt_about_now
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.samples import PoolSamples
+from gangproof.analysis.start_status import doubts_of, start_status
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
@@ -63,6 +64,11 @@ class PendingReport(Viewed):
     """Whether no gang waits, but objects that were skipped may have some."""
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
+
+    @property
+    def doubts(self) -> dict[str, str]:
+        """The gangs of ``pending`` that may start now after all, with the reason."""
+        return doubts_of({each.gang: each.status for each in self.pending})
 
     @property
     def is_decided(self) -> bool:
@@ -147,13 +153,13 @@ def why_pending(
     deadline = clock() + time_limit
     analysis = Analysis(cluster, chosen, options)
     one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
-    pending = tuple(with_doubt_about_now(analysis, each) for each in one.pending)
+    pending = one.pending
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
-    if pending and pending[0].reason.code is ReasonCode.UNSUPPORTED:
+    if pending and (pending[0].starts_in_likeliest_order or pending[0].cause.code is ReasonCode.UNSUPPORTED):
         return PendingReport(chosen, pending, (), _undecided(name), caveats)
     if not pending and policy is None and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
-        alone = _fit(cluster, name, time_limit)
+        alone = _with_status(cluster, _fit(cluster, name, time_limit))
         if alone.explanation and alone.explanation.status is not Status.FITS:
             return alone
     if not pending:
@@ -165,9 +171,12 @@ def why_pending(
         found = alone.explanation
         assert found is not None
         if found.status is Status.BLOCKED:
-            explanation, caveats = found, tuple(dict.fromkeys((*caveats, *alone.caveats)))
-        else:
-            explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
+            explanation, caveats = (
+                replace(found, status=explanation.status),
+                tuple(dict.fromkeys((*caveats, *alone.caveats))),
+            )
+        elif not _with_status(after, alone).pending:
+            explanation = replace(found, status=explanation.status, blocking=explanation.blocking)
     return PendingReport(chosen, pending, (), explanation, caveats, samples=one.samples)
 
 
@@ -209,14 +218,14 @@ def _waiting_parts(cluster: Cluster, owner: str) -> list[str]:
 
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
     """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
-    report = _fit(cluster, gang, time_limit)
+    report = _with_status(cluster, _fit(cluster, gang, time_limit))
     found = report.explanation
-    if found and found.status is Status.FITS and Support(cluster, report.caveats).against_starting_now(found.gang):
+    if found and found.status is Status.FITS and start_status(Support(cluster, report.caveats), found.gang).is_open:
         # A long wait contradicts the fit, unless the rules of the cluster's scheduler explain it.
         analysis = Analysis(cluster, default_policy(cluster))
         for each in analysis.contradictions(Budget(time_limit, sys.maxsize)):
             if each.gang == found.gang:
-                return _unsupported(cluster, found.gang, each.text, report.caveats)
+                return _unsupported(cluster, found, each.text, report.caveats)
     return report
 
 
@@ -224,19 +233,30 @@ def _fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
     reduced, dropped = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "explain-pending")
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
-    if found.status is Status.FITS and (doubt := Support(cluster, caveats).against_start(found.gang)):
-        return _unsupported(cluster, found.gang, doubt, caveats)
     if found.status is Status.UNKNOWN:
         return PendingReport(None, (), explanation=found, caveats=caveats, message=cluster.gangs()[found.gang].message)
     return PendingReport(None, (), explanation=found, caveats=caveats)
 
 
-def _unsupported(cluster: Cluster, gang: str, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
-    advice = "Unknown. In the model it fits, but that answer is not supported."
-    unsure = Diagnosis(
-        gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice, cluster.gangs()[gang].message
-    )
-    return PendingReport(None, (unsure,), explanation=_undecided(gang), caveats=caveats)
+def _with_status(cluster: Cluster, report: PendingReport) -> PendingReport:
+    """Let the caveats qualify a result of ``_fit``."""
+    found = report.explanation
+    if found is None or found.status is Status.UNKNOWN:
+        return report
+    refusal = None
+    if found.status is Status.BLOCKED:
+        refusal = cluster.on_hold().get(found.gang) or Reason("it does not fit", ReasonCode.NO_NODE_FITS)
+    status = start_status(Support(cluster, report.caveats), found.gang, refusal, is_alone=True)
+    return _unsupported(cluster, found, status.reason, report.caveats) if status.is_open else report
+
+
+def _unsupported(cluster: Cluster, found: Explanation, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
+    result = "fits" if found.status is Status.FITS else "does not fit"
+    advice = f"Unknown. In the model it {result}, but that answer is not supported."
+    message = cluster.gangs()[found.gang].message
+    unsure = Diagnosis(found.gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice, message)
+    explanation = replace(found, status=Status.UNKNOWN, placement=None)
+    return PendingReport(None, (unsure,), explanation=explanation, caveats=caveats)
 
 
 def why_infeasible(request: SchedulingRequest, gang: str | None = None, time_limit: float = 10.0) -> PendingReport:
@@ -273,4 +293,5 @@ def _undecided(gang: str) -> Explanation:
 
 def _refused(diagnosis: Diagnosis, policy: str) -> Explanation:
     rule = Constraint(Kind.SCHEDULER, policy, diagnosis.reason.code.value, str(diagnosis.reason), "", None)
-    return Explanation(diagnosis.gang, Status.BLOCKED, None, (rule,), (), (), True, True, True, 1, 0)
+    status = Status.UNKNOWN if diagnosis.status.is_open else Status.BLOCKED
+    return Explanation(diagnosis.gang, status, None, (rule,), (), (), True, True, True, 1, 0)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, overload
 from gangproof._notebook import Viewed
 from gangproof._progress import shows_progress
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
+from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.api.clusters.setups import CONFIG, Setups, without_config
@@ -46,6 +47,8 @@ class Scheduled(ScheduleResult, AboutCluster):
     warnings: tuple[str, ...]
     after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
+    doubts: Mapping[str, str] = field(default_factory=dict)
+    """The gangs of which it is unknown whether they start now, whatever ``placement`` says, with the reason."""
 
     @property
     def violations(self) -> tuple[str, ...]:
@@ -112,7 +115,10 @@ def schedule(
             seconds = time.monotonic() - started
     scheduler = scheduler_of(run.policy, options)
     refusals = tuple(validate(run.cluster, run.placement))
-    snapshot, later, notes = loaded.cluster, scheduler.timeouts_before(loaded.cluster, run), list[Caveat]()
+    snapshot = loaded.cluster
+    statuses = statuses_in_run(snapshot, run, scheduler)
+    later = timeouts_of(statuses)
+    notes: list[Caveat] = []
     if not refusals:
         notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
         notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, scheduler, later))
@@ -128,6 +134,7 @@ def schedule(
         findings=run.findings,
         seconds=seconds,
         after_timeouts=later,
+        doubts=doubts_of(statuses),
         warnings=loaded.warnings_with(run.caveats),
     )
 

@@ -282,7 +282,7 @@ class Forecast:
         """Return the pending gangs that a known fault of the scheduler's release may block, with their causes."""
         faults = (CaveatCode.RELEASE_BLOCKS, CaveatCode.DELETED_PLACEHOLDERS)
         names = (each.gang for each in self.analysis.caveats if each.code in faults)
-        return {name: found.reason for name in names if (found := self.diagnosis(name))}
+        return {name: found.cause for name in names if (found := self.diagnosis(name))}
 
     def with_doubts(self, changed: Source) -> Source:
         """Return a changed input with the contradictions of this one. No change is known to remove their cause."""

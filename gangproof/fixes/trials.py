@@ -113,7 +113,7 @@ def _never_starts(gang: Diagnosis) -> bool:
 
 def _not_starting(goal: Goal, after: Forecast, name: str) -> Iterator[Obstacle]:
     if after.prospect(name) > goal.prospect and (found := after.diagnosis(name)):
-        cause = Scope(after.source, None, {name: found.reason})
+        cause = Scope(after.source, None, {name: found.cause})
         if found.outlook is not Outlook.UNKNOWN:
             yield Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
         else:
@@ -289,7 +289,7 @@ class Trials:
                 doubted = after.doubted() if question is Question.NEVER_STARTS else {}
                 if trial and after.cluster.node_pools:  # it may only lack the nodes of a pool
                     found = (after.diagnosis(trial.names[name]) for name in goal.to_start if name in trial.names)
-                    doubted |= {each.gang: each.reason for each in found if each and each.outlook is Outlook.UNKNOWN}
+                    doubted |= {each.gang: each.cause for each in found if each and each.outlook is Outlook.UNKNOWN}
                 scope = Scope(after.source, None, doubted) if doubted else None
                 text = f"'{question.title}' is then unknown: {result.summary}"
                 orders = result.orders_tried if result.likely is Verdict.HOLDS else 0
@@ -307,7 +307,7 @@ class Trials:
             yield Obstacle(f"{sample(sorted(not_retried))} may not be tried again", scope)
         own = [trial.names[name] for name in goal.deadlocked if name in trial.names]
         if own and all(after.prospect(name) is Prospect.BLOCKED for name in own):
-            causes = {name: after.diagnoses[name].reason for name in own}
+            causes = {name: after.diagnoses[name].cause for name in own}
             yield Obstacle(f"{sample(own)} would still not start", Scope(after.source, None, causes))
         if names := {trial.names[name] for name in goal.to_start if name in trial.names}:
             yield from self._in_some_order(after, names)
@@ -330,7 +330,7 @@ class Trials:
         live = (name for name in before.rejected if name in trial.names and name not in again)
         apart = self.remedies.set_aside(after.cluster) if trial.plan.stages() else ()
         names = (*live, *(old for old, new in trial.names.items() if new in apart))
-        return {name: found.reason for name in names if (found := before.diagnosis(name))}
+        return {name: found.cause for name in names if (found := before.diagnosis(name))}
 
     def _between_steps(self, goal: Goal, trial: Trial) -> Iterator[Obstacle]:
         """The forecast begins after the last step, so it leaves out the evictions before that."""

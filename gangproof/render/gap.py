@@ -69,6 +69,15 @@ def extra_nodes_text(result: PolicyResult) -> str:
     return f"{text}." if nodes.best == nodes.bound else f"{text}, and perhaps {nodes.bound:,}."
 
 
+def timeout_text(result: PolicyResult) -> str:
+    """Say which gangs count as started although a timeout must pass first."""
+    if not (gangs := list(result.after_timeouts)):
+        return ""
+    expired = dict.fromkeys(name for names in result.after_timeouts.values() for name in names)
+    starts = "starts" if len(gangs) == 1 else "start"
+    return f"{series(gangs, 3)} {starts} only after the placeholder timeout of {series(expired, 3)}."
+
+
 def doubt_text(result: PolicyResult) -> str:
     """Say of which gangs it is unknown what the real scheduler does, and why."""
     if not result.doubts:
@@ -163,6 +172,7 @@ class GapJson(TypedDict, total=False):
     all_ties_tried: bool
     tie_runs: int
     doubts: dict[str, str]
+    after_timeouts: dict[str, tuple[str, ...]]
     preferences: list[PreferenceJson]
 
 
@@ -179,6 +189,7 @@ def gap_json(result: PolicyResult) -> GapJson:
         "all_ties_tried": result.all_ties_tried,
         "tie_runs": result.ties.runs if result.ties else 0,
         "doubts": dict(result.doubts),
+        "after_timeouts": dict(result.after_timeouts),
         "preferences": list(map(_preference_json, result.preferences)),
     }
 

@@ -83,7 +83,9 @@ def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[s
     if found.status is Status.UNKNOWN and report.pending:
         yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
         yield from (paragraph(line, indent="  ") for line in evidence(report.pending[0]))
-        yield paragraph(f"Will it start? {report.pending[0].advice}", indent="  ")
+        yield paragraph(f"Will it start? {_without_repeated_doubt(report.pending[0])}", indent="  ")
+        if constraints := [each.text for each in found.blocking if each.kind is not Kind.SCHEDULER]:
+            yield _list("In the model, these constraints together block it:", constraints)
         return
     if found.status is Status.UNKNOWN:
         yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
@@ -91,6 +93,11 @@ def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[s
             yield paragraph(f"The cluster reports: {report.message}", indent="  ")
         return
     yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
+
+
+def _without_repeated_doubt(gang: Diagnosis) -> str:
+    start, _, doubt = gang.advice.partition(", but ")
+    return f"{start}." if doubt and gang.reason.startswith(doubt) else gang.advice
 
 
 def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
@@ -175,11 +182,11 @@ def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
     """Return the commonest cause of each code first, and then the others."""
     causes: dict[object, list[Diagnosis]] = {}
     for each in gangs:
-        is_own = each.reason.code in _OWN_CAUSES or not (each.reason.details or each.starts_in_likeliest_order)
+        is_own = each.cause.code in _OWN_CAUSES or not (each.cause.details or each.starts_in_likeliest_order)
         conditions = tuple(condition.code for condition in each.provided)
-        causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message, conditions), []).append(
-            each
-        )
+        causes.setdefault(
+            (cause_key(each.cause), each.status.is_open, each.gang if is_own else "", each.message, conditions), []
+        ).append(each)
     groups, leading = sorted(causes.values(), key=len, reverse=True), dict[ReasonCode, Diagnosis]()
     for own in groups:
         leading.setdefault(own[0].reason.code, own[0])
@@ -192,7 +199,7 @@ def _advice(gang: Diagnosis) -> Iterator[str]:
         yield f"It {gang.risk}."
     is_plain = gang.outlook is Outlook.WAIT or (gang.likely is Outlook.WAIT and gang.is_probable and not gang.risk)
     if gang.after_timeouts or gang.times_out or gang.provided or not is_plain:
-        yield f"Will waiting help? {gang.advice}"
+        yield f"Will waiting help? {_without_repeated_doubt(gang)}"
     if is_plain and not gang.after_timeouts and gang.holders and "holder" not in gang.reason.details:
         yield f"Held by {_holders(gang, 2)}."
 

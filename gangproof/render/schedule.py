@@ -29,7 +29,13 @@ def _text(result: Scheduled, edition: object) -> str:
         summary = f"{admitted} on {counted(placement.nodes_used(), 'node')}"
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
-    text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
+    text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)")
+    if result.doubts:
+        gangs = list(result.doubts)
+        cause = result.doubts[gangs[0]]
+        ending = "; see the caveats" if any(caveat.text == cause for caveat in result.caveats) else f": {cause}"
+        text += "\n" + paragraph(f"It is unknown whether {sample(gangs, 3)} can start now{ending}.")
+    text += "\n\n" + placement_text(cluster, placement)
     if not result.refusals and (rows := list(_left_over(result))):
         text += "\n\n" + cut(["left pending", "because"], rows)
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}

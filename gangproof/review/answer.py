@@ -166,7 +166,7 @@ _NOT_CHECKED = View(
 _GREEDY = View(
     "Greedy",
     "The scheduler's placement. objective is the weight of the admitted gangs.",
-    "policy launched",
+    "policy launched after_timeouts",
     At("greedy", PLACEMENT),
     objective="weight",
 )

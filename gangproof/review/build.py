@@ -12,6 +12,7 @@ from gangproof._aliases import ignores_released_argument, moved_names
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.samples import PoolSamples
+from gangproof.analysis.start_status import doubts_of
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
@@ -139,6 +140,7 @@ def build(
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
         verified, diagnoses, found = _analysed(question, placed, budget, options, analysis)
+        placed = _with_searched_doubts(placed, diagnoses) if placed.policy == verified.policy else placed
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
         from gangproof.systems.ray.demand import RayAnalysis
@@ -238,6 +240,14 @@ def _analysed(
     if is_own:
         verified = replace(verified, results=tuple(_with_outlooks(each, diagnoses) for each in verified.results))
     return verified, diagnoses, found
+
+
+def _with_searched_doubts(placed: Placed, diagnoses: Mapping[str, Diagnosis]) -> Placed:
+    """The search knows of open starts that one run of the scheduler does not show."""
+    if placed.result is None:
+        return placed
+    searched = doubts_of({name: diagnosis.status for name, diagnosis in diagnoses.items()})
+    return replace(placed, result=replace(placed.result, doubts={**searched, **placed.result.doubts}))
 
 
 def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result:

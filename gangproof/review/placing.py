@@ -65,6 +65,11 @@ class Placed:
         return " ".join(each.text for each in self.dropped_rules if each.feature != "elastic")
 
     @property
+    def after_timeouts(self) -> Mapping[str, tuple[str, ...]]:
+        """The gangs that ``greedy`` admits only after a timeout, each with the gangs that time out first."""
+        return self.result.after_timeouts if self.result else {}
+
+    @property
     def proven(self) -> bool:
         """Whether the optimum is known. For Ray, that of the admitted gangs is enough."""
         return self.result.standing.proven if self.result else self.solution.weight_proven

@@ -7,9 +7,10 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects, with_doubt_about_now
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.losses import losses, uncertain_losses, with_fragile_pods_pinned
 from gangproof.analysis.opening import starts_in
+from gangproof.analysis.start_status import Start, StartStatus
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, time_left
 from gangproof.fixes.forecast import Forecast
@@ -32,7 +33,6 @@ def answers_now(
     pending = {
         each.gang: _overtaking(forecast, each, pods_return=pods_return) if is_changed else each for each in now.pending
     }
-    pending = {name: with_doubt_about_now(analysis, each) for name, each in pending.items()}
     pending |= {name: race for name in now.placement.admitted if is_changed and (race := _raced(forecast, name))}
     bound = {pod.name for pod in cluster.running}
     new = (p for g in analysis.present().gangs.values() for p in g.pods if not (p.is_placeholder or p.name in bound))
@@ -60,12 +60,12 @@ def _raced(after: Forecast, gang: str) -> Diagnosis | None:
         return None
     text = f"{sample(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
     advice = "It starts at the latest when the other work has finished."
-    return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice)
+    return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice, is_race=True)
 
 
 def _overtaking(after: Forecast, found: Diagnosis, *, pods_return: bool) -> Diagnosis:
     """A gang that waits in the likeliest order may start at once in another."""
-    if found.outlook not in (Outlook.WAIT, Outlook.UNKNOWN) or found.reason.code is ReasonCode.UNSUPPORTED:
+    if found.outlook not in (Outlook.WAIT, Outlook.UNKNOWN) or found.status.is_open:
         return found
     (likeliest, *others), is_complete = after.openings()
     model = after.analysis.model
@@ -77,7 +77,7 @@ def _overtaking(after: Forecast, found: Diagnosis, *, pods_return: bool) -> Diag
         text = f"not every order in which the drained pods return could be tried. In the likeliest one: {found.reason}"
     else:
         return found
-    return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
+    return found.with_status(StartStatus(Start.DEPENDS_ON_ORDER, text))
 
 
 def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement, placed: int) -> GangAnswer:

@@ -10,7 +10,7 @@ from gangproof.analysis.verification import Verdict
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.moves.results import AdvisedPlan
 from gangproof.whatif.timing import Prerequisites, StartTime
-from reference.cluster import Caveat, Cluster, Move, ReasonCode
+from reference.cluster import Caveat, Cluster, Move
 
 if TYPE_CHECKING:
     from gangproof.review import Changes
@@ -123,4 +123,4 @@ def _may_hide_regression(comparison: Changes) -> bool:
 
 def may_start_now(gang: Diagnosis) -> bool:
     """Return whether a gang is sure to start, and does so at once in some orders of events."""
-    return gang.outlook is Outlook.WAIT and gang.reason.code is ReasonCode.UNSUPPORTED
+    return gang.outlook is Outlook.WAIT and gang.status.is_open

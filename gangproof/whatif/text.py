@@ -16,7 +16,7 @@ from gangproof.render.placement import caveats_text, release_text
 from gangproof.render.text import counted, paragraph
 from gangproof.whatif.results import GangAnswer, Moves, WhatIf
 from gangproof.whatif.timing import StartTime
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Reason
 from reference.errors import one_line, series
 
 _SHOWN: Final = 5
@@ -137,12 +137,12 @@ def _starting(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> str:
 
 def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[Diagnosis]) -> Iterator[str]:
     (name, s), reason = _subject(alike), gang.reason
-    if reason.code is ReasonCode.UNSUPPORTED:
-        yield f"It is unknown whether {name} start{s} now: {reason}."
-        yield f"Will waiting help? {gang.advice}"
-    elif gang.starts_in_likeliest_order:
+    if gang.is_race and gang.starts_in_likeliest_order:
         yield f"{name} start{s} now in the likeliest order of events."
         yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"
+    elif gang.status.is_open:
+        yield f"It is unknown whether {name} start{s} now: {reason}."
+        yield f"Will waiting help? {gang.advice}"
     else:
         placed, size = alike[0].pods
         in_part = f"get{s} nodes for {placed} of {'its' if s else 'their'} {size} pods now, but not for the rest"

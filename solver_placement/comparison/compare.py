@@ -110,6 +110,8 @@ class PolicyResult:
     """None if the policy breaks no ties at random."""
     preferences: tuple[Preference, ...] = field(default=(), kw_only=True)
     regrets: Regrets = field(default_factory=Regrets, kw_only=True)
+    after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
+    """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
     doubts: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     """By gang, why the real scheduler may decide otherwise than its model."""
     losses: Losses | None = field(default=None, kw_only=True)

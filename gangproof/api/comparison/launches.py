@@ -10,13 +10,12 @@ from fractions import Fraction
 from typing import Any, Final
 
 from gangproof._notebook import Viewed
-from gangproof.analysis.diagnosis import Outlook
 from gangproof.api.clusters.inputs import RAY
 from gangproof.api.comparison.new_nodes import Launches
 from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.releases import Release
-from reference.cluster import Caveat, Cluster, Placement, ReasonCode
+from reference.cluster import Caveat, Cluster, Placement
 from reference.schedulers.ray import SchedulingRequest
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.schedulers.ray.holdings import UNIT, exact
@@ -229,7 +228,7 @@ def doubts_about(request: SchedulingRequest) -> dict[str, str]:
     """Return what ``explain-pending`` cannot say about the present, and the node types of unknown size."""
     doubts = {}
     for diagnosis in RayAnalysis(request, time_limit=0).pending:
-        if diagnosis.outlook is Outlook.UNKNOWN and diagnosis.reason.code in (ReasonCode.UNSUPPORTED, ReasonCode.OTHER):
+        if diagnosis.status.is_open:
             doubts[diagnosis.gang] = str(diagnosis.reason)
     if doubt := doubt_about_types(request):
         doubts["the node types"] = doubt

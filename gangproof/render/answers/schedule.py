@@ -25,10 +25,11 @@ SCHEDULE = View(
     "ScheduleAnswer",
     """The placement of a reference scheduler. refusals are the validator's objections to it, and violations
     are the other checks that a user's policy has failed.
-    after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.""",
+    after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.
+    doubts has the gangs of which it is unknown whether they start now, with the reason.""",
     "policy",
     At("placement", PLACEMENT),
     At(_snapshot, SNAPSHOT),
-    "usage refusals seconds warnings after_timeouts release owners violations",
+    "usage refusals seconds warnings after_timeouts doubts release owners violations",
     pending=owned_pending,
 )

@@ -168,6 +168,7 @@ _POLICY = View(
     Only objective_gaps covers a final objective nodes. In same_pods_gaps, the optimum may not save nodes by leaving
     out pods of a policy that has no other gap.
     worst_gap is the largest gap in tie_runs outcomes of random ties. doubts has the gangs whose start is unknown.
+    after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.
     The costs of regrets and unexplained add up to the distance from the bound.
     packing_loss is what could start beside the policy's gangs, in the units of idle. passed_over would have fitted at
     their turn with better packing. Neither has the gangs of held_back. setting is the best of settings_tried.
@@ -278,9 +279,10 @@ PENDING = View(
     "PendingAnswer",
     """Why gangs are pending under the policy in after. The optional keys are present if a GANG is given.
     blocking is a minimal set of constraints that block it, and other_blocking are further such sets.
-    last_reported has the real scheduler's last message about each admitted gang that has one.""",
+    last_reported has the real scheduler's last message about each admitted gang that has one.
+    doubts has the pending gangs that may start now after all, with the reason.""",
     At("explanation", _EXPLANATION),
-    "caveats warnings release owner samples",
+    "caveats warnings release owner samples doubts",
     after="policy",
     pending=each("pending", _DIAGNOSIS),
     admitted="starting",

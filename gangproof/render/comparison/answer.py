@@ -13,7 +13,7 @@ from gangproof.api.compare import Compared
 from gangproof.render.comparison.finding import Change, Finding, Subject, verb
 from gangproof.render.comparison.settings import setting_change
 from gangproof.render.comparison.stranded import stranded_finding
-from gangproof.render.gap import extra_nodes_text, preference_losses, tie_loss_text
+from gangproof.render.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
 from gangproof.render.losses import amount_text, held_back_text, loss_range
 from gangproof.render.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.render.text import counted
@@ -38,6 +38,12 @@ def explained_policies(compared: Compared) -> list[PolicyResult]:
 
 def answer(subject: Subject) -> Finding:
     """Return the answer for one policy."""
+    if timeouts := timeout_text(subject.result):
+        return Finding([timeouts, "The rest of this answer is about the time after that."]) + _of_placement(subject)
+    return _of_placement(subject)
+
+
+def _of_placement(subject: Subject) -> Finding:
     result = subject.result
     if (losses := result.losses) is None:
         return Finding([f"That is not known, because the placement of {result.name} failed validation."])

@@ -80,6 +80,7 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool) -> str:
             Phase(last.name, "minimise", last.value, last.bound) for last in result.shown_gaps[len(phases) :]
         )
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
+    notes += ["timeout"] if result.after_timeouts else []
     notes += ["in doubt"] if result.doubts else []
     return _gap_cell(phases) + (f" ({', '.join(notes)})" if notes else "")
 

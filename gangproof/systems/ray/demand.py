@@ -16,6 +16,7 @@ from gangproof.analysis.verification.budget import clock
 from gangproof.systems.ray.capacity import copies
 from gangproof.systems.ray.causes import blocked_shares, is_behind_groups, why_infeasible
 from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
+from gangproof.systems.ray.pins import pin_of, unpinned, without_pins
 from gangproof.systems.ray.releases import release_caveats
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
@@ -34,6 +35,7 @@ CONSTRAINT: Final = "request_resources"
 _STARVED: Final = "will wait forever if the placement groups that fill the nodes need the result"
 _BYTES: Final = re.compile(r"(\w*memory\w*): ([0-9]+(?:\.[0-9]+)?(?:e\+[0-9]{2})?)(?=[,}])")
 _HIDDEN_REPLICAS: Final = "the input does not show how many replicas each node has, which max_replicas_per_node limits"
+_HIDDEN_NODE: Final = "the input does not show the node:* resources of the nodes"
 _BETTER_EXPORT: Final = "`gangproof snapshot --ray ADDRESS` collects that"
 
 
@@ -69,7 +71,9 @@ class RayAnalysis:
         for i, demand in enumerate(self.dynamics.demands):
             blocked = next((shares[each] for each in demand.bundles if each in shares), None)
             count = left[demand.bundles[0]] + (blocked[0] if blocked else 0) if demand.group is None else 0
-            if demand.name in infeasible or (count and not blocked):
+            if self._hides_node_of(demand):
+                diagnosis = self._of_pinned(demand)
+            elif demand.name in infeasible or (count and not blocked):
                 diagnosis = self._diagnosis(i, self._cause(demand))
             elif blocked:
                 diagnosis = self._diagnosis(i, blocked[1])
@@ -79,7 +83,7 @@ class RayAnalysis:
                 diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, advice)
             elif contradiction := self._contradiction(demand):
                 predicted, hidden = contradiction
-                reason = Reason(f"Ray lists it as pending, although {predicted}", ReasonCode.OTHER)
+                reason = Reason(f"Ray lists it as pending, although {predicted}", ReasonCode.UNSUPPORTED)
                 diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {hidden}; {_BETTER_EXPORT}.")
             else:
                 continue
@@ -161,9 +165,9 @@ class RayAnalysis:
         if self.losing_groups and self._is_plausible(demand):
             return unknown, f"{sample(list(self.losing_groups))} will lose bundles and be rescheduled"
         asked = {name for each in demand.bundles for name in each.asked if not name.startswith(IMPLICIT_PREFIX)}
-        hides_names = self.export.is_status or self.export.hides_nodes
-        if hides_names and any(name.startswith("node:") for name in asked):
-            return unknown, f"the input does not show the node:* resources of the nodes; {_BETTER_EXPORT}"
+        if self._hides_node_of(demand):
+            is_short = self._of_pinned(demand).outlook in (Outlook.NEVER, Outlook.EXTERNAL)
+            return (fate, "") if is_short else (unknown, f"{_HIDDEN_NODE}; {_BETTER_EXPORT}")
         if self.export.hides_nodes and self._is_plausible(demand):
             return unknown, f"the input does not show the nodes and what they hold; {_BETTER_EXPORT}"
         if fate.starts is Starts.NEVER:
@@ -213,6 +217,25 @@ class RayAnalysis:
         if reason.code is ReasonCode.NO_NODE_FITS:
             advice = "No. Add a node type that fits, or change the request."
         return replace(answer, outlook=Outlook.NEVER, advice=advice)
+
+    def _hides_node_of(self, demand: Demand) -> bool:
+        return (self.export.is_status or self.export.hides_nodes) and any(map(pin_of, demand.bundles))
+
+    def _of_pinned(self, demand: Demand) -> Diagnosis:
+        """Demand that lacks room with a free choice of the node lacks it on the node that it names."""
+        name = demand.name if demand.group else request_name(unpinned(demand.bundles)[0], self.dynamics.unit)
+        found = self._pending_without_pins.get(name)
+        if found and found.outlook in (Outlook.NEVER, Outlook.EXTERNAL):
+            return replace(found, gang=demand.name)
+        reason = Reason("it is pinned to a node that the input does not identify", ReasonCode.UNSUPPORTED)
+        if found and not self.dynamics.demands[1:]:  # no rival has taken the room
+            reason = found.reason
+        return Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {_HIDDEN_NODE}; {_BETTER_EXPORT}.")
+
+    @cached_property
+    def _pending_without_pins(self) -> dict[str, Diagnosis]:
+        relaxed = RayAnalysis(without_pins(self._declared), self._deadline - clock())
+        return {each.gang: each for each in relaxed.pending}
 
     def _cause(self, demand: Demand) -> Reason:
         reason = why_infeasible(self.dynamics, self.reply, demand)

@@ -214,7 +214,7 @@ class _Status(Document):
         if any(name.startswith(IMPLICIT_PREFIX) for name in bundle):
             self._warn("ray status hides what max_replicas_per_node leaves of each node: the nodes count as unused")
         elif any("node:" in name for name in bundle):
-            self._warn("ray status hides the node:* resources of nodes, so demand for one is called infeasible")
+            self._warn("ray status hides the node:* resources of nodes, so the node of a pinned bundle is unknown")
         return bundle
 
     def _begin_node(self) -> None:

@@ -91,6 +91,9 @@ def check_schedule(scheduled, starting, outlooks, *, has_late_pods, has_tied_pod
     """`schedule` has no controllers: all pods exist at once, and evicted ones do not return."""
     admitted = set(scheduled.placement.admitted)
     assert scheduled.after_timeouts.keys() <= admitted
+    assert set(starting) <= admitted | scheduled.doubts.keys() or scheduled.placement.evictions
+    for name in (admitted & outlooks.keys()) - scheduled.doubts.keys() - scheduled.after_timeouts.keys():
+        assert outlooks[name].status.is_open or scheduled.placement.evictions
     if has_late_pods:
         return
     assert scheduled.after_timeouts.keys().isdisjoint(starting)
@@ -139,6 +142,11 @@ def test_a_running_gang_leaves_its_eviction_loop_when_other_work_ends(has_other_
 def test_a_running_gang_that_loses_its_pods_stalls():
     job, *_ = gangproof.simulate_cluster(snapshot("kubernetes", Random(40).choice), "kubernetes").run.jobs
     assert (job.started, job.stalls, job.attempt) == (0, 1, 1)
+
+
+@pytest.mark.parametrize(("system", "seed", "doubts"), [("volcano", 17, {"g1"}), ("kubernetes", 51, {"g0", "g2"})])
+def test_one_run_doubts_what_depends_on_later_executors(system, seed, doubts):
+    assert gangproof.schedule(snapshot(system, Random(seed).choice, operators=True)).doubts.keys() == doubts
 
 
 def test_a_time_limit_is_reported_as_one():

@@ -127,6 +127,42 @@ def test_review_explain_pending_and_schedule_do_not_contradict(system, seed, has
         assert not [reason for reason in reasons if term in reason]
 
 
+def said_of_placement(placement, doubts):
+    said = dict.fromkeys(placement["admitted"], "starts") | {each["gang"]: "waits" for each in placement["pending"]}
+    return said | dict.fromkeys(placement["after_timeouts"], "waits") | dict.fromkeys(doubts, "open")
+
+
+def said_of_diagnosis(diagnosis):
+    if diagnosis is None:
+        return "starts"
+    return "open" if diagnosis.status.is_open else "waits"
+
+
+@every_cluster
+def test_every_command_gives_a_gang_the_same_start_status(system, seed, has_policy, tmp_path):
+    cluster = generated(system, seed, has_policy=has_policy)
+    path = written(tmp_path / "cluster.json", cluster.objects + cluster.new_job)
+    scheduled = gangproof.to_json(gangproof.schedule(path, system=system))
+    one_run = said_of_placement(scheduled, scheduled["doubts"])
+    [compared] = gangproof.to_json(gangproof.compare(path, system=system, witness=False, regrets=False))["policies"]
+    assert said_of_placement(compared, compared["doubts"]) == one_run
+
+    report = gangproof.explain_pending(path, system=system, time_limit=SECONDS)
+    searched = dict.fromkeys(report.starting, "starts") | {
+        gang.gang: said_of_diagnosis(gang) for gang in report.pending
+    }
+    review = gangproof.to_json(gangproof.review_cluster(path, system=system, check_time_limit=SECONDS))
+    reviewed = said_of_placement(review["greedy"], review["doubts"])
+    assert one_run
+    for name, said in one_run.items():
+        one = gangproof.explain_pending(path, name, system=system, time_limit=SECONDS * 2).explanation.status.name
+        [supposed] = gangproof.what_if(path, gangs=[name], system=system, time_limit=SECONDS * 4).gangs
+        assert {"FITS": "starts", "BLOCKED": "waits", "UNKNOWN": "open"}[one] == searched[name]
+        assert said_of_diagnosis(supposed.diagnosis) == searched[name]
+        assert said == searched[name] or "open" in (said, searched[name])  # a search may raise or lift a doubt
+        assert reviewed[name] == ("open" if said == "open" else searched[name])
+
+
 def snapshot_of(objects, path):
     listed = [each for each in objects if (each["apiVersion"].rpartition("/")[0], each["kind"]) in collected_kinds()]
     with redacting() as redact:

@@ -13,9 +13,10 @@ from tests.helpers.gangproof.review_objects import node, obj, pod, written
 ON_N1 = {"nodeName": "n1"}
 
 
-def test_it_starts_if_it_fits_at_once(tmp_path):
+@pytest.mark.parametrize("alone", [False, True])
+def test_it_starts_if_it_fits_at_once(tmp_path, alone):
     path = written(tmp_path / "c.json", [node(8), job("direct", 1, 8, pod=ON_N1)])
-    assert gangproof.explain_pending(path, "direct").explanation.status is Status.FITS
+    assert gangproof.explain_pending(path, "direct", alone=alone).explanation.status is Status.FITS
 
 
 @pytest.mark.parametrize(("template", "outlook"), [({}, "wait"), (ON_N1, "unknown")])
@@ -25,16 +26,34 @@ def test_it_does_not_wait_for_room(tmp_path, template, outlook):
 
 
 @pytest.mark.parametrize(("template", "status"), [({}, Status.BLOCKED), (ON_N1, Status.UNKNOWN)])
-def test_a_cordon_does_not_block_it(tmp_path, template, status):
+@pytest.mark.parametrize("alone", [False, True])
+def test_a_cordon_does_not_block_it(tmp_path, template, status, alone):
     cordoned = node(8) | {"spec": {"unschedulable": True}}
     path = written(tmp_path / "c.json", [cordoned, job("direct", 1, pod=template)])
-    report = gangproof.explain_pending(path, "direct")
+    report = gangproof.explain_pending(path, "direct", alone=alone)
     assert (report.explanation.status, report.is_decided) == (status, status is Status.BLOCKED)
 
 
 def test_it_may_take_the_room_of_an_older_gang(tmp_path):
     path = written(tmp_path / "c.json", [node(8), job("older", 1, 8), job("direct", 1, pod=ON_N1)])
     assert outlooks(path)["older"] == "unknown"
+
+
+def test_it_leaves_the_gangs_of_other_nodes_decided(tmp_path):
+    other = obj("v1", "Node", "n2", status=node(8)["status"])
+    other["metadata"]["labels"] = {"pool": "b"}
+    apart = [job(name, 1, 8, pod={"nodeSelector": {"pool": "b"}}) for name in ("first", "second")]
+    path = written(tmp_path / "c.json", [node(8), other, *apart, job("direct", 1, pod=ON_N1)])
+    assert outlooks(path) == {"second": "wait"}
+    assert not gangproof.schedule(path).doubts
+
+
+@pytest.mark.parametrize(("operator", "starts"), [("Exists", False), ("DoesNotExist", True)])
+def test_its_required_affinity_still_counts(tmp_path, operator, starts):
+    required = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "pool", "operator": operator}]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}}
+    path = written(tmp_path / "c.json", [node(8), job("direct", 1, pod=ON_N1 | {"affinity": affinity})])
+    assert bool(gangproof.explain_pending(path).starting) is starts
 
 
 def deployment_on(name, *, is_named):

@@ -1,0 +1,122 @@
+"""Whether a gang starts now, on inputs that got a wrong answer or two different ones."""
+
+import pytest
+import yaml
+
+import gangproof
+from gangproof.analysis.start_status import Start
+from solver_placement.explain import Status
+from tests.helpers.gangproof.review_objects import node, obj, pod, pod_group, written, yunikorn_conf, yunikorn_pod
+
+GPU = "nvidia.com/gpu"
+
+
+@pytest.mark.parametrize(("metadata", "starts"), [({}, True), ({"uid": "u"}, False)])
+def test_only_a_live_configuration_without_acls_rejects_all(tmp_path, metadata, starts):
+    text = yaml.safe_dump(
+        {"partitions": [{"name": "default", "queues": [{"name": "root", "queues": [{"name": "a"}]}]}]}
+    )
+    config = obj("v1", "ConfigMap", "yunikorn-configs", metadata, data={"queues.yaml": text})
+    path = written(tmp_path / "c.json", [node(8), config, yunikorn_pod("train")])
+    assert bool(gangproof.explain_pending(path).starting) is starts
+    assert bool(gangproof.schedule(path).placement.admitted) is starts
+
+
+@pytest.mark.parametrize(
+    ("requests", "limits", "is_valid"),
+    [
+        ({"cpu": "2"}, {"cpu": "1500m"}, False),
+        ({"cpu": "1"}, {"cpu": "1500m"}, True),
+        ({GPU: 1}, {GPU: 2}, False),
+        ({GPU: 1}, {GPU: "1"}, True),
+        ({GPU: 1}, {}, True),  # it may be shortened
+        ({"hugepages-2Mi": "2Mi"}, {"hugepages-2Mi": "4Mi"}, False),
+    ],
+)
+def test_a_request_must_agree_with_its_limit(tmp_path, requests, limits, is_valid):
+    machine = node(8)
+    machine["status"]["allocatable"] |= {GPU: "8", "hugepages-2Mi": "1Gi"}
+    container = {"name": "c", "resources": {"requests": requests, "limits": limits}}
+    path = written(tmp_path / "c.json", [machine, pod("train", containers=[container])])
+    doubts = gangproof.schedule(path).doubts
+    assert doubts == gangproof.explain_pending(path).doubts
+    assert (not doubts) is is_valid
+
+
+def test_any_replicas_of_a_service_make_its_minimum(tmp_path):
+    """The real kube-scheduler binds the two small pods."""
+    group, *pods = pod_group("train", 2, 3)
+    for each in pods:
+        each["spec"]["restartPolicy"] = "Always"
+    pods[0]["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "8"
+    assert gangproof.explain_pending(written(tmp_path / "c.json", [node(4), group, pods])).starting == (
+        "default/train",
+    )
+
+
+def test_a_gang_that_starts_in_the_likeliest_order_is_not_blocked(tmp_path):
+    gangs = [yunikorn_pod("batch", members=4), yunikorn_pod("first", members=4, priority=100)]
+    for gang in gangs:  # the shim submits the gangs of one second in any order
+        gang["metadata"] |= {"uid": gang["metadata"]["name"], "creationTimestamp": "2026-09-14T11:00:00Z"}
+    path = written(tmp_path / "c.json", [node(8), yunikorn_conf(a=4), gangs])
+    [admitted] = gangproof.schedule(path).placement.admitted
+    report = gangproof.explain_pending(path, admitted)
+    assert (report.explanation.status, report.pending[0].status.start) == (Status.UNKNOWN, Start.DEPENDS_ON_ORDER)
+
+
+@pytest.mark.extended
+def test_compare_knows_which_starts_follow_a_timeout(tmp_path):
+    gangs = [yunikorn_pod("large", members=6), yunikorn_pod("quick", members=2)]
+    path = written(tmp_path / "c.json", [node(4), yunikorn_conf(a=8), gangs])
+    [result] = gangproof.compare(path, witness=False).comparison.policies
+    assert result.after_timeouts == gangproof.schedule(path).after_timeouts
+    assert "large" in result.after_timeouts["quick"]
+
+
+RAY_STATUS = """======== Autoscaler status: 2026-09-14 08:30:00.000000 ========
+Node status
+---------------------------------------------------------------
+Active:
+ 1 head
+ 1 worker
+Idle:
+ (no idle nodes)
+Pending:
+ (no pending nodes)
+Recent failures:
+ (no failures)
+
+Resources
+---------------------------------------------------------------
+Total Usage:
+ 0.0/4.0 GPU
+
+From request_resources:
+ (none)
+Pending Demands:
+ {{'GPU': 1.0, 'node:192.0.2.10': 0.001}} * {pinned}, {{'GPU': 1.0}} * {free} (PACK): 1+ pending placement groups
+
+Node: a (head)
+ Id: a
+ Usage:
+  0.0/2.0 GPU
+ Activity:
+  Busy workers on node.
+
+Node: b (worker)
+ Id: b
+ Usage:
+  0.0/2.0 GPU
+ Activity:
+  Busy workers on node.
+"""
+
+
+@pytest.mark.parametrize(("pinned", "free", "is_short"), [(1, 4, True), (3, 1, True), (1, 3, False), (2, 2, False)])
+def test_a_pinned_bundle_hides_no_shortage(tmp_path, pinned, free, is_short):
+    path = tmp_path / "status.txt"
+    path.write_text(RAY_STATUS.format(pinned=pinned, free=free))
+    report = gangproof.explain_pending(path, "pg0")
+    [found] = report.pending
+    expected = (Status.BLOCKED, "never", "GPU") if is_short else (Status.UNKNOWN, "unknown", None)
+    assert (report.explanation.status, found.outlook.value, found.reason.details.get("resource")) == expected
