@@ -19,7 +19,7 @@ def by_size(compute: Callable[[], T]) -> T:
     """Return ``compute()``, which may use parameters in any way without ending a proof for any size or value.
 
     ``compute`` may call ``excuse`` and ``expect`` and raise ValueError, and must change nothing else. The proof covers
-    every possible result. So the result can only be the values of a constant, the range of a variable, the
+    every possible result. So the result can only be the values of a constant or map, the range of a variable, the
     ``symmetric`` of a sort, the ``unless`` of an excuse, or part of another `by_size`.
     """
     if not callable(cast(object, compute)):

@@ -3,11 +3,12 @@
 - `effects` expresses a value after a step in terms of the state before it.
 - `sums`, `linear` and `terms` turn sums over sorts into counters, and `obligations` proves each rewriting.
 - `ground` instantiates the quantifiers over the `signature`. The solver sees none, so its answers are stable.
+- `termwise` compares sums term by term. It takes only integer weights from the search, and any are sound.
 - `abstraction` leaves out expensive guards, for the first attempts.
 - `invariant` decides what each step preserves. It builds each `query` from `patterns`.
 - `translation` has the steps and claims of a machine, and checks each invariant that the search finds.
 
 The prover assumes these facts about finite sums of terms that it has proved non-negative: the sum is non-negative, it
 is at least the total of any distinct elements (or rows), and if it is positive then so is some term. It also assumes
-that a sum of zeros is zero.
+that a sum of zeros is zero, and that a fixed map is a function. `termwise` states its own laws.
 """

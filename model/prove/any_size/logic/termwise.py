@@ -65,7 +65,10 @@ class Comparison:
         new = [beyond.element(sort, f"term {number}", generation=1) for number, sort in enumerate(sorts)]
         self.terms: Final = [beyond.number(total.term, _bind(total, new)) for total in sums]
         beyond.close()
-        is_named = [z3.Or([element == other for other in pool]) for element, pool in zip(new, named, strict=True)]
+        is_named = [
+            ground.words.terms.some([element == other for other in pool])
+            for element, pool in zip(new, named, strict=True)
+        ]
         self.is_unnamed: Final = z3.Not(z3.And(is_named))
         self.facts: Final = self._words.terms.every(beyond.clauses)
         self._unknowns: Final = beyond.unknowns

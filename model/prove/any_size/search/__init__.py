@@ -1,6 +1,8 @@
 """Guesses lemmas and counterexamples. Every guess is checked elsewhere, so a mistake here gives only UNKNOWN.
 
-- `candidates` suggests lemmas from small instances, and `attempts` orders them, the cheapest first.
+- `guesses` suggests `relations` and `clauses` over a spec's own `phrases` that hold in random `walks`.
+- `candidates` fills a few templates from small instances, which is faster for a large spec.
+- `attempts` orders both kinds, the cheapest first. `weights` chooses the sums that a query compares.
 - `support` searches them for an inductive invariant.
 - If that fails, `counterexamples` searches for a real one at the `points` that the smallest `failures` suggest.
 """

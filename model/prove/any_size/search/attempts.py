@@ -30,8 +30,10 @@ from model.prove.any_size.search.guesses import Guesses
 
 Attempt = tuple[list[Keeping], list[Candidate]]
 
-# In subexpressions. The bundled designs are larger, and templates prove them before random runs would have ended.
+# In subexpressions of the actions. Above the first size, templates often succeed before random runs would have ended.
+# Above the second, which the bundled schedulers exceed, the runs cost more than a search for a counterexample.
 _MAX_SMALL: Final = 200
+_MAX_MEDIUM: Final = 500
 
 
 def attempts(
@@ -47,11 +49,15 @@ def attempts(
     yield read.keeping, simple
     templates = _from_templates(read, samples, simple, is_open, tell)
     runs = _from_random_runs(read, samples, is_open, tell)
-    if _size(read.words.machine) <= _MAX_SMALL:
-        # Invariants rarely need the last group, which says that elements exist. Progress often does.
-        has_invariant = any(is_open(part.claim) for part in read.candidates)
-        yield from itertools.islice(runs, 2 if has_invariant else None)
+    # Invariants rarely need the third group of guesses, which say that elements exist. Progress often does.
+    has_invariant = any(is_open(part.claim) for part in read.candidates)
+    early_runs = itertools.islice(runs, 2 if has_invariant else None)
+    size = _size(read.words.machine)
+    if size <= _MAX_SMALL:
+        yield from early_runs
     yield next(templates)
+    if size <= _MAX_MEDIUM:
+        yield from early_runs
     if before_costly():
         yield from templates
         yield from runs

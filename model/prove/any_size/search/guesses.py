@@ -44,6 +44,7 @@ class Guesses:
         for scope, body in guarantees(self._read.words.machine):
             yield self._candidate(scope, body)
         for scope, relations in self._relations.items():
+            yield from self._checked(scope, relations.limits())
             yield from self._checked(scope, relations.inequalities(with_cases=False))
             yield from self._checked(scope, relations.equations())
             yield from self._clauses(scope, length=2)

@@ -17,7 +17,7 @@ import numpy as np
 
 from model.language import Const, Expr, Lookup, Op, Quantified, Read
 from model.language.terms.indexing import bound_symbol
-from model.language.terms.types import BOOL
+from model.language.terms.types import BOOL, INT
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, minus, op_of, plus, same, times
@@ -132,6 +132,15 @@ class Relations:
                 faces.append(face)
                 kept[case].append(form)
                 yield self._lemma(case, _parts([*forms[form], -bounds[case][form]], [*self._numbers, ONE]), "<=")
+
+    def limits(self) -> Iterator[Expr]:
+        """Each limit that the spec tests, without its fixed amounts. The runs need not come near it."""
+        for test in self._phrases.tests.about(self._scope):
+            if isinstance(test, Op) and test.op in ("<", "<=", ">", ">=") and test.args[0].type == INT:
+                amount, limit = test.args if test.op in ("<", "<=") else test.args[::-1]
+                varying = [times(weight, term) for weight, term in linear(amount) if variables_in(term)]
+                if varying:
+                    yield op_of("<=", BOOL, functools.reduce(plus, varying), limit)
 
     def ceilings(self) -> Iterator[Expr]:
         """Bounds on sums that the spec does not mention. A counter that may leak is only at least what it counts."""

@@ -24,12 +24,15 @@ from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.termwise import size_facts
 from model.prove.any_size.search.candidates import Samples, Scope
+from model.prove.any_size.search.weights import large_numbers
 
 Array = NDArray[Any]
 
 # With fewer runs, Python's overhead is most of a step. The steps are enough to place and release several gangs.
 _RUNS: Final = 250
 _STEPS: Final = 60
+# Runs are up to this many times longer if they must count up to a large fixed number.
+_MAX_STRIDE: Final = 5
 # The states to keep of each size. Every guess is evaluated in all of them.
 _KEPT: Final = 5_000
 # The arguments that a run tries for each action, and the starts that it tries for the spec's constraints.
@@ -173,7 +176,8 @@ class _Walker:
         # Each run favours some actions. With equal chances, those that undo progress would keep all runs shallow.
         favour = self._random.lognormal(sigma=1.5, size=(len(self._steps), states.count))
         visited = [states]
-        for _ in range(_STEPS):
+        stride = min(1 + max(large_numbers(self._words.machine), default=0) // _MAX_VALUE, _MAX_STRIDE)
+        for taken in range(_STEPS * stride):
             self._words.deadline.check()
             states = states.only(np.arange(states.count))
             offers = [self._offer(step, states) for step in self._steps]
@@ -181,7 +185,8 @@ class _Walker:
             chosen = (scores / self._random.exponential(size=scores.shape)).argmax(0)
             for number, (is_enabled, arguments) in enumerate(offers):
                 self._take(self._steps[number], states, np.flatnonzero(is_enabled & (chosen == number)), arguments)
-            visited.append(states)
+            if taken % stride == 0:
+                visited.append(states)
         cells = {name: np.concatenate([some.cells[name] for some in visited], axis=-1) for name in states.cells}
         every = replace(states, count=states.count * len(visited), cells=cells)
         rows = distinct(np.concatenate([array.reshape(-1, every.count) for array in cells.values()]))

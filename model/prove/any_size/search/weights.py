@@ -16,13 +16,16 @@ import numpy as np
 import z3
 from numpy.typing import NDArray
 
+from model.language import Const, Machine
+from model.language.terms.types import INT
+from model.language.terms.walking import walk
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.termwise import Comparison, weighted
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 
-# Larger weights tend to fit the parameters of one model, and then each model needs new ones.
-_MAX_WEIGHT: Final = 8
+# Weights with a larger total tend to fit the parameters of one model, and then each model needs new ones.
+_MAX_WEIGHT: Final = 16
 # Listing this many small weights takes about as long as one call of the solver.
 _MAX_LISTED: Final = 20_000
 # Each possible element rules out many weights. Searches that succeed have rarely needed more than ten.
@@ -39,7 +42,8 @@ class Weights:
     def __init__(self, ground: Ground, comparisons: Sequence[Comparison], assumed: Sequence[Formula]) -> None:
         self._words: Final = ground.words
         self._leaves: Final = ground.leaves()
-        self._searches: Final = [_Search(comparison, ground.words.terms.every(assumed)) for comparison in comparisons]
+        factors = large_numbers(self._words.machine)
+        self._searches: Final = [_Search(each, self._words.terms.every(assumed), factors) for each in comparisons]
         self._models = 0
 
     def against(self, model: z3.ModelRef) -> list[tuple[Comparison, list[int]]]:
@@ -59,7 +63,11 @@ class Weights:
 
 
 class _Search:
-    def __init__(self, comparison: Comparison, assumed: Formula) -> None:
+    def __init__(self, comparison: Comparison, assumed: Formula, factors: Sequence[int]) -> None:
+        # With a fixed gang size of 20, pods are compared with 20 times a count.
+        few = signs(len(comparison.rests), _MAX_LISTED // 10, most_terms=3)
+        scaled = [np.where(few == sign, sign * factor, few) for factor in factors for sign in (-1, 1)]
+        self._listed: Final = np.concatenate([signs(len(comparison.rests), _MAX_LISTED), *scaled])
         self.comparison: Final = comparison
         self._solver: Final = z3.SimpleSolver(assumed.ctx)
         self._solver.add(assumed, comparison.facts, comparison.is_unnamed)
@@ -71,8 +79,7 @@ class _Search:
             return None
         terms = self.comparison.terms
         possible: list[list[int]] = []
-        listed = signs(len(rests), _MAX_LISTED)
-        listed = listed[listed @ np.array(rests, float) > 0]
+        listed = self._listed[self._listed @ np.array(rests, float) > 0]
         self._solver.push()
         try:
             self._solver.add(given)
@@ -111,8 +118,16 @@ class _Search:
         sizes = z3.IntVector("size of weight", len(unknowns), solver.ctx)
         for weight, size in zip(unknowns, sizes, strict=True):
             solver.add(-size <= weight, weight <= size)
-        solver.add(z3.Sum(sizes) <= 2 * _MAX_WEIGHT)
+        solver.add(z3.Sum(sizes) <= _MAX_WEIGHT)
         return unknowns, z3.Sum(sizes), solver
+
+
+def large_numbers(machine: Machine) -> list[int]:
+    """The numbers above 1 in the guards and the fixed constants, the least first."""
+    parts = walk(*(action.guard for action in machine.actions))
+    numbers = {part.raw for part in parts if isinstance(part, Const) and part.type == INT}
+    numbers |= {max(table.values.values()) for table in machine.tables if not table.is_open}
+    return sorted(number for number in numbers if number > 1)
 
 
 @functools.cache
