@@ -2,42 +2,19 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from model.language import Ite, Quantified, Sort
+from model.language import Ite, Quantified
 from model.prove.any_size.logic.effects import Goal, Step
 from model.prove.any_size.logic.ground import TooLarge
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.query import Query
-from model.prove.any_size.logic.signature import End, Words
+from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.sums import ghosts
 from model.prove.any_size.logic.terms import Candidate, variables_in
 from model.prove.any_size.logic.termwise import Combination
 from model.prove.solving import Deadline
-
-
-class Assumed(Patterns):
-    """The released constructor of `Patterns`. Each query now chooses its own candidates and elements."""
-
-    def __init__(self, words: Words, candidates: Sequence[Candidate], elements: Mapping[type[Sort], int]) -> None:
-        super().__init__(words)
-        self.candidates: Final = candidates
-
-
-def elements_for(
-    steps: Sequence[Step], candidates: Sequence[Candidate], goals: Sequence[Mapping[str, Sequence[Goal]]]
-) -> dict[type[Sort], int]:
-    """The number of elements of each sort that a step and a failing goal can mention."""
-    asked = [c.symbols for c in candidates] + [g.symbols for each in goals for found in each.values() for g in found]
-    most: Counter[type[Sort]] = Counter()
-    for symbols in asked:
-        most |= Counter(map(type, symbols))
-    found: Counter[type[Sort]] = Counter()
-    for step in steps:
-        found |= Counter(type(s) for s in step.symbols if isinstance(s, Sort)) + most
-    return dict(found)
 
 
 class Keeping:

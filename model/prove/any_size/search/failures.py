@@ -51,8 +51,8 @@ class Blocking:
     step: Step
     state: NamedState
     failure: Failure
-    claim: str | None
-    assumed: Sequence[Candidate]
+    claim: str | None = None
+    assumed: Sequence[Candidate] = ()
 
 
 def blocking(
