@@ -22,6 +22,7 @@ from model.language.terms.types import BOOL, Domain
 from model.language.terms.variables import Initial, VariableBase
 
 if TYPE_CHECKING:
+    from model.language.data.store import Store
     from model.language.machine.machine import Machine
 
 Indices: TypeAlias = tuple[Symbol, ...]
@@ -56,8 +57,8 @@ class View:
     holder: Holder | None = None
     is_element: bool = False
     is_queue: bool = False
-    consistent: Callable[[Indices], Expr] | None = None
-    """Returns the invariant of the variables of the channel at an index."""
+    store: Store | None = None
+    """The channels that the variables represent."""
 
 
 class ReadOnly:

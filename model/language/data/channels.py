@@ -25,6 +25,7 @@ from model.language.data.store import Store
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr, compare
 from model.language.terms.refused import NoPythonValue
+from model.language.terms.sizes import Opaque
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -166,6 +167,8 @@ def declare_channel(
 ) -> Any:
     """Implements `Machine.channel`."""
     of = record_type(name, fields)
+    if isinstance(capacity, Opaque):
+        raise SpecError(f"{name}: a proof needs a fixed capacity for each channel", where())
     if type(capacity) is not int or not 1 <= capacity <= Store.most:
         raise SpecError(f"{name}: capacity must be a number from 1 to {Store.most}, not {capacity!r}", where())
     if not isinstance(order, Order):

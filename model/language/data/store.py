@@ -214,7 +214,7 @@ class Store(ABC):
                 self.show,
                 words,
                 Holder(name, self.over, True, lambda at: before(self.length, at)),
-                consistent=self.consistent,
+                store=self,
             )
         )
 

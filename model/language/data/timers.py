@@ -39,6 +39,8 @@ from model.language.data.base import (
 )
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Const, Expr, Operand, boolean, compare, integer, ite
+from model.language.terms.open_values import Open, OpenRange, is_open, unrecorded
+from model.language.terms.sizes import within
 from model.language.terms.tracing import Guard
 from model.language.terms.types import LARGEST
 
@@ -56,16 +58,19 @@ class Timer(Derived, Generic[I]):
 
     _hint = "; ask running(), expired() or left()"
 
-    def __init__(self, machine: Machine, name: str, index: object, most: object, urgent: object) -> None:
+    def __init__(self, machine: Machine, name: str, index: object, most: Any, urgent: object) -> None:
         super().__init__(machine, name)
-        if type(most) is not int or not 1 <= most <= LARGEST:
+        largest = most if is_open(most) else LARGEST  # a proof has unbounded integers
+        if type(most) not in (int, Open) or not within((most,), 1, largest):
             raise SpecError(f"{name}: most must be a number of units, at least 1, not {most!r}", where())
         if not isinstance(urgent, bool):
             raise SpecError(f"{name}: urgent must be True or False, not {urgent!r}", where())
         self.sorts = sorts_of(machine, name, index, 2)
         self.most = most
         self.urgent = urgent
-        domain = range(OFF, most + 1)
+        domain: Any = range(OFF, unrecorded(most) + 1)
+        if is_open(most):
+            domain = OpenRange(most._name, domain, most._record, (OFF, most))
         self.variable = variable_over(machine, name, self.sorts, domain, OFF)
         machine.views.append(View((self.variable,), self.show))
         machine.timers_without_clock[name] = self.at
@@ -100,10 +105,12 @@ class Timer(Derived, Generic[I]):
         A value outside 0 to ``most`` is a violation.
         """
         indices = self._indices(elements, "start")
-        value = integer(self.most if units is None else units, f"{self.name}.start()")
-        if isinstance(value, Const):
-            if not EXPIRED <= value.raw <= self.most:
-                raise SpecError(f"{self.name}: units must be within 0..{self.most}, not {value.raw}", where())
+        given: Any = self.most if units is None else units
+        value = integer(given, f"{self.name}.start()")
+        if isinstance(value, Const) or is_open(given):
+            number = value.raw if isinstance(value, Const) else given
+            if not within((number,), EXPIRED, self.most):
+                raise SpecError(f"{self.name}: units must be within 0..{self.most}, not {number}", where())
         else:  # -1 would be a timer that is off
             value = ite(compare("<", value, EXPIRED), OFF - 1, value)
         self.variable._write(indices, value)

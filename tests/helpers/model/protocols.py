@@ -2,7 +2,7 @@
 
 import enum
 
-from model.language import Machine, Order, Sort, all_, any_, count_, implies, record, require
+from model.language import Machine, Sort, all_, any_, count_, implies, record, require
 
 
 class Node(Sort):
@@ -320,9 +320,9 @@ def queue_lock(nodes=3, faulty=False):
     return m
 
 
-def permits_by_message(nodes=3, permits=2, faulty=False, order=Order.FIFO):
+def permits_by_message(nodes=3, permits=2, faulty=False):
     m = with_nodes("permits_by_message", nodes)
-    grants = m.channel("grants", record(node=Node), capacity=2, order=order, blocking=True, duplicates=faulty)
+    grants = m.channel("grants", record(node=Node), capacity=2, blocking=True, duplicates=faulty)
     allowed = m.set("allowed", Node)
     holds = m.variable("holds", Node, bool, init=False)
 
@@ -350,10 +350,10 @@ def permits_by_message(nodes=3, permits=2, faulty=False, order=Order.FIFO):
     return m
 
 
-def lease(nodes=2, faulty=False):
+def lease(nodes=2, term=3, faulty=False):
     m = with_nodes("lease", nodes)
-    mine = m.timer("mine", Node, most=3, urgent=False)
-    servers = m.timer("servers", most=2 if faulty else 4, urgent=False)
+    mine = m.timer("mine", Node, most=term, urgent=False)
+    servers = m.timer("servers", most=term - 1 if faulty else term + 1, urgent=False)
     m.clock(mine, servers)
 
     @m.action
@@ -379,6 +379,6 @@ PROTOCOLS = {
     cache_coherence: "",
     queue_lock: "",
     permits_by_message: "permits",
-    lease: "",
+    lease: "term",
 }
 """Each protocol, with the parameters to leave open."""

@@ -2,7 +2,7 @@
 
 import enum
 
-from model.language import Machine, Sort, all_, by_size, count_, implies, ite, require, sum_, when
+from model.language import Machine, Sort, all_, by_size, choose, count_, implies, ite, record, require, sum_, when
 
 
 class Job(Sort):
@@ -365,7 +365,40 @@ def weighted_pods(jobs=2, size=2, cpus=2, quota=5, faulty=False):
     return m
 
 
+def binds_under_way(nodes=2, capacity=3, faulty=False):
+    """What is booked is on its node, or in a message, or lost."""
+    m = Machine("binds_under_way")
+    m.sort(Node, nodes)
+    binds = m.channel("binds", record(node=Node, pods=range(3)), 3, blocking=True, lossy=True, duplicates=faulty)
+    booked = m.variable("booked", Node, up_to(capacity), init=0)
+    running = m.variable("running", Node, up_to(capacity), init=0)
+
+    @m.action
+    def book(n: Node):
+        pods = choose(range(1, 3))
+        require(booked[n] + pods <= capacity)
+        booked[n] += pods
+        binds.send(node=n, pods=pods)
+
+    @m.action
+    def bind(n: Node):
+        running[n] += binds.receive(node=n).pods
+
+    @m.action
+    def finish(n: Node):
+        require(running[n] > 0)
+        running[n] -= 1
+        booked[n] -= 1
+
+    @m.always
+    def safe():
+        return all_(running[n] <= capacity for n in Node)
+
+    return m
+
+
 QUOTA_DESIGNS = {
+    binds_under_way: "capacity",
     cached_reservations: "size,leaf,quota",
     slots: "size,quota",
     assume_and_bind: "size,capacity",

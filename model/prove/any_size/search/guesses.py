@@ -90,9 +90,9 @@ def guarantees(machine: Machine) -> Iterator[tuple[Scope, Expr]]:
     """What the language's elements, queues and channels maintain. A mutant may break it, so it is proved too."""
     for view in machine.views:
         variable = view.variables[0]
-        if view.consistent is not None:
+        if view.store is not None:
             over = tuple(map(bound_symbol, variable.sorts))
-            yield from ((over, part) for _, part in parts_of(view.consistent(over)))
+            yield from ((over, part) for _, part in parts_of(view.store.consistent(over)))
         if not (view.is_element or view.is_queue):
             continue
         sort = variable.sorts[-1]

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
 from model.language.data.mappings import MappingTable
+from model.language.data.store import Store
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.walking import children, free_symbols, operands, walk
@@ -28,14 +30,18 @@ from model.prove.any_size.logic.terms import (
     name_of,
     no,
     op_of,
+    plus,
     rebuilt,
     replaced,
     same,
+    times,
     variables_in,
 )
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.candidates import Scope
 
+# Of one field of a message. Each adds a term for every slot of the channel.
+_MAX_VALUES: Final = 8
 _OPPOSITES: Final = {"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">"}
 
 
@@ -95,6 +101,25 @@ class Phrases:
             self._learn_all(candidate.body)
         for step in steps:
             self._learn_step(step)
+        for store in (view.store for view in machine.views if view.store is not None):
+            self._learn_messages(store)
+
+    def _learn_messages(self, store: Store) -> None:
+        """How many messages of each kind are under way for an element, and the amounts that they carry."""
+        over = tuple(map(bound_symbol, store.over))
+        about: list[dict[str, Expr]] = [{field: bound_symbol(sort)} for field, sort in store.type.elements.items()]
+        for given in about or [{}]:
+            counts = [store.count(over, given)]
+            for field, domain in store.type.plain.items():
+                values = store.type.values(field)[:_MAX_VALUES]
+                each = {value.raw: store.count(over, {**given, field: value}) for value in values}
+                carried = functools.reduce(plus, itertools.starmap(times, each.items()))
+                counts += [carried] if isinstance(domain, range) else each.values()
+            for count in map(self._sums.normal, counts):
+                self.numbers.add(count)
+                for _, slot in linear(count):
+                    if isinstance(slot, Ite):
+                        self.filters.add(slot.condition)
 
     def _learn_step(self, step: Step) -> None:
         conjuncts = [part for guard in step.guards for part in operands(guard, "&")]
