@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -14,8 +13,6 @@ if TYPE_CHECKING:
     from model.language import Action, Expr, Operand
     from model.language.mutation import Edit
     from model.language.terms.tracing import Recording, Stage
-    from model.prove.any_size.logic.terms import Candidate
-    from model.prove.any_size.search.candidates import Samples, Vocabulary
     from reference.cluster import Cluster
     from solver_placement.classes.kinds import NodeKind
 
@@ -43,23 +40,6 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
     from solver_placement.classes.accounts import Accounts
 
     return presolve.find_hopeless(cluster, kinds, Accounts(cluster), weightless)
-
-
-def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: object) -> Iterator[Candidate]:
-    """For two sums that are ordered element by element, yield that order. The prover derives the order of the sums."""
-    from model.language import Quantified
-    from model.language.terms.types import BOOL
-    from model.prove.any_size.logic.terms import Candidate, elements, op_of, replaced, variables_in
-    from model.prove.any_size.search.candidates import values_in
-
-    for scope, atoms in vocabulary.atoms.items():
-        for small, large in itertools.permutations([a for a in atoms.values() if isinstance(a, Quantified)], 2):
-            if [s.domain for s in small.symbols] == [s.domain for s in large.symbols]:
-                less = replaced(small.body, {s.uid: b for s, b in zip(small.symbols, large.symbols, strict=True)})
-                order = op_of("<=", BOOL, less, large.body)
-                symbols = (*scope, *elements(large.symbols))
-                if values_in(order, symbols, samples).all():
-                    yield Candidate(symbols, order, None, variables_in(order))
 
 
 def current_stage() -> tuple[Recording, Stage | None] | None:

@@ -2,20 +2,34 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
-from model.language import Const, Expr, Read, Sort
+from model.language import Const, Expr, Quantified, Read, Sort
 from model.language.terms.types import BOOL
 from model.prove.any_size.logic.effects import Goal, Step
 from model.prove.any_size.logic.invariant import Keeping
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import Ends, Words
-from model.prove.any_size.logic.terms import Candidate, all_of, either, no, op_of
+from model.prove.any_size.logic.terms import Candidate, all_of, either, elements, no, op_of, replaced, variables_in
+from model.prove.any_size.search.candidates import Samples, Vocabulary, values_in
 from model.prove.solving import Deadline
 
 Tell = Callable[[str], None]
+
+
+def ordered_sums(vocabulary: Vocabulary, samples: Samples, sums: object) -> Iterator[Candidate]:
+    """For two sums that are ordered element by element, yield that order. The prover derives the order of the sums."""
+    for scope, atoms in vocabulary.atoms.items():
+        for small, large in itertools.permutations([a for a in atoms.values() if isinstance(a, Quantified)], 2):
+            if [s.domain for s in small.symbols] == [s.domain for s in large.symbols]:
+                less = replaced(small.body, {s.uid: b for s, b in zip(small.symbols, large.symbols, strict=True)})
+                order = op_of("<=", BOOL, less, large.body)
+                symbols = (*scope, *elements(large.symbols))
+                if values_in(order, symbols, samples).all():
+                    yield Candidate(symbols, order, None, variables_in(order))
 
 
 def houdini(

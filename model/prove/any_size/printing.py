@@ -7,6 +7,7 @@ from typing import Final
 import z3
 
 from model.language import Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Sort
+from model.language.data.mappings import MappingTable
 from model.language.terms.expressions import Let
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Parameter
@@ -43,6 +44,8 @@ def expression_text(expr: Expr) -> str:
             return f"{variable.label}[{inside}]" if indices else variable.label
         case Lookup(table=Parameter(label=label), indices=indices):
             return f"{label}[{', '.join(map(expression_text, indices))}]" if indices else label
+        case Op(op="==" | "!=", args=(Lookup(table=MappingTable(name=name), indices=(source, image)), Const(raw=1))):
+            return f"({name}[{source!r}] {expr.op} {image!r})"
         case Op(op="=>", args=(left, right)):
             return f"({_bare(left)} implies {_bare(right)})"
         case Op(op="~", args=(arg,)):

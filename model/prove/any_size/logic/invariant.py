@@ -13,7 +13,6 @@ from model.prove.any_size.logic.query import Query
 from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.sums import ghosts
 from model.prove.any_size.logic.terms import Candidate, variables_in
-from model.prove.any_size.logic.termwise import Combination
 from model.prove.solving import Deadline
 
 
@@ -38,7 +37,6 @@ class Keeping:
         self._counters: Final[set[str]] = set()
         self._to_keep: Final[dict[Candidate, list[Goal]]] = {}
         self._proofs: Final[dict[Candidate | str, list[list[Candidate]]]] = {}
-        self._combinations: Final[dict[Candidate | str, list[Combination]]] = {}
         self._failures: Final[dict[tuple[Candidate | str, bool], list[set[Candidate]]]] = {}
 
     @property
@@ -56,10 +54,6 @@ class Keeping:
     def counters(self) -> set[str]:
         """The counters in the formulas, by name."""
         return self._counters | (self._simpler.counters if self._simpler else set())
-
-    def combinations(self, goal: Candidate | str) -> list[Combination]:
-        """The sums that the proofs of ``goal`` have compared term by term."""
-        return [*self._combinations.get(goal, ()), *(self._simpler.combinations(goal) if self._simpler else ())]
 
     def not_kept(
         self, holding: Sequence[Candidate], wanted: Sequence[Candidate], deadline: Deadline
@@ -115,7 +109,6 @@ class Keeping:
             self._failures.setdefault((goal, self.termwise), []).append(set(assumed))
         else:
             self._proofs.setdefault(goal, []).append(found)
-            self._combinations.setdefault(goal, []).extend(query.combinations(found, deadline))
             self._counters.update(term.decl().name() for term, _, _ in query.ground.counters.values())
         return found
 

@@ -13,7 +13,7 @@ from model.prove.any_size.logic.ground import Ground, TooLarge
 from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.terms import Candidate, numbered
-from model.prove.any_size.logic.termwise import Combination, comparisons
+from model.prove.any_size.logic.termwise import comparisons
 from model.prove.any_size.search.weights import Weights
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
@@ -49,7 +49,6 @@ class Query:
         self.arguments: Final[dict[int, Formula]] = {}
         self._model: z3.ModelRef | None = None
         self._termwise: Final = termwise
-        self._laws: Final[list[tuple[Formula, Combination]]] = []
         self._take_step()
         self._fail(goals)
         self.own: Final = {*self.ground.reads, *self.ground.counters}
@@ -120,15 +119,8 @@ class Query:
                 core = core if smaller is None else smaller
         return core
 
-    def combinations(self, core: Sequence[Candidate], deadline: Deadline) -> list[Combination]:
-        """The comparisons of sums that the proof from ``core`` uses."""
-        if not self._laws or self._refute(core, deadline) is None:
-            return []
-        used = {literal.get_id() for literal in self._solver.unsat_core()}
-        return [combination for literal, combination in self._laws if literal.get_id() in used]
-
     def _switches(self, assumed: Iterable[Candidate]) -> list[Formula]:
-        return [*(self._literals[candidate] for candidate in assumed), *(literal for literal, _ in self._laws)]
+        return [self._literals[candidate] for candidate in assumed]
 
     def _refute_termwise(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
         """Like `_refute`, but apply the law of `termwise` for as long as a model contradicts it."""
@@ -147,9 +139,7 @@ class Query:
             if not chosen:
                 break
             for comparison, weights in chosen:
-                literal = ground.words.terms.condition(f"law {len(self._laws)}")
-                self._laws.append((literal, comparison.combination(weights)))
-                self._solver.add(z3.Implies(literal, comparison.law(weights)))
+                self._solver.add(comparison.law(weights))
         return core
 
     def _refute(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:

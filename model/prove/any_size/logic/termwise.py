@@ -27,25 +27,16 @@ from model.language.terms.walking import free_symbols
 from model.prove.any_size.logic.ground import Env, Ground
 from model.prove.any_size.logic.signature import Known
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.logic.terms import ONE, ZERO, elements, ite_of, op_of, replaced, same
+from model.prove.any_size.logic.terms import ONE, ZERO, elements, ite_of, op_of, same
 from model.prove.arithmetic import Formula
 
 Sorts = tuple[type[Sort], ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Combination:
-    """One use of the law: sums over ``sorts``, each with its weight. Equal free symbols are the same element."""
-
-    sorts: Sorts
-    parts: tuple[tuple[int, Expr], ...]
-
-
-@dataclass(frozen=True, slots=True)
 class _Sum:
-    """``counter`` in ``env``, as the sum of ``term`` over ``symbols``. ``rest`` leaves out the named elements."""
+    """The sum of ``term`` over ``symbols``, in ``env``. ``rest`` leaves out the named elements."""
 
-    counter: Quantified
     env: Env
     symbols: tuple[Sort, ...]
     term: Expr
@@ -58,8 +49,6 @@ class Comparison:
 
     def __init__(self, ground: Ground, sorts: Sorts, sums: Sequence[_Sum], named: Sequence[Sequence[Formula]]) -> None:
         self._words: Final = ground.words
-        self._sorts: Final = sorts
-        self._sums: Final = sums
         self.rests: Final = [total.rest for total in sums]
         beyond = ground.extended()
         new = [beyond.element(sort, f"term {number}", generation=1) for number, sort in enumerate(sorts)]
@@ -80,17 +69,6 @@ class Comparison:
         copies = [(old, z3.Const(f"{old.decl().name()}!{number}", old.sort())) for old in self._unknowns]
         return z3.Implies(weighted(weights, self.rests) > 0, z3.substitute(has_positive_term, *copies))
 
-    def combination(self, weights: Sequence[int]) -> Combination:
-        """``weights`` with their sums, independent of this query."""
-        shared: dict[int, Expr] = {}
-        parts = []
-        for weight, total in zip(weights, self._sums, strict=True):
-            if weight:
-                free = elements(self._words.name(total.counter).free)
-                by = {s.uid: shared.setdefault(total.env[s.uid].get_id(), type(s)(s.name)) for s in free}
-                parts.append((weight, replaced(total.counter, by)))
-        return Combination(self._sorts, tuple(parts))
-
 
 def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparison]:
     """One comparison for each sort, or tuple of sorts, that the closed ``ground`` sums over. It adds the terms of the
@@ -107,7 +85,7 @@ def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparis
                 ground.clauses.append(whole == ground.number(product, env))
             for symbols, term in _readings(counter, normal):
                 rest = whole - ground.total(symbols, term, env, named)
-                sums.setdefault(tuple(map(type, symbols)), []).append(_Sum(counter, env, symbols, term, rest))
+                sums.setdefault(tuple(map(type, symbols)), []).append(_Sum(env, symbols, term, rest))
     ground.close()
     return [Comparison(ground, sorts, alike, [named[sort] for sort in sorts]) for sorts, alike in sums.items()]
 
