@@ -36,6 +36,8 @@ def certificate_text(checked: Checked) -> str:
             f"Holds only until a step violates that assumption: {', '.join(certified.claims)}.",
             "A range can hide a violation, so write a new certificate, which assumes nothing.",
         ]
+    if checked.liveness:
+        remarks[0] += f" For {', '.join(checked.liveness)}, runs have the fairness that the spec declares."
     return "\n\n".join([head, *(paragraph(remark, indent="  ") for remark in remarks)])
 
 

@@ -55,6 +55,8 @@ class Checked(Viewed):
     warnings: tuple[str, ...] = ()
     any_size: AnySize | None = field(default=None, kw_only=True)
     """The sizes and values that it covers, if it is not about one machine."""
+    liveness: tuple[str, ...] = field(default=(), kw_only=True)
+    """The claims that are about fair runs."""
 
     def to_json(self) -> CertificateJson:
         """The JSON of ``gangproof verify-certificate``."""

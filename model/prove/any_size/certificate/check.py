@@ -229,6 +229,7 @@ def _check(certified: Certified, build: Build, parameters: Mapping[str, Any], de
         seconds=0,
         warnings=(renewed,) if differs else (),
         any_size=extent,
+        liveness=tuple(claim.name for claim in machine.properties if claim.kind.is_liveness),
     )
 
 

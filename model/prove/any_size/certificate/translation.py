@@ -13,6 +13,7 @@ from typing import Any, Final, TypeAlias
 from model.language import Action, After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol, Update
 from model.language.data.mappings import MappingTable
 from model.language.terms.variables import Parameter, Table, VariableBase
+from model.language.terms.walking import walk
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Function, Inexpressible, Term, Variable
 from model.prove.any_size.family.sizes import Family
@@ -151,6 +152,10 @@ class Translation:
                 return f.ite(*terms(expr.condition, expr.then, expr.otherwise))
             case Op(op="<" | "<=" | ">" | ">="):
                 return _OPERATORS[expr.op](*map(self.place, terms(*expr.args)))
+            case Op(op="*", args=factors) if not all(map(_varies, factors)):
+                fixed, other = terms(*sorted(factors, key=_varies))
+                has_sum = any(part.head == "sum" for part in f.subterms(other))
+                return _distributed(fixed, other) if has_sum else f.times(fixed, other)
             case Op():
                 return _OPERATORS[expr.op](*terms(*expr.args))
             case Quantified():
@@ -258,6 +263,22 @@ class Translation:
         """``state`` is the current one."""
         cells = [(variable, any_cell(variable)) for variable in self.machine.variables]
         return f.and_(*(f.forall(cell, f.equal(state(v, cell), self.current(v, cell))) for v, cell in cells))
+
+
+def _varies(expr: Expr) -> bool:
+    return any(isinstance(part, Read | Quantified) for part in walk(expr))
+
+
+def _distributed(factor: Term, term: Term) -> Term:
+    """``factor * term``. So ``size * count(c)`` becomes ``sum(size if c else 0)``, which has no product."""
+    found = []
+    for weight, part in f.summands(term):
+        if part.head in ("sum", "ite"):
+            product = f.with_args(part, [_distributed(factor, arg) if arg.sort == f.INT else arg for arg in part.args])
+        else:
+            product = f.times(factor, part)
+        found.append((weight, product))
+    return f.combination(found)
 
 
 def _between(least: int, value: Term, most: int | None) -> Term:
