@@ -196,12 +196,10 @@ def _check_not_sliced(family: SpecFamily) -> None:
 def _certified(
     proved: Proved, family: SpecFamily, path: Path, deadline: Deadline, progress: Callable[[str], None] | None
 ) -> Proved:
-    from gangproof.render.any_size import covered_text
     from model.prove.any_size.certificate.check import NotCertified, certificate_of
 
-    extent = covered_text(proved.any_size) if proved.any_size else ""
     try:
-        written = certificate_of(proved, family.any_values, extent, deadline, progress or (lambda _: None))
+        written = certificate_of(proved, family.any_values, deadline, progress or (lambda _: None))
     except NotCertified as why:
         return replace(proved, not_certified=f"{path} is not written: {why}")
     return replace(proved, certified=len(store(written, path).claims))

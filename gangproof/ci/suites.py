@@ -113,8 +113,8 @@ def of_diff(subject: str, found: Difference) -> Suite:
 
 def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:
     """Return a case for each property, and the assumptions. ``machine`` is the slice of ``refined_by``."""
-    from gangproof.render.any_size import covered_text
     from gangproof.render.proof import unbounded_text
+    from model.extent import covered_text
 
     sorts = {} if proof.any_size is None else {sort: by for sort, by in proof.any_size.sorts.items() if by}
     free = set() if proof.any_size is None else proof.any_size.open_parameters

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.render.counterexample import command_text, searches_text
 from gangproof.render.proof import blocked_text, lemmas_text, unbounded_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from gangproof.render.verdict import also_violated, heading, trace_text, warnings_text
-from model.proof import AnySize, OpenValue, Proof
+from model.extent import covered_text, listed, sizes_text
+from model.proof import AnySize, Proof
 from model.verdict import Outcome, assignment
 from specs._support.subjects import subject_of
 
@@ -76,8 +77,8 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
     names = [verdict.name for verdict in proof.properties]
     what = counted(len(names), "property", "properties")
     if family.any_values:
-        return f"{_listed(names) if len(names) <= _MAX_NAMED else what} {_extent(found, proof)}"
-    sizes = _sizes_text(found) or "at the given sizes only, because no single parameter sets a size"
+        return f"{listed(names) if len(names) <= _MAX_NAMED else what} {_extent(found, proof)}"
+    sizes = sizes_text(found) or "at the given sizes only, because no single parameter sets a size"
     is_sliced = report is not None and family.full is not None
     return f"{what} {sizes}, in runs of any length" + "; refinement is checked only at the sizes below" * is_sliced
 
@@ -90,36 +91,9 @@ def _extent(found: AnySize, proof: Proof) -> str:
     return ", ".join(filter(None, parts))
 
 
-def covered_text(found: AnySize) -> str:
-    """Return the sizes and values that a proof covers, such as "for any number of App (apps), for every quota >= 1"."""
-    values = _listed([_value_text(value) for value in found.values])
-    parts = [_sizes_text(found), values and f"for {values}"]
-    if found.is_restricted:
-        parts.append("in the combinations that the spec accepts")
-    return ", ".join(filter(None, parts))
-
-
-def _value_text(value: OpenValue) -> str:
-    bounds = f">= {value.least}" if value.most is None else f"from {value.least} to {value.most}"
-    if value.each is not None:
-        return f"any {value.name} {bounds} for each {value.each}"
-    if value.is_unused:
-        return f"every {value.name} {bounds} (but the spec seems not to use it)"
-    return f"every {value.name} {bounds}" + (" (the same for all)" if value.is_shared else "")
-
-
-def _sizes_text(found: AnySize) -> str:
-    sorts = [f"{sort} ({', '.join(names)})" for sort, names in found.sorts.items() if names]
-    return f"for any number of {_listed(sorts)}" if sorts else ""
-
-
 def _fixed_text(found: AnySize, proof: Proof) -> str:
     fixed = (name for name in proof.parameters if name not in found.open_parameters)
     return " ".join(assignment(name, proof.parameters[name]) for name in fixed)
-
-
-def _listed(items: Sequence[str]) -> str:
-    return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)
 
 
 def basis_text(family: SpecFamily, report: SliceReport | None, proof: Proof, *, in_python: bool = False) -> list[str]:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from gangproof.render.any_size import covered_text
 from gangproof.render.text import counted, paragraph
+from model.extent import covered_text
 from model.language.terms.properties import IN_RANGE
 from model.proof import AnySize, assumptions
 from model.prove.certificate.check import Answer, Checked

@@ -118,6 +118,22 @@ def test_the_modules_of_a_package_form_no_cycle(package: str) -> None:
     assert next(networkx.simple_cycles(graph), None) is None
 
 
+def test_a_certificate_for_any_size_uses_nothing_of_the_prover_but_its_family() -> None:
+    package = "model.prove.any_size."
+    graph = networkx.DiGraph()
+    for path, text in modules(ROOT, "model/prove"):
+        graph.add_edges_from((".".join(path.with_suffix("").parts), name) for _, name in imported(path, text))
+    own = [name for name in graph if name.startswith(f"{package}certificate.")]
+    reached = {other for name in own for other in networkx.descendants(graph, name)}
+    assert reached.isdisjoint({"model.prove", "model.prove.any_size"})
+    inside = {name.removeprefix(package) for name in reached if name.startswith(package)}
+    # The family takes two records and some constructors from these.
+    assert {name for name in inside if not name.startswith(("certificate", "family"))} == {
+        "logic.signature",
+        "logic.terms",
+    }
+
+
 def test_the_packages_of_gangproof_form_no_cycle() -> None:
     assert list(against_layers(ROOT)) == []
 

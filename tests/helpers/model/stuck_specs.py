@@ -40,7 +40,7 @@ class Phase(enum.Enum):
 
 NEW, ADMITTED, RUNNING, DONE, REJECTED = Phase
 
-def spec(jobs=2, size=2, quota=3):
+def spec(jobs=2, size: int | tuple[int, ...] = 2, quota=3):
     m = Machine("stuck")
     m.sort(Job, jobs, ordered=True)
     need = m.constant("need", Job, size)

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from model.errors import FileError
+from model.extent import covered_text
 from model.language import Machine
 from model.language.storage.lineage import present_release
 from model.language.terms.properties import BUILT_IN
@@ -36,7 +37,7 @@ from model.verdict import Outcome, typed
 
 # Instances come from the terms of a query. cvc5's default methods for arithmetic diverge on these formulas.
 _OPTIONS: Final = {"enum-inst": "true", "cegqi": "false", "cbqi": "false", "incremental": "false"}
-# In cvc5's resource units, about a third of a second and five seconds. Each level gets the smaller budget first.
+# In cvc5's resource units, about a third of a second and ten seconds. Each level gets the smaller budget first.
 _BUDGETS: Final = (60_000, 1_000_000)
 # Nonlinear arithmetic does not count all its work, so a query also ends after this many milliseconds.
 _MAX_TIME: Final = 120_000
@@ -89,8 +90,8 @@ class Checks:
         """Return False if the query has a model at every level. Raises NoAnswer if cvc5 gives up."""
         given = self.queries[number]
         answers = {}
-        attempts = itertools.product(_BUDGETS, Level)
-        for budget, level in [*([(_BUDGETS[-1], given.level)] if given.level else []), *attempts]:
+        hinted = [] if given.level is Level.KEPT else [(_BUDGETS[-1], given.level)]
+        for budget, level in [*hinted, *itertools.product(_BUDGETS, Level)]:
             query = given if level is given.level else self._maker.query(self._obligations[number], level)
             answers[level] = self._ask(solver, query, budget)
             if answers[level] == "unsat":
@@ -126,17 +127,16 @@ def _assignments(parameters: Mapping[str, Any]) -> list[str]:
     return [f"{name}={typed(value)}" for name, value in parameters.items()]
 
 
-def certificate_of(
-    proof: Proof, any_values: Sequence[str], extent: str, deadline: Deadline, tell: Callable[[str], None]
-) -> Written:
-    """The certificate of the properties that hold, which cvc5 has confirmed. ``extent`` says for which sizes and
-    values. Raises NotCertified."""
+def certificate_of(proof: Proof, any_values: Sequence[str], deadline: Deadline, tell: Callable[[str], None]) -> Written:
+    """The certificate of the properties that hold, which cvc5 has confirmed. Raises NotCertified."""
     holding = [claimed for claimed in proof.claimed if claimed.verdict.outcome is Outcome.HOLDS]
     arguments = {claimed.verdict.name: claimed.argument for claimed in holding if claimed.argument is not None}
     if proof.subject is None or not arguments:
         raise NotCertified("nothing is proved")
+    extent = covered_text(proof.subject.extent()) or "at the sizes below"
     introduction = (
         *textwrap.wrap(f"Certificate of gangproof: {proof.spec} satisfies {', '.join(arguments)} {extent}.", WIDTH - 2),
+        "Any other parameter has the value below.",
         "",
         "Each check in this file is unsatisfiable. gangproof verify-certificate also generates the checks from the",
         "spec again, and compares them. Comments are not checked.",
@@ -167,7 +167,11 @@ def certificate_of(
 
 def open_values(certified: Certified) -> list[str]:
     """The parameters that the proof was given as ``--any``."""
-    return list(dict.fromkeys(name for _, _, name in file.entries(certified, ":any")))
+    lines = {name: line for line, _, name in file.entries(certified, ":any")}
+    for name, line in lines.items():
+        if not any(assignment.startswith(f"{name}=") for assignment in certified.parameters):
+            raise certified.wrong(line, f"{name:.60} is not among the parameters")
+    return list(lines)
 
 
 def check_certificate(certified: Certified, build: Build, parameters: Mapping[str, Any], deadline: Deadline) -> Checked:
@@ -206,12 +210,17 @@ def _check(certified: Certified, build: Build, parameters: Mapping[str, Any], de
         problem = f"the parameters differ: the certificate has {name}={stated[name]}, the spec has {has}"
         return _unsolved(certified, Answer.REFUSED, problem)
     certified = replace(certified, parameters=tuple(_assignments(actual)))
-    outline = file.read_outline(certified, family)
+    # Another release may translate differently, or have another bundled spec. Only the outline is used in any case.
+    is_of_other_release = any(release != present_release() for _, _, release in file.entries(certified, ":release"))
+    try:
+        outline = file.read_outline(certified, family)
+    except FileError as error:
+        if is_of_other_release:
+            raise NotCertified(f"it is from another release, and does not fit; prove it again ({error})") from None
+        raise
     checks = Checks(family, outline, deadline, _levels(certified))
     script = replace(certified, commands=tuple(command for command in certified.commands if _is_check(command.expr)))
     differs = first_difference(script, [part for part in checks.script() if _is_check(part.expr)])
-    # Another release may translate differently, or have another bundled spec. Only the outline is used in any case.
-    is_of_other_release = any(release != present_release() for _, _, release in file.entries(certified, ":release"))
     if differs and not is_of_other_release:
         return _unsolved(certified, Answer.REFUSED, differs)
     solved = checks.solve()

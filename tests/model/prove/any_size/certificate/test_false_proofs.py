@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 import gangproof
-from model.prove.any_size.certificate.check import Checks
+from model.prove.any_size.certificate.check import _BUDGETS, Checks
 from model.prove.any_size.certificate.file import read_outline
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.notation import Notation
@@ -18,6 +19,7 @@ from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate
 from model.prove.solving import Deadline
 from tests.helpers.model.stuck_specs import CLAIMS, DEADLOCK_FREE, DEFAULTS, ENDS, FAULTS, action, spec_with
+from tests.helpers.samples import IS_FULL
 
 pytestmark = pytest.mark.slow
 
@@ -32,7 +34,7 @@ def path(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return file
 
 
-def outline_for(path: Path, claim: str, **changes: str):
+def outline_for(path: Path, claim: str, /, **changes: str):
     """The family of a changed design, and the right design's outline of one claim."""
     family = open_family(for_proofs(spec_with(**changes)), DEFAULTS, OPEN, Deadline(None))
     outline = read_outline(read_certificate(path), family)
@@ -40,7 +42,9 @@ def outline_for(path: Path, claim: str, **changes: str):
 
 
 def failed_check(family, outline) -> str | None:
-    return Checks(family, outline, Deadline(None)).solve().problem
+    """A failure exhausts every budget, so only a full run has the large one. The right design does not need it."""
+    with mock.patch(f"{Checks.__module__}._BUDGETS", _BUDGETS if IS_FULL else _BUDGETS[:1]):
+        return Checks(family, outline, Deadline(None)).solve().problem
 
 
 def test_the_right_design_is_verified(path: Path) -> None:

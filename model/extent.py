@@ -1,0 +1,36 @@
+"""The sizes and values that a proof covers, in words. Answers and certificates share them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from model.proof import AnySize, OpenValue
+
+
+def covered_text(found: AnySize) -> str:
+    """Return the sizes and values that a proof covers, such as "for any number of App (apps), for every quota >= 1"."""
+    values = listed([_value_text(value) for value in found.values])
+    parts = [sizes_text(found), values and f"for {values}"]
+    if found.is_restricted:
+        parts.append("in the combinations that the spec accepts")
+    return ", ".join(filter(None, parts))
+
+
+def _value_text(value: OpenValue) -> str:
+    bounds = f">= {value.least}" if value.most is None else f"from {value.least} to {value.most}"
+    if value.each is not None:
+        return f"any {value.name} {bounds} for each {value.each}"
+    if value.is_unused:
+        return f"every {value.name} {bounds} (but the spec seems not to use it)"
+    return f"every {value.name} {bounds}" + (" (the same for all)" if value.is_shared else "")
+
+
+def sizes_text(found: AnySize) -> str:
+    """Return the part of `covered_text` that is about sorts."""
+    sorts = [f"{sort} ({', '.join(names)})" for sort, names in found.sorts.items() if names]
+    return f"for any number of {listed(sorts)}" if sorts else ""
+
+
+def listed(items: Sequence[str]) -> str:
+    """Return the items with commas, and "and" before the last."""
+    return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)
