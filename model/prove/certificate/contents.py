@@ -37,6 +37,16 @@ class Part:
     check: str | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class Written:
+    """A certificate of ``claims``, with its induction depth and its number of lemmas."""
+
+    text: str
+    claims: tuple[str, ...]
+    k: int
+    lemmas: int
+
+
 def in_state(name: str, state: int) -> str:
     """Return the symbol of a definition in a state of a run. It has one prime for each step before that state."""
     return symbol(name + "'" * state)

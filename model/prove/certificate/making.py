@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
 from model.errors import FileError
@@ -14,6 +13,7 @@ from model.lowering.lower import lower
 from model.proof import Claimed, Lemma, Proof
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.check import Answer, solve
+from model.prove.certificate.contents import Written
 from model.prove.certificate.read import LARGEST, MAX_LEMMAS
 from model.prove.certificate.syntax import SExpr, symbol
 from model.prove.certificate.terms import Terms
@@ -27,16 +27,6 @@ from model.verdict import Outcome
 _SHORTER_SECONDS = 20
 _HEAD = 65_536
 """A certificate identifies itself within this many bytes."""
-
-
-@dataclass(frozen=True, slots=True)
-class Written:
-    """A certificate of ``claims``, with its induction depth and its number of lemmas."""
-
-    text: str
-    claims: tuple[str, ...]
-    k: int
-    lemmas: int
 
 
 def certificate_of(machine: Machine, proof: Proof, time_limit: float | None = None) -> Written | None:

@@ -26,8 +26,7 @@ from model.prove.any_size.family.open_family import open_family
 from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.certificate.check import Answer, Checked, Solved, first_difference, other_subject
-from model.prove.certificate.contents import Part
-from model.prove.certificate.making import Written
+from model.prove.certificate.contents import Part, Written
 from model.prove.certificate.process import NoAnswer, Solver
 from model.prove.certificate.read import ANY_SIZE_VERSION, Certified
 from model.prove.certificate.syntax import WIDTH, Command, SExpr, one_line

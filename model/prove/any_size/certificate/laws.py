@@ -98,6 +98,15 @@ class Laws:
         is_unique = f.forall([*whole.bound, *other], f.implies(both, f.and_(*map(f.equal, whole.bound, other))))
         return f.implies(is_unique, f.forall(whole.bound, f.implies(selected, f.equal(counter, value))))
 
+    def equal_terms(self, counter: Term) -> Term:
+        """A sum of equal terms is their number times one of them."""
+        whole = self._counters.meaning(counter)
+        body = whole.args[0]
+        selected, value, otherwise = body.args if body.head == "ite" else (f.TRUE, body, f.ZERO)
+        if whole.head != "sum" or otherwise != f.ZERO or not value.free.isdisjoint(whole.bound):
+            return f.TRUE
+        return f.equal(counter, f.times(f.over("sum", whole.bound, f.ite(selected, f.ONE, f.ZERO)), value))
+
     def by_member(self, counter: Term, members: Mapping[Function, range]) -> Term:
         """A sum whose terms read an enum is the total of one sum for each of its ``members``."""
         whole = self._counters.meaning(counter)

@@ -66,6 +66,7 @@ class Queries:
         self._translation: Final = translation
         self._lowered: Final = self.counters.lowered
         self._invariant: Final = {self._lowered(part): name for part, name in invariant.items()}
+        self._sizes: Final = {self._lowered(size): "the size of a sort" for size in translation.sizes()}
         facts = list(translation.facts.values())
         mappings = list(translation.mappings.values())
         self._laws_at_start: Final = Laws(self.counters, never_negative(facts), mappings)
@@ -82,7 +83,7 @@ class Queries:
         parts = (f.not_(obligation.goal), *(part for part in parts if level >= Level.PREMISES or _is_simple(part)))
         own = [self._lowered(_with_witnesses(part)) for part in parts]
         kept = self._lowered(obligation.kept)
-        invariant = {} if obligation.at_start else self._invariant
+        invariant = self._sizes if obligation.at_start else self._sizes | self._invariant
         shared = {part: name for part, name in invariant.items() if level > Level.KEPT or part == kept}
         if level >= Level.OWN_SUMS and level is not Level.WITNESSES:
             sources = [*own, kept, *(invariant if level in (Level.ALL_SUMS, Level.ALL_PAIRS) else ())]
@@ -122,12 +123,14 @@ class Queries:
             choices = itertools.product(*([p for p in points if p.sort == variable.sort] for variable in unknown))
             for chosen in itertools.islice(choices, _MAX_INSTANCES):
                 found[f.replaced(quantity, unknown, chosen)] = None
+        has_product = any(map(_is_product, f.subterms(*sources)))
         shapes = {}
         for quantity in itertools.islice(found, _MAX_INSTANCES):
             counters = [part for part in f.subterms(quantity) if part.head in self.counters.definitions]
             shapes[quantity] = list(dict.fromkeys(sorts for counter in counters for sorts in laws.rows(counter)))
             if counters == [quantity]:
                 yield laws.single_term(quantity)
+                yield laws.equal_terms(quantity) if has_product else f.TRUE
         alone = ((quantity, sorts) for quantity in shapes for sorts in shapes[quantity])
         pairs = itertools.combinations(shapes if in_pairs else (), 2)
         differences = ((f.minus(a, b), sorts) for a, b in pairs for sorts in shapes[a] if sorts in shapes[b])
@@ -159,10 +162,14 @@ def _with_witnesses(term: Term, is_asserted: bool = True) -> Term:
     return term
 
 
+def _is_product(term: Term) -> bool:
+    return term.head == "*" and not isinstance(term.args[0].head, int)
+
+
 def _is_simple(premise: Term) -> bool:
     """Whether it has no product of unknowns, and no quantifier inside another."""
     for part in f.subterms(premise):
-        if part.head == "*" and not isinstance(part.args[0].head, int):
+        if _is_product(part):
             return False
         if part.bound and any(inner.bound and inner.head != "sum" for inner in f.subterms(*part.args)):
             return False

@@ -128,6 +128,12 @@ class Translation:
             self.facts[constant] = f.wherever(entry, f.or_(*(f.equal(entry, value) for value in values)))
         return constant
 
+    def sizes(self) -> Iterator[Term]:
+        """Yield the number of elements of each sort whose size the spec also computes with."""
+        for sort, name in self.family.known.sizes.items():
+            count = f.over("sum", [Variable(sort_of(sort))], f.ONE)
+            yield f.equal(count, self._tables[self.family.known.parameters[name].name]())
+
     # ---- expressions
 
     def term(self, expr: Expr, env: Env, state: State | None = None, following: State | None = None) -> Term:

@@ -74,7 +74,9 @@ def check_sum(seed: int) -> int:
     facts = []
     closed = [part for part in f.subterms(lowered) if part.head in counters.definitions and part.free <= set(points)]
     for counter in closed[:2]:
-        facts += [law(counter) for law in (laws.bounds, laws.two_rows, laws.witness, laws.single_term)]
+        facts += [
+            law(counter) for law in (laws.bounds, laws.two_rows, laws.witness, laws.single_term, laws.equal_terms)
+        ]
         facts.append(laws.by_member(counter, {PHASE: VALUES[PHASE]}))
         facts += [laws.row_by_row(lowered, sorts, points[rng.randrange(3) :]) for sorts in laws.rows(counter)]
     for _ in range(3):
