@@ -18,7 +18,7 @@ from gangproof.moves.pods import BoundPods
 from gangproof.moves.turns import Turns
 from reference.cluster import RunningPod
 
-_TIMEOUT: Final = "--timeout=15m"
+_WAIT_MINUTES: Final = 15
 """A Job waits for up to ten minutes before it replaces a pod."""
 _READY_PODS: Final = {
     ("apps", "ReplicaSet"): "readyReplicas",
@@ -85,13 +85,14 @@ def _waits(turn: Evicted, bound: BoundPods, sizes: Counter[_Owner | None]) -> It
             active = "--field-selector=spec.nodeName!=,status.phase!=Failed,status.phase!=Succeeded"
             listing = _kubectl("get", "pods", "-n", namespace, active, "-o", _OWNERS)
             count = f"{listing} | grep -cxFe {shlex.quote(f'{kind}/{name}')}"
-            yield f'until [ "$({count})" -ge {sizes[owner]} ]; do sleep 5; done'
+            pause = f"[ $((n += 5)) -le {60 * _WAIT_MINUTES} ] || exit 1; sleep 5"
+            yield f'(n=0; until [ "$({count})" -ge {sizes[owner]} ]; do {pause}; done)'
 
 
 def _wait_until_gone(pod: RunningPod) -> str:
     """The replacement may have the same name, as in a StatefulSet, but it has another node."""
     selector = f"--field-selector=metadata.name={pod.name.partition('/')[2]},spec.nodeName={pod.node}"
-    return _wait(pod.namespace, "delete", "pod", selector)
+    return _wait(pod.namespace, "delete", "pod", selector, grace_seconds=pod.origin.grace_seconds if pod.origin else 0)
 
 
 def _owner(pod: RunningPod) -> _Owner | None:
@@ -99,8 +100,10 @@ def _owner(pod: RunningPod) -> _Owner | None:
     return (pod.namespace, origin.group, origin.kind, origin.name) if origin and origin.name else None
 
 
-def _wait(namespace: str, condition: str, *objects: str) -> str:
-    return _kubectl("wait", "-n", namespace, *objects, f"--for={condition}", _TIMEOUT)
+def _wait(namespace: str, condition: str, *objects: str, grace_seconds: int = 0) -> str:
+    return _kubectl(
+        "wait", "-n", namespace, *objects, f"--for={condition}", f"--timeout={_WAIT_MINUTES + grace_seconds // 60}m"
+    )
 
 
 def _kubectl(*words: str) -> str:

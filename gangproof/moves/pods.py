@@ -70,8 +70,8 @@ class BoundPods:
             return f"{pod.name} cannot be evicted, because it has several disruption budgets, {names}"
         if budgets and budgets[0].allowed <= 0:
             return f"the disruption budget {budgets[0].name} allows no eviction"
-        if pod.origin and pod.origin.has_node_name:
-            return f"the template of {pod.name} names its node"
+        if pod.origin and pod.origin.obstacle:
+            return f"{pod.name} must stay, because {pod.origin.obstacle}"
         if pod.application in self._assigned:
             return f"Kueue has assigned {pod.application} to its nodes"
         if any(toleration.tolerates(CORDON) for toleration in pod.constraints.tolerations):
@@ -90,7 +90,7 @@ class BoundPods:
             reaction = reaction_to_move(pod, self._gangs, counts[work])
             if names & racing or reaction is PodLoss.UNKNOWN:
                 effect = "may_end"
-            elif names.intersection(lost) or self.harms[pod.name] is Harm.ENDS_WORK:
+            elif names.intersection(lost) or reaction is PodLoss.ABORT or self.harms[pod.name] is Harm.ENDS_WORK:
                 effect = "ends"
             elif self.harms[pod.name] is Harm.INTERRUPTS_GANG or reaction in (PodLoss.RESTART, PodLoss.RESTART_GROUP):
                 effect = "interrupts"

@@ -216,12 +216,10 @@ class _PlanSearch:
         # Only this caveat shows another scheduler's waiting batch pod, which cannot keep a gang out for ever.
         if any(caveat.subject == "other schedulers" and "its waiting" in caveat.text for caveat in cluster.caveats):
             yield "pods that wait for another scheduler may take the room"
-        has_queue = (
-            any(not work.admission for work in cluster.settings.kueue.workloads) if cluster.settings.kueue else False
-        )
+        queued = {work.name for work in cluster.settings.kueue.workloads} if cluster.settings.kueue else ()
         for pod in pods:
-            if has_queue and pod.application and pod.origin and pod.origin.kind == "ReplicaSet":
-                yield f"the replacement of {pod.name} is a new Workload, and a waiting one may get its quota"
+            if pod.application in queued and pod.origin and pod.origin.kind == "ReplicaSet":
+                yield f"the replacement of {pod.name} is a new Workload, which Kueue must admit"
             if pod.application in self._model.snapshot.gangs:
                 yield support.against_start(pod.application)
             if pod.name in self._bound.of_other_schedulers and pod.origin and pod.origin.scheduler != DEFAULT_SCHEDULER:

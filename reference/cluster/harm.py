@@ -59,6 +59,6 @@ def _harm(pod: RunningPod, gangs: Mapping[str, GangStatus], bound: Mapping[str, 
         has_peers = (has_peers or gang.minimum > 1) and is_running and bound[gang.name] > 1
     if has_peers:
         return Harm.INTERRUPTS_GANG
-    if controller is None and pod.origin and pod.origin.kind not in _ALWAYS_REPLACING:
+    if controller is None and pod.origin and not (pod.origin.has_workload or pod.origin.kind in _ALWAYS_REPLACING):
         return Harm.UNKNOWN_OWNER
     return Harm.NONE

@@ -33,5 +33,8 @@ class PodOrigin:
     """Whether all pods of the owner are bound and ready."""
     protection: str = ""
     """The annotation that asks not to evict it."""
-    has_node_name: bool = False
-    """Whether its template names a node."""
+    obstacle: str = ""
+    """Why no equal pod may come on another node, as a clause."""
+    has_workload: bool = False
+    """Whether the input has the workload, and so its reaction to an eviction."""
+    grace_seconds: int = 0

@@ -38,7 +38,7 @@ PROMISED = {
     "gangproof compare cluster --policy mine.py": "reaches the optimum",
     "gangproof compare cluster --policy yunikorn-current:config=+pack": "reaches the optimum",
     "gangproof compare cluster late.yaml": "train was passed over",
-    "gangproof compare stranded-gpus": "Move 2 running pods",
+    "gangproof compare stranded-gpus": "Cordon gpu-2 and gpu-3",
     "gangproof fuzz --policy mine.py": "VIOLATED",
     "python -m pytest": "1 passed",
     "python review.py": "today: HOLDS proposal: VIOLATED",

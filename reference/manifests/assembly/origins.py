@@ -6,7 +6,9 @@ from collections.abc import Iterable
 
 from reference.cluster.owners import PodOrigin
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import section, text_at
+from reference.parsing.document import Field, ManifestError
 
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 SAFE_TO_EVICT = "cluster-autoscaler.kubernetes.io/safe-to-evict"
@@ -25,7 +27,11 @@ class Origins:
         """Return the origin of a bound pod."""
         kind, name = owner = pod.owners[0] if pod.owners else ("", "")
         protection = _protection(pod)
-        key = pod.namespace, owner, pod.role, pod.scheduler, protection
+        is_steady = (pod.namespace, owner) not in self._unsteady
+        obstacle = _obstacle(pod, kind, is_steady)
+        grace = pod.spec.mapping().get("terminationGracePeriodSeconds")
+        grace = grace if isinstance(grace, int) else 0
+        key = pod.namespace, owner, pod.scheduler, protection, obstacle, grace
         if key not in self._known:
             references = section(pod.source, "metadata").mappings_of("ownerReferences")
             version = next((str(own.get("apiVersion")) for own in references if own.get("name") == name), "")
@@ -34,9 +40,11 @@ class Origins:
                 group=version.rpartition("/")[0],
                 kind=kind,
                 name=name,
-                is_steady=(pod.namespace, owner) not in self._unsteady,
+                is_steady=is_steady,
                 protection=protection,
-                has_node_name=bool(pod.named_node),
+                obstacle=obstacle,
+                has_workload=pod.workload is not None,
+                grace_seconds=grace,
             )
         return self._known[key]
 
@@ -51,6 +59,33 @@ def is_ready(pod: Pod) -> bool:
 def is_unstarted(pod: Pod) -> bool:
     """Return whether the pod is in the phase Pending."""
     return text_at(pod.source, "status", "phase") == "Pending"
+
+
+def _obstacle(pod: Pod, kind: str, is_steady: bool) -> str:
+    if pod.named_node:
+        return "its template names its node"
+    if pod.rollout:
+        return "its workload is rolling out"
+    if any("resourceClaimName" in claim for claim in pod.spec.mappings_of("resourceClaims")):
+        return "its ResourceClaim may stay allocated on its node"
+    if kind != "StatefulSet":
+        return ""
+    pod_set = pod.workload.pod_sets[0] if pod.workload and pod.workload.source.kind == kind else None
+    if not is_steady and (pod_set is None or pod_set.in_order):
+        return "its StatefulSet waits for a pod that is not ready"
+    if pod_set and _asks_for_more(section(pod_set.template, "spec"), pod.spec):
+        return "the template of its StatefulSet has changed"
+    return ""
+
+
+def _asks_for_more(template: Field, spec: Field) -> bool:
+    """Admission may have added to the pod, so only what the template adds shows a change."""
+    wanted, present = (section(own, "nodeSelector").mapping() for own in (template, spec))
+    try:
+        fits = effective_request(template, None).fits_in(effective_request(spec, None))
+    except ManifestError:
+        return True
+    return not fits or any(present.get(key) != value for key, value in wanted.items())
 
 
 def _protection(pod: Pod) -> str:

@@ -10,7 +10,10 @@ import gangproof as gp
 from bench.live.client import make
 from bench.live.moves import fragmented, score
 from bench.live.situation import Situation, Work
+from gangproof.api.comparison.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.render.comparison import comparison_text
+from gangproof.render.comparison.finding import Subject
+from gangproof.render.comparison.settings import setting_change
 from gangproof.views.figures.moves import before_and_after
 from tests.helpers.gangproof.fragmented import SYSTEMS, Objects, results, stranded
 
@@ -155,6 +158,46 @@ def test_no_start_is_promised_if_a_plain_pod_waits_for_the_same_room(cluster, sy
     objects = cluster(2, work("web", "01", kind="Job"), work("rival", "-", 8, kind), system=system)
     answer = gp.what_if(objects.written(), gangs=["train"], moves=True, system=system)
     assert not answer.gangs[0].advised_plan.is_certain
+
+
+@pytest.mark.parametrize("cause", ["not ready", "has changed"])
+def test_a_stateful_set_that_would_not_bring_the_same_pod_keeps_it(cluster, cause):
+    objects = cluster(2, work("db", "01", kind="StatefulSet"))
+    spec = objects.others[-1]["spec"]
+    del spec["podManagementPolicy"]
+    assert advised(objects)["is_certain"]
+    if cause == "not ready":
+        objects.pods[-2]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+    else:
+        spec["template"]["spec"]["nodeSelector"] = {"pool": "new"}
+    assert cause in advised(objects)["obstacle"]
+
+
+@pytest.mark.parametrize("ignores_evictions", [False, True])
+def test_the_retries_of_a_plain_job_count_for_all_its_pods(cluster, ignores_evictions):
+    job = work("etl", "00", kind="Job", retries=1)
+    if ignores_evictions:
+        rule = {"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}
+        job.options["job"]["podFailurePolicy"] = {"rules": [rule]}
+    objects = cluster(2, job, work("web", "1", is_protected=True))
+    objects.others = [obj for obj in objects.others if obj["kind"] != "PodGroup"]
+    for obj in (*objects.pods, *(owner["spec"]["template"] for owner in objects.others)):
+        obj["spec"].pop("schedulingGroup", None)
+    harm = advised(objects)["harm"]
+    assert (harm["ends"], harm["unknown_owners"]) == ([] if ignores_evictions else ["ml/etl"], [])
+
+
+def test_a_setting_that_displaces_as_much_as_it_starts_is_not_advised(cluster):
+    report = gp.compare(cluster(2, work("web", "01")).written())
+    subject = Subject(report, report.comparison.policies[0])
+    for gain in (-1000, 0, 1000):
+        trials = SettingTrials(HelpfulSetting("pack", "packed", gain, started=("a",), displaced=("b",)))
+        assert bool(setting_change(subject, trials, "gpu").option) == (gain > 0)
+
+
+def test_the_setting_allows_for_running_deployments(cluster):
+    assert "no-spread" in stranded(cluster(2, work("web", "01")).written())["replay"]["setting"]["policy"]
+    assert "kube-scheduler" in comparison_text(gp.compare(cluster(2, work("web", "01"), system="volcano").written()))
 
 
 def test_a_name_that_is_no_kubernetes_name_gets_no_commands(cluster):

@@ -1,7 +1,7 @@
 """Fragmented clusters as Kubernetes objects, on which a plan is carried out without the transition model.
 
 Each step edits the objects, reads them again, and binds the pods where `schedule` puts them.
-`python -m tests.helpers.gangproof.fragmented CLUSTERS SEED` prints the score of each system.
+`python -m tests.helpers.gangproof.fragmented CLUSTERS SEED` prints the score of each system that is not run for real.
 """
 
 import copy
@@ -203,5 +203,5 @@ def results(system, first_seed, folder):
 if __name__ == "__main__":
     clusters, seed = map(int, sys.argv[1:])
     with tempfile.TemporaryDirectory() as scratch:
-        for name in SYSTEMS:
+        for name in SYSTEMS[1:]:
             print(name, dict(score(list(itertools.islice(results(name, seed, scratch), clusters)))), flush=True)
