@@ -32,6 +32,7 @@ from model.prove.any_size.search.diagnosis import missing_built_in
 from model.prove.any_size.search.progress import ProgressSearch, is_proved_in_stages
 from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.support import Support
+from model.prove.any_size.search.weights import Weights
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, PropertyVerdict
 
@@ -239,7 +240,7 @@ class _Prover:
                 self._unknown(name, f"at {family.fewer[0]} the spec has fewer actions")
         invariants = {claim.name for claim in self._machine.properties if claim.kind is PropertyKind.ALWAYS}
         words = Words(self._machine, self._deadline, family.open, family.known)
-        read = Translation(words, {*self._open, *invariants.difference(self._refuter.violated)})
+        read = Translation(words, {*self._open, *invariants.difference(self._refuter.violated)}, Weights)
         for name in self._open:
             if name in read.unread:
                 self._unknown(name, read.unread[name])

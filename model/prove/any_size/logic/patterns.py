@@ -12,13 +12,15 @@ from model.language.terms.walking import children
 from model.prove.any_size.logic.ground import Ground, Pattern, is_ordering
 from model.prove.any_size.logic.signature import End, Words
 from model.prove.any_size.logic.terms import Candidate, key_of, numbered, replaced
+from model.prove.any_size.logic.termwise import Weigh
 from model.prove.arithmetic import Formula
 
 
 class Patterns:
-    """The encoded candidates of one machine."""
+    """The encoded candidates of one machine. Its queries need ``weigh`` to compare sums term by term."""
 
-    def __init__(self, words: Words) -> None:
+    def __init__(self, words: Words, weigh: Weigh | None = None) -> None:
+        self.weigh: Final = weigh
         self.words: Final = words
         self._literals: Final[dict[Candidate, Formula]] = {}
         self._patterns: Final[dict[Candidate, Pattern | None]] = {}

@@ -14,7 +14,6 @@ from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.terms import Candidate, numbered
 from model.prove.any_size.logic.termwise import comparisons
-from model.prove.any_size.search.weights import Weights
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 
@@ -48,7 +47,7 @@ class Query:
         self._literals: Final = {candidate: patterns.literal(candidate) for candidate in assumed}
         self.arguments: Final[dict[int, Formula]] = {}
         self._model: z3.ModelRef | None = None
-        self._termwise: Final = termwise
+        self._weigh: Final = patterns.weigh if termwise else None
         self._take_step()
         self._fail(goals)
         self.own: Final = {*self.ground.reads, *self.ground.counters}
@@ -125,7 +124,7 @@ class Query:
     def _refute_termwise(self, assumed: Sequence[Candidate], deadline: Deadline) -> list[Candidate] | None:
         """Like `_refute`, but apply the law of `termwise` for as long as a model contradicts it."""
         core = self._refute(assumed, deadline)
-        if self._model is None or not self._termwise or not self.ground.counters:
+        if self._model is None or self._weigh is None or not self.ground.counters:
             return core
         ground = self.ground.extended()
         try:
@@ -133,7 +132,7 @@ class Query:
         except TooLarge:
             return None
         self._solver.add(*ground.clauses)
-        search = Weights(ground, compared, self._switches(assumed))
+        search = self._weigh(ground, compared, self._switches(assumed))
         while (core := self._refute(assumed, deadline)) is None and self._model is not None:
             chosen = search.against(self._model)
             if not chosen:

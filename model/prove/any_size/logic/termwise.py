@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, Protocol
 
 import z3
 
@@ -68,6 +68,17 @@ class Comparison:
         number = next(self._words.fresh)
         copies = [(old, z3.Const(f"{old.decl().name()}!{number}", old.sort())) for old in self._unknowns]
         return z3.Implies(weighted(weights, self.rests) > 0, z3.substitute(has_positive_term, *copies))
+
+
+class WeightSearch(Protocol):
+    """Chooses the uses of the law in one query. It is not trusted."""
+
+    def against(self, model: z3.ModelRef) -> list[tuple[Comparison, list[int]]]:
+        """Weights with which the law refutes ``model``, or none."""
+
+
+Weigh = Callable[[Ground, Sequence[Comparison], Sequence[Formula]], WeightSearch]
+"""Starts that search, given the literals that the query assumes."""
 
 
 def comparisons(ground: Ground, normal: Callable[[Expr], Expr]) -> list[Comparison]:

@@ -16,6 +16,7 @@ from model.prove.any_size.logic.patterns import Patterns
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Sums
 from model.prove.any_size.logic.terms import Unreadable, freshened, variables_in
+from model.prove.any_size.logic.termwise import Weigh
 
 
 class Translation:
@@ -26,12 +27,12 @@ class Translation:
     reason for each unsupported claim.
     """
 
-    def __init__(self, words: Words, claims: Collection[str]) -> None:
+    def __init__(self, words: Words, claims: Collection[str], weigh: Weigh | None = None) -> None:
         machine = words.machine
         self.words: Final = words
         self.obligations: Final = Obligations(words, words.deadline)
         self.sums: Final = Sums(self.obligations.prove, words.deadline.check, words.open)
-        self.patterns: Final = Patterns(words)
+        self.patterns: Final = Patterns(words, weigh)
         actions = [step_of(with_simple_guards(action), self.sums) for action in machine.actions]
         self.steps: Final = [start_of(machine, self.sums, words.known.starts), *actions]
         self.ends: Final = [end for ends in words.ends.values() for end in ends]

@@ -12,6 +12,7 @@ from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.guesses import Guesses
 from model.prove.any_size.search.support import Support
+from model.prove.any_size.search.weights import Weights
 from model.prove.solving import Deadline
 from model.verdict import Outcome
 from tests.helpers.model.protocols import PROTOCOLS, Node, with_nodes
@@ -64,7 +65,7 @@ def test_the_logic_alone_refuses_a_fault(design) -> None:
     parameters = defaults(design) | {"faulty": True}
     deadline = Deadline(None)
     family = open_family(design, parameters, OPEN[design], deadline) if OPEN[design] else family_of(design, parameters)
-    read = Translation(Words(family.machine, deadline, family.open, family.known), ["safe"])
+    read = Translation(Words(family.machine, deadline, family.open, family.known), ["safe"], Weights)
     guesses = Guesses(read, [])
     assert not all(guesses.is_plausible(part) for part in read.candidates if part.claim == "safe")
     for keeping in read.keeping_with_all_guards:

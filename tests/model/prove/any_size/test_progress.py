@@ -14,6 +14,7 @@ from model.prove.any_size.logic.progress import proves_in_stages
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import FALSE, TRUE, minus
 from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.search.weights import Weights
 from model.verdict import Outcome
 from tests.helpers.model.ending_designs import OPEN_VALUES
 from tests.helpers.model.stuck_specs import (
@@ -58,7 +59,7 @@ def is_accepted(machine, *, idle=(), offset=0, **changes) -> bool:
     argument = Argument(
         stages=(Stage((), FALSE, ("work",), (0,)),), rank=Rank(((term,),), frozenset(idle)), waiting=TRUE
     )
-    read = Translation(Words(machine.finish()), ())
+    read = Translation(Words(machine.finish()), (), Weights)
     return proves_in_stages(Consequences(read), "ends", replace(argument, **changes), read.ends)
 
 
