@@ -18,7 +18,7 @@ from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, IN_RANGE, N
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Notice, Proof
 from model.prove.any_size.family.building import for_proofs
 from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Build, Family, family_of, with_liveness
+from model.prove.any_size.family.sizes import Build, Family, family_of, format_values, with_liveness
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.invariant import Candidate
 from model.prove.any_size.logic.progress import proves_in_stages
@@ -336,6 +336,13 @@ class _Prover:
         needed = None if blocking.claim == name else blocking.claim
         self._unknown(name, how, replace(self._refuter.explained(blocking), needed=needed))
 
+    def _extent_text(self) -> str:
+        """A row is also read without the headline, so it names the sizes that could not be opened."""
+        names = self._family.fixed_sizes if self._family else ()
+        fixed = format_values({name: self._parameters[name] for name in names})
+        values = " and value" if self._any_values else ""
+        return f"{fixed} only, and any other size{values}" if fixed else f"any size{values}"
+
     def _holds(self, name: str, invariant: Sequence[Candidate], staged: Argument | None = None) -> None:
         """Answer HOLDS if the logic confirms what the search has found."""
         if staged is not None:
@@ -351,7 +358,7 @@ class _Prover:
         lemmas = tuple(Lemma(claim_text(c.symbols, c.body), atoms_in(c.body)) for c in rests_on if c.claim is None)
         helpers = tuple(dict.fromkeys(c.claim for c in rests_on if c.claim is not None and c.claim != name))
         count = "1 lemma" if len(lemmas) == 1 else f"{len(lemmas)} lemmas"
-        how = f"{why} for any size{' and value' if self._any_values else ''}" + (f", with {count}" if lemmas else "")
+        how = f"{why} for {self._extent_text()}" + (f", with {count}" if lemmas else "")
         if helpers and not lemmas:
             how += f", with {', '.join(helpers)}"
         told = PropertyVerdict(name, self._wanted[name], Outcome.HOLDS, how)
