@@ -13,7 +13,7 @@ from model.language.terms.open_values import OPERATORS, is_open, names_in_term, 
 from model.language.terms.sizes import Names, Opaque, Term
 from model.language.terms.types import INT
 from model.language.terms.variables import OneOf, Parameter, Table, VariableBase, expression_of
-from model.prove.any_size.family.sizes import behaviour_text, resized, uniform_start
+from model.prove.any_size.family.sizes import behaviour_text, kind_of, resized, uniform_start
 from model.prove.any_size.logic.signature import Known
 from model.prove.any_size.logic.terms import Unreadable, op_of
 
@@ -129,7 +129,7 @@ class Form:
         for table in machine.tables:
             is_unknown = opened.constants.get(table.name, ()) is None
             entries = "by size" if is_unknown else listed(self.constants[table.name] or ())
-            yield f"constant {table.name}: {_names(table.sorts)} {entries}"
+            yield f"{kind_of(table)} {table.name}: {_names(table.sorts)} {entries}"
         for variable in machine.variables:
             if variable.name in self.starts:
                 start = listed([self.starts[variable.name]])

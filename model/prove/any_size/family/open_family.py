@@ -188,9 +188,7 @@ class _Opening:
 
     def _compare(self, point: Point) -> None:
         """Compare the open machine with the one that the spec builds from ordinary values, unless it rejects them."""
-        counts = self._widest.form.sizes.values()
-        limits = {name: MAX_COMPARED if name in counts else _MAX_BUILT for name in self._carried}
-        if point in self._compared or any(max(_items(point[name])) > limit for name, limit in limits.items()):
+        if point in self._compared or self._is_too_large(point):
             return
         if (plain := built(self._build, point)) is None:
             return
@@ -202,6 +200,12 @@ class _Opening:
         if len(theirs) < len(mine):
             self._fewer.append(point)
 
+    def _is_too_large(self, point: Point) -> bool:
+        counts = self._widest.form.sizes.values()
+        return any(
+            max(_items(point[name])) > (MAX_COMPARED if name in counts else _MAX_BUILT) for name in self._carried
+        )
+
     def tested(self) -> _Opening:
         """Compare at other values. Some constructs depend on the size of a sort, which no stand-in notices."""
         carried = self._carried
@@ -209,7 +213,8 @@ class _Opening:
             self._compare(self._nearest({**carried, **dict.fromkeys(self._sizes, size)}))
         for name in self._sizes:
             self._compare(self._nearest({**carried, name: 1}))
-        for point in (*self._around_computed_sizes(), *self._samples()):
+        self._compare_computed_sizes()
+        for point in self._samples():
             self._compare(point)
         for name in (name for name in carried if not isinstance(self._base[name], tuple)):
             for value in (carried[name] + 1, carried[name] - 1):
@@ -219,14 +224,21 @@ class _Opening:
                 raise Unreadable(f"the spec rejects other values of {name}, so they cannot be compared")
         return self
 
-    def _around_computed_sizes(self) -> Iterator[Point]:
-        """Values at which a sort whose size is computed, as in ``pods // 8 + 1``, has one element, and has more."""
+    def _compare_computed_sizes(self) -> None:
+        """Compare where a sort whose size is computed, as in ``pods // 8 + 1``, has one element, and has more."""
         for accepted in self._accepted:
-            for term in (term for term in accepted.form.sizes.values() if term not in self._sizes):
-                for size in SIZES:
-                    region = (*accepted.path.region, ("==" if size == 1 else ">=", term, size))
-                    if self._regions.is_inhabited([region]):
-                        yield self._point_in(region, ())
+            form = accepted.form
+            for sort in (sort for sort, term in form.sizes.items() if term not in self._sizes):
+                regions = [(*accepted.path.region, ("==" if n == 1 else ">=", form.sizes[sort], n)) for n in SIZES]
+                points = [self._point_in(region, ()) for region in regions if self._regions.is_inhabited([region])]
+                for point in points:
+                    self._compare(point)
+                seen = {form.size_at(sort, point) > 1 for point in self._compared}
+                for point in points:
+                    has_several = form.size_at(sort, point) > 1
+                    if has_several not in seen and (has_several or self._is_too_large(point)):
+                        problem = f"{sort.__name__} has another size at {self._shown(point)}"
+                        raise Unreadable(f"{problem}, where the spec cannot be compared")
 
     # ---- ordinary values
 
@@ -321,6 +333,10 @@ class _Opening:
         fewer = [self._point_in(accepted.path.region, ()) for accepted in narrower] or self._fewer
         union = [tuple(c for c in region if each.keys().isdisjoint(names_in_term(c))) for region in self._union()]
         is_restricted = self._regions.is_inhabited([_between(bounds)], outside=self._union())
+        # The answer says "any number" of these, so the proof may not use the language's limit on a sort.
+        for name in self._sizes.keys() - {value.name for value in values}:
+            bounds[name] = (bounds[name][0], None)
+            union = [tuple(c for c in region if c != ("<=", name, MAX_ELEMENTS)) for region in union]
         known = replace(known, sizes=self._counted_sizes())
         return Family(
             machine,

@@ -15,6 +15,7 @@ from functools import partial
 from typing import Any, Final
 
 from model.language import Machine, SpecError
+from model.language.data.mappings import MappingTable
 from model.language.printing.describe import describe
 from model.language.terms.sizes import names_of
 from model.language.terms.variables import OneOf, Table, VariableBase
@@ -206,12 +207,17 @@ def _text(opened: frozenset[str], machine: Machine) -> tuple[str, ...]:
         return "by size" if part.is_open or part.name in opened else known
 
     sorts = [f"sort {s.__name__} ordered={d.ordered}" for s, d in machine.sorts.items()]
-    tables = [f"constant {t.name}: {values(t, sorted(set(t.values.values())))}" for t in machine.tables]
+    tables = [f"{kind_of(t)} {t.name}: {values(t, sorted(set(t.values.values())))}" for t in machine.tables]
     variables = [
         f"{v.name}: {[s.__name__ for s in v.sorts]} {values(v, v.domain)} from {_start(machine, v)}"
         for v in machine.variables
     ]
     return (*sorts, *tables, *variables, *behaviour_text(machine))
+
+
+def kind_of(table: Table[Any]) -> str:
+    """A proof relies on a mapping being a function, so it must be one at all sizes."""
+    return "mapping" if isinstance(table, MappingTable) else "constant"
 
 
 def with_liveness(machine: Machine, names: Collection[str]) -> Machine:

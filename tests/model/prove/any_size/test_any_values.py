@@ -12,6 +12,8 @@ import pytest
 import gangproof
 from gangproof.render.any_size import claim_text
 from model.language import Const, Machine, Sort, Variation, all_, by_size, count_, require, share, sum_
+from model.language.machine.checks import MAX_ELEMENTS
+from model.language.terms.walking import walk
 from model.proof import OpenValue
 from model.prove.any_size.family.open_family import open_family
 from model.prove.any_size.family.sizes import Family
@@ -476,3 +478,24 @@ def test_a_fault_that_needs_unequal_sizes_and_a_full_quota_is_found() -> None:
 
     proof = gangproof.prove(assumes_equal_sizes, any_values=["size", "quota"], properties=["within_quota"])
     assert proof.outcome is Outcome.VIOLATED
+
+
+@pytest.mark.extended
+def test_any_number_is_not_bounded_by_the_limit_of_the_language() -> None:
+    def build(jobs: int = 2, size: int = 3, quota: int = 4) -> Machine:
+        rejecting(size > quota)
+        return pool(jobs, size, quota, jobs)
+
+    known = family(build, "size,quota").known
+    assert known.bounds["jobs"] == (1, None)
+    assert known.accepted is not None
+    assert all(part.raw < MAX_ELEMENTS for part in walk(known.accepted) if isinstance(part, Const))
+
+
+@pytest.mark.extended
+def test_a_sort_that_grows_only_where_nothing_is_compared_is_refused() -> None:
+    def build(jobs: int = 2, size: int = 3, quota: int = 4) -> Machine:
+        return pool(quota // 2_000_000 + 1, size, quota)
+
+    with pytest.raises(Unreadable, match="quota=2000000"):
+        family(build)
