@@ -90,8 +90,9 @@ def command(
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
     Properties of kind always and step, and the built-in ones, are proved by k-induction, with inferred lemmas if
-    needed. Short runs are searched for a shortest counterexample to the rest. Use `gangproof check` for liveness and
-    reachability. A property is vacuous if its premise is proved never to hold. Ctrl-C prints the results so far.
+    needed. Short runs are searched for a shortest counterexample to the rest. A liveness property needs --only, and
+    --any or --any-size. Use `gangproof check` for reachability. A property is vacuous if its premise is proved never to
+    hold. Ctrl-C prints the results so far.
 
     A proof that exceeds --max-k or --max-atoms is reported as unknown, with its size. Lemmas and supporting properties
     count towards --max-atoms, and a quantified comparison counts once. With --max-atoms the search for a short

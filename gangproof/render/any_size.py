@@ -42,7 +42,7 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof, 
     if verbose or proof.outcome is Outcome.UNKNOWN:
         parts += searches_text(proof)
     if verbose:
-        parts += [*effort_text(family, proof), *lemmas_text(proof)]
+        parts += [*effort_text(family, proof), *lemmas_text(proof), *_stages(proof)]
     parts += warnings_text(family.machine.warnings)
     violated = proof.leading_violation
     if violated is not None:
@@ -69,6 +69,9 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
         first = proof.leading_violation
         assert first is not None
         return f"{first.name}, {first.how}"
+    if proof.outcome is Outcome.VACUOUS:
+        vacuous = next(verdict for verdict in proof.properties if verdict.outcome is Outcome.VACUOUS)
+        return f"{vacuous.name}, {vacuous.how}"
     found = proof.any_size
     if proof.outcome is not Outcome.HOLDS or found is None:
         unproved = sum(verdict.outcome is not Outcome.HOLDS for verdict in proof.properties)
@@ -80,7 +83,8 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
         return f"{listed(names) if len(names) <= _MAX_NAMED else what} {_extent(found, proof)}"
     sizes = sizes_text(found) or "at the given sizes only, because no single parameter sets a size"
     is_sliced = report is not None and family.full is not None
-    return f"{what} {sizes}, in runs of any length" + "; refinement is checked only at the sizes below" * is_sliced
+    extent = f"{sizes}, in runs of any length{_unbounded_liveness(proof)}"
+    return f"{what} {extent}" + "; refinement is checked only at the sizes below" * is_sliced
 
 
 def _extent(found: AnySize, proof: Proof) -> str:
@@ -88,7 +92,13 @@ def _extent(found: AnySize, proof: Proof) -> str:
     parts = [covered_text(found), "in runs of any length"]
     if fixed := _fixed_text(found, proof):
         parts.append(f"with {fixed} fixed")
-    return ", ".join(filter(None, parts))
+    return ", ".join(filter(None, parts)) + _unbounded_liveness(proof)
+
+
+def _unbounded_liveness(proof: Proof) -> str:
+    """Without a bound there are more runs, which only strengthens a safety property. A run that stops never ends."""
+    is_affected = proof.unbounded and any(claimed.statement for claimed in proof.claimed)
+    return "; for liveness, counters whose range is not proved are unbounded" if is_affected else ""
 
 
 def _fixed_text(found: AnySize, proof: Proof) -> str:
@@ -100,6 +110,19 @@ def basis_text(family: SpecFamily, report: SliceReport | None, proof: Proof, *, 
     """Return the lines about what was proved in place of the spec, and what stays fixed."""
     design = ["", paragraph(f"This is about {family.design}.", indent="  ")] if family.design else []
     return [*_liveness(proof), *design, *_sliced(family, report), *_basis(family, proof, in_python)]
+
+
+def _stages(proof: Proof) -> Iterator[str]:
+    for claimed in proof.claimed:
+        name = claimed.verdict.name
+        lists = {
+            f"The rank for {name} (each step lowers one number, and raises none above it):": claimed.rank,
+            f"A state that violates {name} leads to a contradiction:": claimed.stages,
+        }
+        for title, lines in lists.items():
+            if lines:
+                yield from ("", paragraph(title, indent="  "), "")
+                yield from (paragraph(f"  {line}", indent="      ") for line in lines)
 
 
 def _liveness(proof: Proof) -> Iterator[str]:

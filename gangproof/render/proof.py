@@ -49,6 +49,8 @@ def unbounded_text(proof: Proof) -> Iterator[str]:
         return
     named = [name if len(sides) > 1 else f"{name} ({sides[0]} end)" for name, sides in proof.unbounded.items()]
     yield f"Ranges that are not proved: {', '.join(named)}. What holds does so even if values go beyond them."
+    if any(claimed.statement for claimed in proof.claimed):
+        yield "Liveness holds only if a run may go on there. In `check`, a run stops before a step that leaves a range."
 
 
 def assumed(claims: Collection[str]) -> list[str]:

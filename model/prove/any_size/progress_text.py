@@ -18,6 +18,10 @@ def with_progress_text(claimed: Claimed, argument: Argument, machine: Machine) -
         return claimed
     (claim,) = (claim for claim in machine.properties if claim.name == claimed.verdict.name)
     levels = tuple(claim_text((), total(level)) for level in argument.rank.levels)
+    numbers = [variable for variable in machine.variables if isinstance(variable.domain, range)]
+    if len(argument.ends) < 2 * len(numbers):
+        how = f"{claimed.verdict.how}, if no run stops at an unknown end of a range"
+        claimed = replace(claimed, verdict=replace(claimed.verdict, how=how))
     return replace(claimed, rank=levels, statement=_statement(claim, machine))
 
 

@@ -262,7 +262,7 @@ class _Prover:
             supports.append(support)
             self._attempt(support, read.candidates)
             if len(supports) > 1:  # the first attempt has no lemmas, without which most stages fail
-                self._attempt_stages(support)
+                self._attempt_stages(support, read)
             if not self._open:
                 break
         for name in self._open:
@@ -308,8 +308,13 @@ class _Prover:
         assert self._read is not None
         return Consequences(self._read)
 
-    def _attempt_stages(self, support: Support) -> None:
-        for name in (name for name in self._open if is_proved_in_stages(name, self._machine)):
+    def _attempt_stages(self, support: Support, read: Translation) -> None:
+        names = [name for name in self._open if is_proved_in_stages(name, self._machine)]
+        if names and any(claim.is_auxiliary and claim.name in self._open for claim in self._machine.properties):
+            # The stages probably need that invariant, and failing without it costs more than all guards do.
+            support = Support(read.keeping_with_all_guards, support.tried, self._deadline)
+            self._attempt(support, read.candidates)
+        for name in (name for name in names if name in self._open):
             self._tell(f"proving {name} in stages, with {len(support.holding)} candidate lemmas")
             try:
                 if name not in self._staged:
@@ -317,6 +322,9 @@ class _Prover:
                 known = max((search.stages for search in self._staged.values()), key=len)
                 if (argument := self._staged[name].attempt(support, known)) is not None:
                     self._holds(name, list(self._staged[name].invariant), argument)
+                if (claimed := self._answers.get(name)) is not None:
+                    verdict = self._staged[name].qualified(claimed.verdict, support)
+                    self._answers[name] = replace(claimed, verdict=verdict)
             except Unreadable as why:
                 self._unknown(name, str(why))
             self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})

@@ -16,7 +16,7 @@ from unittest import mock
 from model.explore import Exploration
 from model.language import Machine
 from model.proof import Proof
-from model.prove.any_size import prove_any_size
+from model.prove.any_size import prove_any_size, prover
 from model.prove.any_size.family.sizes import built
 from model.prove.any_size.search.refutation import Refuter
 from model.verdict import Outcome
@@ -161,11 +161,13 @@ def proved(spec: Callable[..., Machine], *properties: str) -> Proof:
 
 
 def proved_blindly(spec: Callable[..., Machine], *properties: str) -> Proof:
-    """The prover learns of no violation, so only its logic stands between a fault and HOLDS."""
+    """The prover learns of no violation and no slip, so only its logic stands between a fault and HOLDS. To save time,
+    it stops after the first group of lemmas."""
+    attempts = prover.attempts
     with (
-        mock.patch.object(Refuter, "_note"),
-        mock.patch.object(Refuter, "search"),
-        mock.patch.object(Refuter, "_search"),
+        mock.patch.multiple(Refuter, _note=mock.DEFAULT, search=mock.DEFAULT, _search=mock.DEFAULT),
+        mock.patch.object(prover, "attempts", lambda *arguments: itertools.islice(attempts(*arguments), 2)),
+        mock.patch.object(Machine, "warnings", ()),
     ):
         return proved(spec, *properties)
 
@@ -223,6 +225,7 @@ def generated(seed: int) -> dict[str, str]:
     return parts | (rng.choice(_RISKS) if rng.random() < 0.4 else {})
 
 
+@mock.patch.object(Machine, "warnings", ())
 def violated_at(spec: Callable[..., Machine], *points: tuple[object, ...]) -> set[str]:
     """The properties that the explorer refutes at some of the ``points``, which give jobs, size and quota."""
     found = set()

@@ -21,7 +21,7 @@ import functools
 from collections.abc import Callable, Sequence
 
 from model.argument import Rank, RankTerm
-from model.language import Expr, Machine, Property, Quantified, Read
+from model.language import Action, Expr, Machine, Property, Quantified, Read
 from model.language.terms.types import BOOL
 from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
 from model.prove.any_size.logic.effects import Goal, Step
@@ -60,6 +60,12 @@ def changes_nothing(step: Step, machine: Machine) -> Expr:
             is_kept = same(step.after(cell), cell)
             kept.append(Quantified("all", symbols, is_kept) if symbols else is_kept)
     return all_of(kept)
+
+
+def cannot_move(logic: Consequences, action: Action) -> Expr:
+    """``action`` has no step that changes the state."""
+    is_idle = changes_nothing(logic.steps[action.name], logic.read.words.machine)
+    return closed("all", action.symbols, either(no(action.guard), is_idle))
 
 
 def is_bounded(logic: Consequences, term: RankTerm) -> Consequence:
@@ -108,6 +114,6 @@ def last_state(logic: Consequences, claim: Property, rank: Rank, waiting: Expr) 
     disabled = {}
     for action in machine.actions:
         if action.name in fair:
-            is_idle = changes_nothing(logic.steps[action.name], machine) if action.name in rank.idle else FALSE
-            disabled[action.name] = closed("all", action.symbols, either(no(action.guard), is_idle))
+            is_disabled = closed("all", action.symbols, no(action.guard))
+            disabled[action.name] = cannot_move(logic, action) if action.name in rank.idle else is_disabled
     return Stuck(disabled, (closed("any", claim.parameters, both(waiting, no(claim.condition))),))

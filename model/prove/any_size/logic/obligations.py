@@ -11,7 +11,7 @@ from typing import Final
 
 import z3
 
-from model.language import Expr, Quantified, Sort, Symbol
+from model.language import Const, Expr, Ite, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols
 from model.prove.any_size.logic.ground import Env, Ground, TooLarge
 from model.prove.any_size.logic.signature import Words
@@ -64,7 +64,14 @@ class Obligations:
         if name not in self._never_negative:
             ground = Ground(self._words, opaque=True)
             env = self._unknowns(list(free_symbols(counter.body)))
-            self._never_negative[name] = ground.refuted_if(ground.number(counter.body, env) < 0)
+            match counter.body:
+                case Ite(then=Quantified(kind="sum") as inner, otherwise=Const(raw=0)):
+                    found = self.never_negative(inner)  # such as a job's pods on all nodes, if it is in some queue
+                case _:
+                    found = None
+            if found is None:
+                found = ground.refuted_if(ground.number(counter.body, env) < 0)
+            self._never_negative[name] = found
         return self._never_negative[name]
 
     def split(self, counter: Quantified) -> Expr | None:

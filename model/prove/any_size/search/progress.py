@@ -13,15 +13,17 @@ from model.language.terms.properties import DEADLOCK_FREE, IN_RANGE
 from model.prove.any_size.logic.abstraction import is_simple
 from model.prove.any_size.logic.consequences import Consequence, Consequences
 from model.prove.any_size.logic.invariant import Candidate
-from model.prove.any_size.logic.liveness import is_bounded, keeps_waiting, last_state, lowers
+from model.prove.any_size.logic.liveness import cannot_move, is_bounded, keeps_waiting, last_state, lowers
 from model.prove.any_size.logic.stages import Stuck, deadlock, violation
-from model.prove.any_size.logic.terms import TRUE, all_of, variables_in
-from model.prove.any_size.search.candidates import Samples
+from model.prove.any_size.logic.terms import TRUE, all_of, elements, no, variables_in
+from model.prove.any_size.printing import claim_text
+from model.prove.any_size.search.candidates import Samples, values_in
 from model.prove.any_size.search.failures import Blocking, blocking
 from model.prove.any_size.search.ranks import RankSearch
 from model.prove.any_size.search.stages import StageSearch
 from model.prove.any_size.search.support import Support
 from model.prove.any_size.search.waiting import waiting_conditions
+from model.verdict import Outcome, PropertyVerdict
 
 _MAX_STATES: Final = 4_000
 """Each guard is evaluated on this many samples of a machine, for all arguments."""
@@ -59,7 +61,7 @@ class ProgressSearch:
         are stages that have been proved, perhaps for another claim."""
         claim = self._claim
         if claim is None:
-            self.reason = "a state in which no action is enabled could not be ruled out"
+            self.reason = "a state may have no enabled action"
             return self._refute(deadlock(self._logic.read.words.machine), support, known)
         if claim.kind is PropertyKind.ALWAYS:
             return self._refute(violation(claim), support, known)
@@ -67,9 +69,31 @@ class ProgressSearch:
         if self._rank is None or not self._prove_ends(support):
             return None
         waiting = self._find_waiting(claim, support)
-        self.reason = "every run comes to rest, but one that does so too early could not be ruled out"
+        self.reason = "every run comes to rest, but perhaps too early"
         found = self._refute(last_state(self._logic, claim, self._rank, waiting), support, known)
         return found and replace(found, rank=self._rank, waiting=waiting)
+
+    def qualified(self, verdict: PropertyVerdict, support: Support) -> PropertyVerdict:
+        """The ``verdict`` of a proof, with what makes it worth less than it seems."""
+        claim = self._claim
+        if claim is None and self._has_idle_state():
+            return replace(verdict, how=f"{verdict.how}; but in some states every step changes nothing")
+        if claim is None or claim.trigger is None or not claim.must_apply:
+            return verdict
+        symbols = elements(claim.parameters)
+        if values_in(claim.trigger, symbols, self._samples).any():
+            return verdict
+        if self._prove(support, self._logic.in_state(symbols, no(claim.trigger))):
+            return replace(verdict, outcome=Outcome.VACUOUS, how="its trigger is never true")
+        return replace(verdict, how=f"{verdict.how}; its trigger was not seen to be true")
+
+    def _has_idle_state(self) -> bool:
+        machine = self._logic.read.words.machine
+        left = self._samples
+        for condition in (*deadlock(machine).conditions, *(cannot_move(self._logic, a) for a in machine.actions)):
+            kept = ((other, states[values_in(condition, (), [(other, states)]) != 0]) for other, states in left)
+            left = [(other, states) for other, states in kept if len(states)]
+        return bool(left)
 
     def blocking(self, support: Support) -> Blocking | None:
         """A state in which the last attempt fails."""
@@ -94,6 +118,8 @@ class ProgressSearch:
         search.resume(known)
         is_refuted = search.run()
         self.stages = tuple(search.stages)
+        if (fact := search.unproved) is not None:
+            self.reason += f"; cannot show that there, {claim_text(fact.symbols, fact.body)}"
         return Argument(stages=self.stages) if is_refuted else None
 
     def _prove_ends(self, support: Support) -> bool:

@@ -28,6 +28,8 @@ from model.trace import in_steps
 from model.verdict import PropertyVerdict
 
 _SMALL: Final = (1, 2, 3)
+_LARGE: Final = 1_000
+"""No search is deep enough to count beyond this."""
 _DEEPER: Final = 5
 """Where a fault is likely, the search visits this many times the samples of a small size."""
 _MAX_SHOWN_POINTS: Final = 8
@@ -153,8 +155,20 @@ class Refuter:
     def search_fixed_ranges(self) -> None:
         """Look for a run that leaves a range such as ``range(8)``, which a large value may outgrow."""
         if self._family is not None:
-            points = map(self.points().beyond, fixed_range_ends(self._family.machine, self._family.open))
+            ends = fixed_range_ends(self._family.machine, self._family.open)
+            if any(claim.kind.is_liveness for claim in self._family.machine.properties):
+                ends += self._hidden_caps(self._family)
+            points = map(self.points().beyond, ends)
             self._search(itertools.chain.from_iterable(points), [IN_RANGE], _DEEPER * self._max_states)
+
+    def _hidden_caps(self, family: Family) -> list[int]:
+        """An end such as ``min(size, 64)`` is unknown to the proof, but shows in a machine with large values."""
+        large = built(self._build, next(self.points().beyond(_LARGE), self._given))
+        if large is None:
+            return []
+        unknown = {name for name, (_, high) in family.known.ends.items() if high is None}
+        others = {variable.name for variable in large.variables} - unknown
+        return [end for end in fixed_range_ends(large, others) if end < _LARGE]
 
     def _search(self, points: Iterable[Point], names: Sequence[str], max_states: int) -> None:
         for found in self.finder.search(points, [name for name in names if name not in self.violated], max_states):

@@ -28,7 +28,7 @@ from model.prove.any_size.search.candidates import Samples, values_in
 
 _MAX_PREMISES: Final = 3
 """The sets of premises to try grow with this power. A fact that needs more gets all of them."""
-_MAX_TRIES: Final = 8
+_MAX_TRIES: Final = 12
 """A stage that fails has tried every candidate lemma, which takes a second in a large spec."""
 _MAX_LAST_RESORTS: Final = 4
 """Comparing sums term by term takes several times as long."""
@@ -44,6 +44,8 @@ class StageSearch:
         self, logic: Consequences, stuck: Stuck, samples: Samples, prove: Callable[[Consequence], bool]
     ) -> None:
         self.stages: Final[list[Stage]] = []
+        self.unproved: Stage | None = None
+        """After a failure, the fact that seemed to come next."""
         self._logic: Final = logic
         self._prove: Final = prove
         self._stuck: Final = stuck
@@ -80,10 +82,12 @@ class StageSearch:
             likely = list(self._likely())
             for guess in [guess for guess in likely if guess not in tried][:_MAX_TRIES]:
                 tried.add(guess)
-                if self._add(*guess, termwise=False):
+                # A fact without premises is usually that a sum of zeros is zero.
+                if self._add(*guess, termwise=not guess[1]):
                     break
             else:
                 if not any(self._add(*guess, termwise=True) for guess in self._last_resorts(likely)):
+                    self.unproved = next((fact for fact, _ in likely if fact is not self._contradiction), None)
                     return False
         return True
 

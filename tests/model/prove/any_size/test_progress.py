@@ -29,6 +29,7 @@ from tests.helpers.model.stuck_specs import (
     spec_with,
     violated_at,
 )
+from tests.helpers.paths import ROOT
 
 
 class Job(Sort):
@@ -158,7 +159,39 @@ def test_a_run_that_stops_at_the_end_of_a_range_does_not_end():
 
 
 @pytest.mark.slow
+def test_a_cap_inside_by_size_is_found():
+    proof = proved(spec_with(pods="by_size(lambda: range(min(quota, 20) + 1))"), ENDS)
+    assert proof["values_in_range"].verdict.outcome is Outcome.VIOLATED
+    assert proof[ENDS].verdict.outcome is not Outcome.HOLDS
+
+
+@pytest.mark.slow
+def test_a_scheduler_that_does_nothing_gets_no_plain_holds():
+    proof = proved(spec_with(turn="pods[j] > 0", extra=action("phase[j] == NEW", "retried[j] = True")))
+    assert proof[ENDS].verdict.outcome is Outcome.VACUOUS
+    assert "changes nothing" in proof[DEADLOCK_FREE].verdict.how
+
+
+@pytest.mark.slow
 def test_no_proof_of_a_generated_spec_contradicts_the_explorer():
     counts = sum(map(judge, range(8)), Counter())
     assert all(counts[name, "proved"] >= 4 for name in CLAIMS)
     assert counts[ENDS, "violated"]
+
+
+@pytest.mark.slow
+@pytest.mark.no_cover
+def test_every_application_ends_in_a_variation_of_a_copy_of_yunikorn(tmp_path):
+    copy = tmp_path / "mine.py"
+    variation = """
+
+def varied(apps=2, size=3, nodes=2, capacity=3, quota=4):
+    from model.language import Variation
+
+    new = Variation(design(apps, size, nodes, capacity, quota))
+    return new.replace_helper("blocks", lambda b, a: (b < a) & new.state.is_in_line(b))
+"""
+    copy.write_text((ROOT / "specs/yunikorn/design.py").read_text(encoding="utf-8") + variation, encoding="utf-8")
+    claims = [DEADLOCK_FREE, "every_accepted_application_ends"]
+    proof = gangproof.prove(f"{copy}:varied", any_values=["quota", "size", "capacity"], only=claims)
+    assert proof.outcome is Outcome.HOLDS
