@@ -43,7 +43,7 @@ PROMISED = {
     "python -m pytest": "1 passed",
     "python review.py": "today: HOLDS proposal: VIOLATED",
     "gangproof check my_spec.py:toy slots=2": "HOLDS: every property",
-    "gangproof mutants my_spec.py:toy --mutant takes_too_many": "slots_are_enough holds with the fault",
+    "gangproof prove my_spec.py:fitting --any size,slots --only deadlock_free | head -n 4": "HOLDS: deadlock_free",
 }
 
 

@@ -23,6 +23,7 @@ OTHER_INPUTS = {
     "own-driver",
     "gang-log",
     "logs",
+    "queue-tree",
     "ray-node-types",
     "real-kubernetes",
     "real-ray",
