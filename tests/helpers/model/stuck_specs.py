@@ -148,7 +148,10 @@ _numbers = itertools.count()
 
 def spec_with(**changes: str) -> Callable[..., Machine]:
     """The right design, with other source text for some of its parts."""
-    source = TEMPLATE.format_map(RIGHT | changes)
+    return _compiled(TEMPLATE.format_map(RIGHT | changes))
+
+
+def _compiled(source: str) -> Callable[..., Machine]:
     file = f"<stuck spec {next(_numbers)}>"
     linecache.cache[file] = (len(source), None, source.splitlines(keepends=True), file)
     namespace = {"__name__": "stuck_spec"}
@@ -160,13 +163,19 @@ def proved(spec: Callable[..., Machine], *properties: str) -> Proof:
     return prove_any_size(spec, DEFAULTS, properties=properties or CLAIMS, any_values=("size", "quota"), samples=1_000)
 
 
-def proved_blindly(spec: Callable[..., Machine], *properties: str) -> Proof:
+def proved_blindly(spec: Callable[..., Machine], *properties: str, with_lemmas: bool = True) -> Proof:
     """The prover learns of no violation and no slip, so only its logic stands between a fault and HOLDS. To save time,
     it stops after the first group of lemmas."""
     attempts = prover.attempts
+
+    def first_attempts(*arguments):
+        found = attempts(*arguments)
+        first = next(found)
+        return [first, next(found) if with_lemmas else first]
+
     with (
         mock.patch.multiple(Refuter, _note=mock.DEFAULT, search=mock.DEFAULT, _search=mock.DEFAULT),
-        mock.patch.object(prover, "attempts", lambda *arguments: itertools.islice(attempts(*arguments), 2)),
+        mock.patch.object(prover, "attempts", first_attempts),
         mock.patch.object(Machine, "warnings", ()),
     ):
         return proved(spec, *properties)
@@ -225,6 +234,54 @@ def generated(seed: int) -> dict[str, str]:
     return parts | (rng.choice(_RISKS) if rng.random() < 0.4 else {})
 
 
+SCHEDULERS = 16
+"""The first seeds give versions of the scheduler. The others give random machines, which are much faster to judge."""
+_RANDOM_HEAD = """
+from model.language import *
+
+class Job(Sort):
+    pass
+
+def spec(jobs=2, size=2, quota=3):
+    m = Machine("random")
+    m.sort(Job, jobs, ordered=True)
+    x = m.variable("x", Job, by_size(lambda: range(size + 1)), init=0)
+    done = m.variable("done", Job, bool, init=False)
+"""
+_GROWING = [("x[j] < size", f"x[j] {write}") for write in ("+= 1", "= size", "+= ite(x[j] == 5, 0, 1)", "+= 1")]
+_ENDING = [(guard, "done[j] = True") for guard in ("~done[j], x[j] == size", "x[j] >= size", "~done[j]")]
+_OTHERS = [
+    ("done[j]", "x[j] = size"),
+    ("done[j], x[j] > 0", "x[j] -= 1"),
+    ("x[j] > 4", "x[j] = 0"),
+    ("done[j]", "done[j] = x[j] < 5"),
+    ("x[j] > 0", "done[j] = done[j] | choose(bool)"),
+]
+_GUARDS = ["", "", "", "", "~done[j]", "all_(implies(k < j, done[k]) for k in Job)", "x[j] != 5", "x[j] <= quota"]
+_RANDOM_POINTS = [(1, 0, 0), (3, 2, 0), (1, 5, _LARGE), (2, _LARGE, _LARGE)]
+_RESPONSES = ["done[j]", "done[j]", "x[j] == size", "all_(done[k] for k in Job)", "done[j] | (x[j] > 0)"]
+
+
+def random_source(seed: int) -> str:
+    """A machine of two or three actions, with random guards, fairness and claim."""
+    rng = random.Random(seed)
+    actions = [rng.choice(_GROWING), rng.choice(_ENDING), *rng.sample(_OTHERS, rng.randrange(2))]
+    lines = []
+    for number, (guard, write) in enumerate(actions):
+        lines += [
+            "@m.action",
+            f"def a{number}(j: Job):",
+            f"    require({guard}, {rng.choice(_GUARDS)})",
+            f"    {write}",
+        ]
+    lines += ["@m.terminal", "def over():", f"    return {rng.choice(['all_', 'any_'])}(done[j] for j in Job)"]
+    fairness = rng.choice(["m.progress()", "weak(a0, a1)", "weak(each(a0)), strong(each(a1))", "strong(a1)"])
+    trigger = rng.choice(["", "", "x[j] > 0, ", "x[j] == size, ", "~done[j], "])
+    lines += [f"@m.{'leads_to' if trigger else 'eventually'}(fairness=[{fairness}])", f"def {ENDS}(j: Job):"]
+    lines += [f"    return {trigger}{rng.choice(_RESPONSES)}", "return m"]
+    return _RANDOM_HEAD + "".join(f"    {line}\n" for line in lines)
+
+
 @mock.patch.object(Machine, "warnings", ())
 def violated_at(spec: Callable[..., Machine], *points: tuple[object, ...]) -> set[str]:
     """The properties that the explorer refutes at some of the ``points``, which give jobs, size and quota."""
@@ -238,10 +295,12 @@ def violated_at(spec: Callable[..., Machine], *points: tuple[object, ...]) -> se
 
 def judge(seed: int) -> Counter[tuple[str, str]]:
     """Count each claim as proved, violated or open. Fails if it is both proved and violated."""
-    spec = spec_with(**generated(seed))
-    holding = {claim.name for claim in proved_blindly(spec).properties if claim.outcome is Outcome.HOLDS}
-    violated = violated_at(spec, *_POINTS)
-    assert not holding & violated, generated(seed)
+    is_scheduler = seed < SCHEDULERS
+    spec = spec_with(**generated(seed)) if is_scheduler else _compiled(random_source(seed))
+    proof = proved_blindly(spec, with_lemmas=is_scheduler)
+    holding = {claim.name for claim in proof.properties if claim.outcome is Outcome.HOLDS}
+    violated = violated_at(spec, *(_POINTS if is_scheduler else _RANDOM_POINTS))
+    assert not holding & violated, seed
     return Counter(
         (name, "proved" if name in holding else "violated" if name in violated else "open") for name in CLAIMS
     )

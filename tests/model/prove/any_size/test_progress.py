@@ -22,6 +22,7 @@ from tests.helpers.model.stuck_specs import (
     DEADLOCK_FREE,
     ENDS,
     FAULTS,
+    SCHEDULERS,
     action,
     judge,
     proved,
@@ -174,7 +175,7 @@ def test_a_scheduler_that_does_nothing_gets_no_plain_holds():
 
 @pytest.mark.slow
 def test_no_proof_of_a_generated_spec_contradicts_the_explorer():
-    counts = sum(map(judge, range(8)), Counter())
+    counts = sum(map(judge, range(SCHEDULERS - 3, SCHEDULERS + 12)), Counter())
     assert all(counts[name, "proved"] >= 4 for name in CLAIMS)
     assert counts[ENDS, "violated"]
 
