@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import shutil
 import subprocess
@@ -13,6 +14,9 @@ from typing import NamedTuple
 FOLDER = Path("build/demo")
 WIDTH = 80
 PASSED, VIOLATED = 0, 1
+WHOLE = r"(?s).*"
+FIRST_PARAGRAPH = r"(.+\n)+"
+VERDICT = r"PASSED.*\n(  .*\n)*"
 
 
 class Step(NamedTuple):
@@ -22,67 +26,65 @@ class Step(NamedTuple):
     command: str
     status: int = PASSED
     words: str = ""
+    shown: str = WHOLE
+    """A pattern for the part of the result that is printed."""
 
 
 STEPS = (
     Step(
-        "1. Verify invariants. YuniKorn's design is explored in every order of events, for two gangs of three pods "
-        "(size=3) in one queue. The nodes have room for four pods, and the quota allows three. "
-        "No partial gang runs, and the quota is never exceeded.",
-        "check yunikorn size=3 quota=3 --only no_partial_gang_runs,quota_never_exceeded",
-        words="HOLDS",
-    ),
-    Step(
-        "With two queues under one quota, each gang can hold a part and wait for the other. This is the shortest run.",
-        f"check yunikorn size=3 capacity=3 queues=two_leaves --trace-format table --html {FOLDER}/blocked.html",
+        "1. A counterexample. In YuniKorn's design, two queues under one quota let each gang hold a part and wait for "
+        "the other. This is the shortest such run.",
+        f"check yunikorn capacity=3 queues=two_leaves --trace-format table --html {FOLDER}/blocked.html",
         VIOLATED,
         "VIOLATED: no_starving_gangs",
     ),
     Step(
-        "A repair: a gang starts only if it fits beside what the others still need.",
-        "check yunikorn size=3 capacity=3 queues=two_leaves gate=reserves",
+        "2. Its repair. A gang begins only if the quota covers what others still need.",
+        "check yunikorn capacity=3 queues=two_leaves gate=reserves",
         words="HOLDS: every property",
+        shown=FIRST_PARAGRAPH,
     ),
     Step(
-        "2. Test the code. The reference scheduler gets generated events, and the spec must allow each of its steps.",
+        "3. A proof for every quota. In one queue, no gang starts without its whole reservation, and the quota is "
+        "never exceeded. This takes up to a minute.",
+        "prove yunikorn --any quota,size,capacity --only no_partial_gang_runs,quota_never_exceeded",
+        words="HOLDS",
+        shown=FIRST_PARAGRAPH,
+    ),
+    Step(
+        "4. Tests of the reference scheduler, on generated events and clusters.",
         "fuzz --spec yunikorn size=3 --driver reference --inputs 5000",
         words="PASSED",
+        shown=VERDICT,
     ),
+    Step("", "fuzz --policy yunikorn --clusters 100", words="PASSED", shown=VERDICT),
     Step(
-        "Hypothesis generates clusters. Each placement is validated, and CP-SAT looks for a better packing.",
-        "fuzz --policy yunikorn --clusters 100",
-        words="by packing alone",
-    ),
-    Step(
-        "3. Compare greedy with optimal. This small cluster is yours to edit: minMember is the size of a gang.",
+        "5. Greedy against optimal. YuniKorn spreads a small gang, and leaves no node for a large one. "
+        "This cluster is yours to edit.",
         f"example greedy-loses {FOLDER}/cluster",
+        shown="",
     ),
-    Step(
-        "YuniKorn spreads the small gang, and leaves no node for the large one. One setting avoids that.",
-        f"compare {FOLDER}/cluster --policy yunikorn-current --placements --html {FOLDER}/placements.html",
-        words="What is lost: 8 GPUs",
-    ),
+    Step("", f"compare {FOLDER}/cluster --html {FOLDER}/placements.html", words="What is lost: 8 GPUs"),
 )
-ENDING = f"""\
-The pictures are in these files:
-  {FOLDER}/blocked.html
-  {FOLDER}/placements.html
-
-To repeat a command with your own sizes, first run: . .venv/bin/activate
-`gangproof list yunikorn` explains the parameters. To review a design in a
-notebook, run: make lab"""
+ENDING = f"""
+The pictures are in {FOLDER}/blocked.html and {FOLDER}/placements.html.
+To repeat a command and see its whole answer, first run: . .venv/bin/activate
+To review a design in a notebook, run: make lab"""
 
 
 def run(step: Step) -> None:
     """Print the command and its result, and exit if the result is not the expected one."""
-    print(textwrap.fill(step.story, WIDTH), end="\n\n")
+    if step.story:
+        print(f"\n{textwrap.fill(step.story, WIDTH)}\n")
     lines = textwrap.wrap(f"$ gangproof {step.command}", WIDTH - 2, subsequent_indent="    ", break_on_hyphens=False)
     print(" \\\n".join(lines), flush=True)
     command = [sys.executable, "-m", "gangproof", *shlex.split(step.command)]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    print(result.stdout, flush=True)
-    if result.returncode != step.status or step.words not in result.stdout:
+    shown = re.search(step.shown, result.stdout)
+    if result.returncode != step.status or shown is None or step.words not in shown[0]:
+        print(result.stdout, flush=True)
         sys.exit(f"The demo failed: expected exit status {step.status} and {step.words!r}, got {result.returncode}.")
+    print(shown[0], end="", flush=True)
 
 
 def main() -> None:

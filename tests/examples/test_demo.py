@@ -12,7 +12,7 @@ def test_each_result_fits_a_screen_and_the_named_pages_have_pictures(tmp_path):
     done = subprocess.run([sys.executable, ROOT / "examples/demo.py"], cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
     assert max(map(len, done.stdout.splitlines())) <= 80
-    story = re.compile(r"^(?:.+\n)+\n\$ gangproof (?:.*\\\n)*.*\n", re.MULTILINE)
+    story = re.compile(r"^(?:\d\. (?:.+\n)+\n)?\$ gangproof (?:.*\\\n)*.*\n", re.MULTILINE)
     results = story.split(done.stdout.partition("The pictures are")[0])[1:]
     assert len(results) == 7
     assert max(len(result.strip().splitlines()) for result in results) <= 24
