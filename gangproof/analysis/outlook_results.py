@@ -92,7 +92,8 @@ class Diagnosis:
             return self
         is_race = status.start is Start.DEPENDS_ON_ORDER
         text = status.reason if is_race else f"{status.reason}. In the model: {self.reason}"
-        found = replace(self, reason=Reason(text, ReasonCode.UNSUPPORTED), is_race=is_race, modelled_reason=self.reason)
+        reason = Reason(text, ReasonCode.UNSUPPORTED, **self.reason.details)
+        found = replace(self, reason=reason, is_race=is_race, modelled_reason=self.reason)
         if self.outlook in BLOCKED:
             return replace(found, outlook=Outlook.UNKNOWN, advice=f"Unknown. In the model: {self.advice}")
         return found

@@ -136,8 +136,10 @@ class Support:
         Work that may end some day, as at a deadline, changes its outlook but not this cycle. Room does not lift a hold.
         """
         doubt = self.against_waiting_now(name, reason)
-        if doubt or name in self._holds or is_permanent(reason):
+        if doubt or name in self._holds:
             return doubt
+        if is_permanent(reason):  # the limit may not apply to this gang, as under another configuration
+            return next((each.text for each in self._caveats.get(name, ()) if Effect.ADMITS in each.effects), "")
         return self._before_work_ends._against_cause(name, reason, is_hopeless=is_hopeless)
 
     @cached_property

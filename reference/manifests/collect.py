@@ -20,6 +20,7 @@ from reference.manifests.core.objects import BUDGET, CORE, Object, is_stored, ti
 from reference.manifests.core.templates import at, merged, text_at
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.helm.installations import Installations
+from reference.manifests.helm.releases import RELEASE_KINDS
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.scheduler_names import rename_schedulers
@@ -172,6 +173,8 @@ class Collection(Contents):
 
     def finish(self) -> None:
         """Report the skipped kinds, unwrap PodGroups, and use the configurations in Helm values."""
+        for release, kind in self.helm.resolve_wrappers():
+            self._skipped_kinds.add(release, kind)
         self._skipped_kinds.report()
         rename_schedulers(self.index)
         karpenter.note_pools(self.index)
@@ -251,7 +254,8 @@ class Collection(Contents):
         if kind in POLICY_KINDS:
             self.admission_policies.append((field, kind))
             return
-        if self.helm.add_release(field, group, kind):
+        if (group, kind) in RELEASE_KINDS:
+            self.helm.add_release(field, group, kind)
             return
         if group not in groups:
             self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind)

@@ -235,6 +235,10 @@ def _reason(diagnosis: Diagnosis) -> PendingJson:
     return pending_json(diagnosis.gang, diagnosis.reason)
 
 
+def _modelled_code(diagnosis: Diagnosis) -> str:
+    return diagnosis.cause.code.value
+
+
 def _assignments(found: Explanation) -> Sequence[Assignment]:
     return () if found.placement is None else found.placement.assignments
 
@@ -253,10 +257,12 @@ _DIAGNOSIS = View(
     depends_on_order is true if it starts in some orders of events only. after_timeouts are the gangs whose timeout
     must pass first. holders have most of what it lacks. is_sampled is true if only some orders were tried:
     the outlook is then unknown, and likely is that of the orders_tried.
-    provided has the conditions under which it is proved to start.""",
+    provided has the conditions under which it is proved to start.
+    If the gang may start now after all, code is unsupported, and modelled_code has the cause in the model.""",
     _reason,
     "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled owner",
     "likely orders_tried provided",
+    modelled_code=_modelled_code,
 )
 _CONSTRAINT = View("Constraint", "A constraint that blocks a gang.", "kind where what text")
 _CORRECTION = View(

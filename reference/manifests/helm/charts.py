@@ -24,6 +24,11 @@ NAMESPACE_FILTERS: Final = {
     for key in ("processNamespaces", "bypassNamespaces")
 }
 """The deprecated values that the chart copies into yunikorn-defaults, unless that has the setting."""
+ADMISSION_SETTINGS: Final = (
+    *ADMISSION_SWITCHES,
+    *NAMESPACE_FILTERS.values(),
+    *((*SHIM_SETTINGS, key) for key in NAMESPACE_FILTERS),
+)
 FEATURE_GATES: Final = ("controllerManager", "featureGates")
 VOLCANO_FILE: Final = ("basic", "scheduler_config_file")
 """The file of Volcano's chart that has the configuration, unless the values have its text."""
@@ -102,7 +107,7 @@ CHARTS: Final = (
         tags=(("image", "tag"),),
         is_values=_is_of_yunikorn,
         in_text=re.compile(rb"queues\.yaml\b[^\0]{0,500}?\bpartitions:"),
-        other_settings=(SHIM_SETTINGS, *ADMISSION_SWITCHES, *NAMESPACE_FILTERS.values()),
+        other_settings=(SHIM_SETTINGS, *ADMISSION_SETTINGS),
     ),
     Chart(
         System.VOLCANO,

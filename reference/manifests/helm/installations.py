@@ -24,6 +24,7 @@ from reference.manifests.assembly.queue_system import System
 from reference.manifests.contents import Contents
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.helm.charts import (
+    ADMISSION_SETTINGS,
     ADMISSION_SWITCHES,
     CHARTS,
     DEFAULT_VOLCANO_FILE,
@@ -37,7 +38,7 @@ from reference.manifests.helm.charts import (
     clears,
     value_at,
 )
-from reference.manifests.helm.releases import Inline, Reference, Release, scheduler_releases
+from reference.manifests.helm.releases import RELEASE_KINDS, Inline, Reference, Release, scheduler_releases
 from reference.manifests.helm.repository import Repository
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.system import VOLCANO
@@ -117,6 +118,11 @@ class _Values:
         text = self.configuration
         return str((text.value if isinstance(text, Field) else text, others, self.doubt))
 
+    @property
+    def may_limit_admission(self) -> bool:
+        """Whether some layer may decide which pods reach YuniKorn."""
+        return any(next(self.settings(path), None) for path in ADMISSION_SETTINGS)
+
     def feature_gates(self) -> dict[str, bool]:
         """Return Kueue's gates. Helm does not merge lists, but a single value can change or add an entry."""
         listed = [gate for gates in self.known(FEATURE_GATES)[:1] for gate in gates.elements()]
@@ -140,6 +146,8 @@ class Installations:
     def __init__(self, contents: Contents) -> None:
         self._contents = contents
         self._releases: list[Release] = []
+        self._other_releases: list[tuple[Field, str, str]] = []
+        """With their API group and kind. A Chart.yaml that is read later may show that they install a scheduler."""
         self.repository = Repository(contents)
         self.unrendered: dict[System, str] = {}
         """For each scheduler that a skipped patch or template configures, a sentence about that."""
@@ -153,8 +161,21 @@ class Installations:
     def add_release(self, obj: Field, group: str, kind: str) -> bool:
         """Add an object of Flux or Argo CD. Return False if it installs no scheduler."""
         found = scheduler_releases(obj, group, kind)
+        if not found and (group, kind) in RELEASE_KINDS:
+            self._other_releases.append((obj, group, kind))
         self._releases += found
         return bool(found)
+
+    def resolve_wrappers(self) -> list[tuple[Field, str]]:
+        """Call this once all files are read. Return the releases that install no scheduler, each with its kind."""
+        unrelated = []
+        for obj, group, kind in self._other_releases:
+            wrappers = (self.repository.wrappers(chart, obj) for chart in CHARTS)
+            found = [release for paths in wrappers if paths for release in scheduler_releases(obj, group, kind, paths)]
+            self._releases += found
+            if not found:
+                unrelated.append((obj, kind))
+        return unrelated
 
     def add_values(self, root: Field) -> bool:
         """Add a document that is no object. Return False if nothing shows that it is the values of a scheduler."""
@@ -201,6 +222,8 @@ class Installations:
         values = _Values(release.chart, release.source, release.title, (), release.version)
         prefix = self.repository.prefix_of(release)
         if prefix is None:
+            if not self.repository.has_manifests_of(release):
+                self._doubt_admission(release.chart, release.title, f"{release.folder}/", "pass that folder")
             return replace(values, doubt=f"{release.title} may configure {release.chart.title} in {release.folder}/")
         layers = tuple(
             self.repository.content_of(layer, release) or layer if isinstance(layer, Reference) else layer
@@ -233,6 +256,9 @@ class Installations:
             if values.configuration and all(values is not other for other in chosen):
                 self._skip(values, f"{chosen[0].title} counts instead")
         do_differ = len({values.identity for values in installed}) > 1
+        if do_differ and not named and any(values.may_limit_admission for values in installed):
+            places = sample([values.source.location for values in installed])
+            self._doubt_admission(chart, places, "different ways", "pass only one of them")
         if stack := named if do_differ else [*installed[:1], *named]:
             layers = tuple(layer for values in stack for layer in values.layers)
             self._add_other_settings(replace(stack[0], layers=layers))
@@ -298,8 +324,12 @@ class Installations:
         if any(isinstance(switch, Field) and _as_text(switch) in ("false", "0") for switch in switches):
             self._contents.index.has_admission_controller = False
         elif missing := [setting for setting in (*switches, *filters) if isinstance(setting, Reference)]:
+            self._doubt_admission(values.chart, values.title, str(missing[0]), "name that file")
+
+    def _doubt_admission(self, chart: Chart, title: str, where: str, remedy: str) -> None:
+        if chart.system is System.YUNIKORN:
             self._contents.unknown_admission = (
-                f"{values.title} may limit which pods reach YuniKorn in {missing[0]}: name that file, "
+                f"{title} may limit which pods reach YuniKorn in {where}: {remedy}, "
                 "or give the pods schedulerName: yunikorn"
             )
 

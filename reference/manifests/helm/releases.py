@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -12,6 +12,10 @@ from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.helm.charts import Chart, ValuePath, chart_named, chart_of_values, value_at
 from reference.parsing.document import Field, ManifestError, embedded_yaml, value_field
 
+_UPSTREAM: Final = re.compile(
+    r"github\.com[:/](apache/yunikorn-release|volcano-sh/volcano|kubernetes-sigs/kueue)(\.git)?/?$"
+)
+"""A chart in one of these repositories is the same as the packaged one."""
 _FLUX: Final = ("helm.toolkit.fluxcd.io", "HelmRelease")
 _APPLICATION: Final = ("argoproj.io", "Application")
 _APPLICATION_SET: Final = ("argoproj.io", "ApplicationSet")
@@ -61,17 +65,20 @@ class Release:
     """Whether a post-renderer may change a ConfigMap."""
 
 
-def scheduler_releases(obj: Field, group: str, kind: str) -> list[Release]:
-    """Return the schedulers that an object installs. Raises ManifestError if the values of one cannot be read."""
+def scheduler_releases(obj: Field, group: str, kind: str, wrappers: Mapping[str, Chart] | None = None) -> list[Release]:
+    """Return the schedulers that an object installs. Raises ManifestError if the values of one cannot be read.
+
+    ``wrappers`` has the paths in Git of the charts that depend on a scheduler's.
+    """
     if (group, kind) not in RELEASE_KINDS:
         return []
     try:
         title = f"{kind} {text_at(obj, 'metadata', 'name')}"
         if (group, kind) == _FLUX:
-            return list(_of_flux(obj, title))
+            return list(_of_flux(obj, title, wrappers or {}))
         spec = section(obj, "spec") if (group, kind) == _APPLICATION else section(obj, "spec", "template", "spec")
         sources = spec.list_of("sources") or [section(spec, "source")]
-        return [release for source in sources for release in _of_argo(obj, title, source)]
+        return [release for source in sources for release in _of_argo(obj, title, source, wrappers or {})]
     except ManifestError:
         if _names_a_chart(obj.value):
             raise
@@ -86,13 +93,13 @@ def _names_a_chart(value: object) -> bool:
     return isinstance(value, list) and any(map(_names_a_chart, value))
 
 
-def _of_flux(obj: Field, title: str) -> Iterator[Release]:
+def _of_flux(obj: Field, title: str, wrappers: Mapping[str, Chart]) -> Iterator[Release]:
     """Flux merges the chart's own files, then ``valuesFrom`` in order, and then ``values``."""
     spec = section(obj, "spec")
     template = section(spec, "chart", "spec")
     name = text_at(template, "chart") or text_at(spec, "chartRef", "name")
     values = section(spec, "values")
-    chart = chart_named(name) or chart_of_values(values)
+    chart = chart_named(name) or chart_of_values(values) or wrappers.get(posixpath.normpath(name))
     if chart is None and spec.get("chartRef"):  # that names a source, which may be called anything
         chart = chart_named(text_at(spec, "releaseName") or text_at(obj, "metadata", "name"))
     if chart is None:
@@ -125,13 +132,14 @@ def _of_flux(obj: Field, title: str) -> Iterator[Release]:
     yield Release(chart, obj, title, version, layers, folder, is_wrapper, is_patched)
 
 
-def _of_argo(obj: Field, title: str, source: Field) -> Iterator[Release]:
+def _of_argo(obj: Field, title: str, source: Field, wrappers: Mapping[str, Chart]) -> Iterator[Release]:
     """Argo CD merges the chart's own file, then ``valueFiles``, then the inline values, and then the parameters."""
     helm = section(source, "helm")
     folder = text_at(source, "path").strip("/.")
     is_packaged = bool(text_at(source, "chart")) or text_at(source, "repoURL").startswith("oci://")
     if not (is_packaged or text_at(source, "path")):  # it only provides files for another source
         return
+    is_packaged = is_packaged or bool(chart_named(folder) and _UPSTREAM.search(text_at(source, "repoURL")))
     names = [text_at(source, "chart") or folder or text_at(source, "repoURL")]
     if not is_packaged:  # as in infra/yunikorn/overlays/prod
         names += [*folder.split("/"), text_at(obj, "metadata", "name")]
@@ -143,6 +151,8 @@ def _of_argo(obj: Field, title: str, source: Field) -> Iterator[Release]:
             raise
         inline = Reference("the values that it renders")
     chart = named or (chart_of_values(inline.content) if isinstance(inline, Inline) else None)
+    if chart is None and not is_packaged:
+        chart = wrappers.get(posixpath.normpath(folder))
     if chart is None:
         return
     files = [file.string() for file in helm.list_of("valueFiles")]

@@ -57,6 +57,14 @@ class Repository:
             return (release.chart.system.value,) if release.is_wrapper else ()
         return self.prefix_in(_located(release.folder, self.charts, release), release.chart)
 
+    def wrappers(self, chart: Chart, release: Field) -> dict[str, Chart]:
+        """Return each path by which a release could name a folder whose Chart.yaml has this chart."""
+        roots = PurePath(os.path.realpath(release.document.file)).parents
+        folders = (PurePath(os.path.realpath(name)) for name in self.charts if self.prefix_in(name, chart) is not None)
+        return {
+            str(folder.relative_to(root)): chart for folder in folders for root in roots if folder.is_relative_to(root)
+        }
+
     def has_manifests_of(self, release: Release) -> bool:
         """Return whether its folder is in the input, and is no chart."""
         if release.folder is None or _located(release.folder, self.charts, release):

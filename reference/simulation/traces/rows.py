@@ -62,7 +62,8 @@ class Skipped:
     def warnings(self, jobs: int) -> tuple[InputWarning, ...]:
         """Return a warning for each cause. Raises InputError if no row was a job."""
         if self.causes and not jobs:
-            line, text = next(iter(self._first.values()))
+            [(commonest, _)] = self.causes.most_common(1)
+            line, text = self._first[commonest]
             raise InputError(f"no row can be a job: {text}", "", self._file, line)
         total = jobs + self.causes.total()
         return tuple(

@@ -154,7 +154,7 @@ def instant(text: str, what: str, unit: str, field: str = "arrival") -> int:
             raise Ambiguous(f"{what} does not have the format {unit}", text) from None
         if formats := _formats(text):
             choices = " or ".join(f"--column {shlex.quote(f'{field}={what}:{each}')}" for each in formats)
-            raise Ambiguous(f"{what} may begin with the day or the month; choose {choices}", text) from None
+            raise NoJob(f"{what} may begin with the day or the month; choose {choices}", text) from None
         raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01; --column takes other formats", text) from None
     return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND
 

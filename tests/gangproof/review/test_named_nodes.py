@@ -75,3 +75,11 @@ def test_a_running_one_cannot_be_moved(tmp_path, is_named, moves):
     report = gangproof.compare(written(tmp_path / "c.json", objects), "kubernetes", time_limit=3600)
     found = gangproof.to_json(report)["policies"][0]["stranded"]
     assert (len(found["moves"]), found["moves_cannot_help"]) == (moves, is_named)
+
+
+@pytest.mark.parametrize(("cpus", "is_open"), [(8, True), (16, False)])
+def test_a_gang_that_loses_the_node_may_take_the_room_of_a_third(tmp_path, cpus, is_open):
+    other = obj("v1", "Node", "n2", {"labels": {"pool": "b"}}, status=node(cpus)["status"])
+    third = job("third", 1, 8, pod={"nodeSelector": {"pool": "b"}})
+    path = written(tmp_path / "c.json", [node(8), other, job("any", 1, 8), third, job("direct", 1, 8, pod=ON_N1)])
+    assert ("default/third" in gangproof.schedule(path).doubts) is is_open

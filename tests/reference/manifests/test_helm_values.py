@@ -282,6 +282,8 @@ BYPASS = {"name": "yunikornDefaults.admissionController\\.filtering\\.bypassName
         (flux("yunikorn", values=TIGHT | {"admissionController": {"processNamespaces": "^other$"}}), "starts"),
         (argo("yunikorn", valuesObject=TIGHT, parameters=[BYPASS]), "starts"),
         (flux("yunikorn", values=TIGHT, valuesFrom=[IN_SECRET]), "unknown"),
+        ([in_git("infra/yunikorn", helm={"parameters": [BYPASS]}), yunikorn_conf(a=2)], "unknown"),
+        ([flux("yunikorn"), argo("yunikorn", parameters=[BYPASS]), yunikorn_conf(a=2)], "unknown"),
     ],
 )
 def test_values_decide_whether_a_plain_pod_reaches_yunikorn(release, expected, tmp_path):
@@ -289,3 +291,25 @@ def test_values_decide_whether_a_plain_pod_reaches_yunikorn(release, expected, t
     job = obj("batch/v1", "Job", "tune", spec={"template": {"metadata": {"labels": {"queue": "root.a"}}, "spec": spec}})
     written(tmp_path / "cluster.json", [machine("n1", "a", 8), job, release])
     assert outcome(tmp_path) == expected
+    assert bool(gangproof.schedule(tmp_path).doubts) is (expected == "unknown")
+
+
+@pytest.mark.parametrize(
+    ("release", "expected"),
+    [
+        (in_git("platform"), "never"),
+        (in_git("platform", helm={"valueFiles": ["missing.yaml"]}), "unknown"),
+        (flux("app", chart={"spec": {"chart": "./platform", "sourceRef": {"kind": "GitRepository"}}}), "never"),
+    ],
+)
+def test_only_its_dependencies_show_that_a_chart_installs_a_scheduler(release, expected, repository):
+    chart = {"name": "platform", "dependencies": [{"name": "yunikorn", "alias": "batch"}]}
+    files = {"apps/r.yaml": release, "platform/Chart.yaml": chart, "platform/values.yaml": {"batch": TIGHT}}
+    assert outcome(repository("yunikorn", files)) == expected
+
+
+@pytest.mark.parametrize(("owner", "expected"), [("apache", "never"), ("fork", "unknown")])
+def test_the_chart_in_the_schedulers_own_repository_needs_no_folder(owner, expected, repository):
+    url = f"https://github.com/{owner}/yunikorn-release.git"
+    release = in_git("helm-charts/yunikorn", repoURL=url, helm={"valuesObject": TIGHT})
+    assert outcome(repository("yunikorn", {"r.yaml": release})) == expected

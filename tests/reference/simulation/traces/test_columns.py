@@ -127,3 +127,9 @@ def test_both_columns_that_an_ambiguous_date_suggests_work(tmp_path, rest):
     choices = [word for word in shlex.split(str(refused.value)) if word.startswith("arrival=")]
     traces = [read(tmp_path, text, columns=mapping(f"{choice},duration=r:s,gpus=n")) for choice in choices]
     assert [jobs(trace)[1][1] // 86_400_000 for trace in traces] == [1, 28]
+
+
+def test_one_ambiguous_date_costs_only_its_row(tmp_path):
+    text = "a,r,n\n2026-03-02,1,1\n02/03/2026,1,1\n"
+    trace = read(tmp_path, text, columns=mapping("arrival=a,duration=r:s,gpus=n"))
+    assert (len(jobs(trace)), len(trace.warnings)) == (1, 1)
