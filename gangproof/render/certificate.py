@@ -17,6 +17,8 @@ def certificate_text(checked: Checked) -> str:
     subject = f"{claims} of {' '.join([certified.spec, *certified.parameters])}"
     if checked.any_size is not None:
         subject = f"{claims} of {extent_text(certified, checked.any_size)}"
+    if checked.liveness and checked.has_unknown_ends:
+        subject += " (for liveness, counters whose range is not proved are unbounded)"
     verdict = checked.answer.value.upper()
     assumed = "" if certified.is_for_any_size else " and ".join(assumptions(certified.claims))
     if checked.answer is Answer.VERIFIED:

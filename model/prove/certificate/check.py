@@ -57,6 +57,8 @@ class Checked(Viewed):
     """The sizes and values that it covers, if it is not about one machine."""
     liveness: tuple[str, ...] = field(default=(), kw_only=True)
     """The claims that are about fair runs."""
+    has_unknown_ends: bool = field(default=False, kw_only=True)
+    """Whether some end of a range is not known for all values, so that no certificate can prove it."""
 
     def to_json(self) -> CertificateJson:
         """The JSON of ``gangproof verify-certificate``."""

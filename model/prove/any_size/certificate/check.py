@@ -18,7 +18,7 @@ from model.language.terms.properties import BUILT_IN
 from model.proof import Proof
 from model.prove.any_size.certificate import file
 from model.prove.any_size.certificate.formulas import TRUE, Inexpressible
-from model.prove.any_size.certificate.obligations import Obligations, Outline
+from model.prove.any_size.certificate.obligations import Obligations, Outline, range_ends
 from model.prove.any_size.certificate.queries import Level, Queries, Query
 from model.prove.any_size.certificate.translation import Translation
 from model.prove.any_size.family.building import for_proofs
@@ -237,6 +237,7 @@ def _check(certified: Certified, build: Build, parameters: Mapping[str, Any], de
         seconds=0,
         warnings=(renewed,) if differs else (),
         any_size=extent,
+        has_unknown_ends=any(condition is None for condition in range_ends(family).values()),
         liveness=tuple(claim.name for claim in machine.properties if claim.kind.is_liveness),
     )
 
