@@ -101,7 +101,7 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
     sources = list(builder.index.of(CORE, "ResourceQuota"))
     if sources:
         _note_count_limits(builder, parts, sources)
-    namespaces |= {each.namespace for each in sources if _is_exceeded(each)}  # it refuses the replacement of a pod
+    namespaces |= {each.namespace for each in sources if _is_exceeded(builder, each)}
     for source in (each for each in sources if each.namespace in namespaces):
         yield _with_charges(builder, source, parts)
 
@@ -150,8 +150,9 @@ def _may_fail_to_submit(pod: Pod, refused: Iterable[Pod]) -> bool:
     return is_contested and text_at(pod.workload.source.spec, "restartPolicy", "type") != "Always"
 
 
-def _is_exceeded(quota: Object) -> bool:
-    used = _amounts(quota.status.get("used"))
+def _is_exceeded(builder: ClusterBuilder, quota: Object) -> bool:
+    """Such a quota refuses the replacement of a pod."""
+    used = _amounts(quota.status.get("used")) or _Quota(builder, quota).used
     return any(used.get(key, 0) > hard for key, hard in _amounts(quota.spec.get("hard")).items())
 
 

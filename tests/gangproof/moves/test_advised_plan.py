@@ -200,6 +200,11 @@ def test_the_setting_allows_for_running_deployments(cluster):
     assert "kube-scheduler" in comparison_text(gp.compare(cluster(2, work("web", "01"), system="volcano").written()))
 
 
+def test_an_exceeded_quota_without_a_status_keeps_the_pods(cluster):
+    quota = make("v1", "ResourceQuota", "lowered", "ml", spec={"hard": {"pods": "2"}})
+    assert advised(cluster(2, work("web", "01"), objects=[quota]))["turns"] == []
+
+
 def test_a_name_that_is_no_kubernetes_name_gets_no_commands(cluster):
     plan = advised(cluster(2, work("a$(b)", "01")))
     assert plan["turns"]
