@@ -50,7 +50,8 @@ class Notation:
         enums = [variable.domain for variable in self._machine.variables if isinstance(variable.domain, enum.EnumType)]
         for domain in dict.fromkeys([*self._machine.sorts, *enums]):
             self._add(domain, domain.__name__, domain)
-        for array in (*self._machine.variables, *family.known.parameters.values(), *self._machine.tables):
+        arrays: list[VariableBase | Table[Any]] = [*self._machine.variables, *family.known.parameters.values()]
+        for array in (*arrays, *self._machine.tables):
             self._add(array.name, array.label if isinstance(array, Parameter) else array.name, array)
 
     def _add(self, key: object, name: str, part: object) -> None:
@@ -171,7 +172,8 @@ class Notation:
 
     def _symbol(self, loop: ast.comprehension) -> Symbol:
         match loop.target, loop.iter, loop.ifs:
-            case ast.Name(id=name), ast.Name(id=over), [] if isinstance(domain := self._parts.get(over), type):
+            case ast.Name(id=name), ast.Name(id=over), [] if isinstance(self._parts.get(over), type):
+                domain = self._parts[over]
                 return domain(name) if issubclass(domain, Sort) else Symbol(name, domain)
             case ast.Name(id=name), ast.Call(func=ast.Name(id="range"), args=[start, stop], keywords=[]), []:
                 return Symbol(name, range(int(ast.unparse(start)), int(ast.unparse(stop))))
