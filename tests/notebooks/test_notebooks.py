@@ -40,8 +40,8 @@ PROMISED = {
     "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
     "write_a_spec": [
         "quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
-        "HOLDS repair: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
-        "HOLDS fitting: deadlock_free for any number of Gang",
+        "HOLDS repair.*: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
+        "HOLDS fitting.*: deadlock_free for any number of Gang",
     ],
     "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*regressions: 0"],
 }

@@ -101,10 +101,11 @@ class StageSearch:
                     yield fact, chosen
 
     def _is_telling(self, chosen: tuple[int, ...]) -> bool:
-        """Premises that no sample satisfies would support any fact. The samples at rest are all terminal, so the
-        conditions that rule them out are kept for the last stage."""
-        actions = len(self._stuck.disabled)
-        return bool(self._allowed[chosen] & self._left) and not (actions and max(chosen, default=0) >= actions)
+        """Conditions that rule out all samples would support any fact, so they are kept for the last stage. Disabled
+        actions may do that too, but then a fact about the first waiting element is often what is missing."""
+        if actions := len(self._stuck.disabled):
+            return all(number < actions for number in chosen)
+        return bool(self._allowed[chosen] & self._left)
 
     def _last_resorts(self, likely: Sequence[_Guess]) -> Iterator[_Guess]:
         """An action that only large values enable seems needless in the samples, so all premises get a try."""
