@@ -260,11 +260,23 @@ def _in_one_line(error: click.ClickException) -> str:
     return message if where is None else f"{message.rstrip('.')}; see {where} --help"
 
 
+_SYNONYMS = {
+    # What kubectl, TLC and test runners call our options.
+    **dict.fromkeys(("--format", "-o", "--output"), ("--to FORMAT", "--json", "--html FILE")),
+    **dict.fromkeys(("--invariant", "--properties", "-k"), ("--only PROPERTY",)),
+    **dict.fromkeys(("--runs", "--iterations", "--examples", "-n"), ("--clusters N", "--inputs N", "--walks N")),
+    "--scheduler": ("--policy POLICY",),
+    "--timeout": ("--time-limit SECONDS",),
+}
+
+
 def _instead_of_option(error: click.NoSuchOption) -> str:
     """Return advice for a guess that is no misspelling, which click would notice."""
     known = {word for parameter in error.ctx.command.params for word in parameter.opts} if error.ctx else set()
-    if error.option_name == "--format":
-        return "write --to FORMAT" if "--to" in known else "for JSON, write --json" if "--json" in known else ""
+    if meant := [spelling for spelling in _SYNONYMS.get(error.option_name, ()) if spelling.split()[0] in known]:
+        return f"write {' or '.join(meant)}"
+    if error.option_name in ("-f", "--file", "--filename") and "paths" in known:
+        return "give the files without an option"
     if known & {"spec", "words"} and error.option_name.startswith("--") and not error.possibilities:
         return f"for a parameter of the spec, write {error.option_name[2:].replace('-', '_')}=VALUE"
     return ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 import functools
 import inspect
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeAlias, TypeVar
@@ -91,8 +91,8 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
             own = tuple(inspect.signature(instance.function).parameters) if keywords else ()
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
             for name in values:
-                if name not in own and (close := difflib.get_close_matches(name, options, n=1, cutoff=0.8)):
-                    raise SpecLoadError(f"there is no parameter {name!r}; did you mean the option {close[0]}?")
+                if name not in own and (close := _options_like(name, options)):
+                    raise SpecLoadError(f"there is no parameter {name!r}; did you mean the option {' or '.join(close)}?")
             texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
             given[0] = instance.given(texts, values)
         check_limits(**keywords)
@@ -100,6 +100,11 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
         return untyped(*given, **keywords)
 
     return call
+
+
+def _options_like(name: str, options: Collection[str]) -> list[str]:
+    longer = sorted(option for option in options if option.startswith(f"{name}_"))
+    return difflib.get_close_matches(name, options, n=1, cutoff=0.8) or longer
 
 
 def check_spec(spec: object) -> None:

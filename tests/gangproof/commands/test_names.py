@@ -139,6 +139,10 @@ def test_the_policy_that_compare_prints_is_accepted(capsys):
     ("guess", "spelling"),
     [
         ("export gang --format tla", "--to"),
+        ("check gang -o json", "--json"),
+        ("check gang --invariant node_capacity", "--only"),
+        ("fuzz --policy volcano -n 5", "--clusters"),
+        ("compare -f cluster.yaml", "without an option"),
         ("check gang --quota 3", "quota=VALUE"),
         ("check gang node_capacity", "--only"),
         ("diff gang quota=2 quota=3", "--old quota=2 --new quota=3"),
