@@ -92,7 +92,9 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
             for name in values:
                 if name not in own and (close := _options_like(name, options)):
-                    raise SpecLoadError(f"there is no parameter {name!r}; did you mean the option {' or '.join(close)}?")
+                    raise SpecLoadError(
+                        f"there is no parameter {name!r}; did you mean the option {' or '.join(close)}?"
+                    )
             texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
             given[0] = instance.given(texts, values)
         check_limits(**keywords)

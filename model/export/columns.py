@@ -69,7 +69,9 @@ class Columns:
             case Op(op="~", args=(arg,)):
                 return 1 - self.value(arg, states, env)
             case Op(op=op, args=(left, right)):
-                return OPERATORS[op](self.value(left, states, env), self.value(right, states, env)).astype(np.int64)
+                return np.asarray(
+                    OPERATORS[op](self.value(left, states, env), self.value(right, states, env)), np.int64
+                )
             case Quantified(kind=kind, symbols=symbols, body=body):
                 ranges = (self._machine.values(s.domain) for s in symbols)
                 uids = [s.uid for s in symbols]

@@ -114,6 +114,6 @@ def _located(path: str, candidates: Iterable[str], release: Release) -> str | No
     repo/prod/values.yaml, but not repo/grafana/prod/values.yaml.
     """
     roots = PurePath(os.path.realpath(release.source.document.file)).parents
-    places = {os.path.realpath(root / path.lstrip("/")) for root in roots}
+    places = {os.path.realpath(root.joinpath(path.lstrip("/"))) for root in roots}
     found = [candidate for candidate in candidates if os.path.realpath(candidate) in places]
     return found[0] if len(found) == 1 else None

@@ -220,7 +220,7 @@ def test_a_sweep_from_before_the_audit_is_reused_only_if_it_is_right(spec, tmp_p
         patch.setattr(points, "present_release", lambda: "0.1.0")
         (point,) = gangproof.sweep(function, quota=[quota]).points
     fields = dataclasses.asdict(dataclasses.replace(point, verdict="holds"))
-    later_fields = ("wording", "release", "earlier_spec")
+    later_fields = ("wording", "release", "earlier_spec", "about")
     stored = json.dumps({name: value for name, value in fields.items() if name not in later_fields})
     results.write_text(f'{{"gangproof": "sweep/v1"}}\n{stored}\n')
     found = gangproof.sweep(function, quota=[quota], results=results)

@@ -51,7 +51,8 @@ class Notation:
         for domain in dict.fromkeys([*self._machine.sorts, *enums]):
             self._add(domain, domain.__name__, domain)
         arrays: list[VariableBase | Table[Any]] = [*self._machine.variables, *family.known.parameters.values()]
-        for array in (*arrays, *self._machine.tables):
+        arrays += self._machine.tables
+        for array in arrays:
             self._add(array.name, array.label if isinstance(array, Parameter) else array.name, array)
 
     def _add(self, key: object, name: str, part: object) -> None:
@@ -174,7 +175,7 @@ class Notation:
         match loop.target, loop.iter, loop.ifs:
             case ast.Name(id=name), ast.Name(id=over), [] if isinstance(self._parts.get(over), type):
                 domain = self._parts[over]
-                return domain(name) if issubclass(domain, Sort) else Symbol(name, domain)
+                return domain(name) if issubclass(domain, Sort) else Symbol(name, self._parts[over])
             case ast.Name(id=name), ast.Call(func=ast.Name(id="range"), args=[start, stop], keywords=[]), []:
                 return Symbol(name, range(int(ast.unparse(start)), int(ast.unparse(stop))))
         raise NotationError(f"unsupported loop{ast.unparse(loop):.60}")

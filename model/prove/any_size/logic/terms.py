@@ -11,7 +11,10 @@ from model.language import After, Const, Expr, Ite, Location, Lookup, Op, Quanti
 from model.language.terms.types import BOOL, INT, Type
 from model.language.terms.walking import children, free_symbols, walk
 
-TRUE, FALSE, ZERO, ONE = Const(True), Const(False), Const(0), Const(1)
+TRUE: Expr = Const(True)
+FALSE: Expr = Const(False)
+ZERO: Expr = Const(0)
+ONE: Expr = Const(1)
 
 
 class Unreadable(Exception):

@@ -130,7 +130,7 @@ class Relations:
                     bounds[case][form] = before[form]
                     continue
                 faces.append(face)
-                kept[case].append(form)
+                kept[case].append(int(form))
                 yield self._lemma(case, _parts([*forms[form], -bounds[case][form]], [*self._numbers, ONE]), "<=")
 
     def limits(self) -> Iterator[Expr]:

@@ -19,7 +19,8 @@ from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort,
 from model.language.data.mappings import MappingTable
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.variables import Parameter, Table
-from model.prove.any_size.logic.effects import Step, uniform_start
+from model.prove.any_size.family.sizes import uniform_start
+from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.termwise import size_facts
@@ -166,7 +167,7 @@ class _Walker:
         least, most = known.bounds[table.label]
         for sort, name in known.sizes.items():
             if name == table.label:
-                return np.clip(np.full(shape, states.sizes[sort]), least, most)
+                return np.full(shape, np.clip(states.sizes[sort], least, most))
         spread = min(max(max(seen) - least, 3), _MAX_VALUE)
         # The least value is often 0, at which little happens, so it gets a smaller share.
         above = np.ceil(self._random.uniform(-0.4, spread, shape)).astype(np.int64)
