@@ -110,7 +110,8 @@ def read_queue_config(config: Field, notices: Notices, *, is_live: bool = False)
     built: dict[str, tuple[_Declared, QueueProperties]] = {}
     tree = QueueTree(_build(root, "", {}, notices, built))
     acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
-    if not acls and (is_live or config.get("checksum")):  # the REST API adds the checksum
+    is_from_rest_api = not config.document.host and config.get("checksum")
+    if not acls and (is_live or is_from_rest_api):
         acls = {ROOT: ()}
     elif not acls:
         text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"

@@ -115,6 +115,7 @@ def keys_in_source() -> Iterator[tuple[str, str]]:
 def test_every_key_in_the_source_of_a_reader_is_in_the_keep_list() -> None:
     source = "".join(file.read_text() for file in (ROOT / "gangproof/api/snapshot").rglob("*.py"))
     known = {*re.findall(r"\w+", source), "multiPoint"}  # all extension points are kept
+    known.add("checksum")  # read only from an answer of YuniKorn's REST API, which is in no snapshot
     dropped = sorted({(file, key) for file, key in keys_in_source() if key not in known})
     assert not dropped, f"{HOW}: {dropped}"
 

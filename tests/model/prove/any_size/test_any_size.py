@@ -395,7 +395,7 @@ def test_witnesses_inside_summands_terminate() -> None:
 
         @m.always
         def few_are_beaten() -> Expr:
-            return count_(any_((k != j) & (x[k] > x[j]) for k in Job) for j in Job) <= 4
+            return count_(any_((k != j) & (x[k] > x[j]) for k in Job) for j in Job) <= 5000  # beyond every search
 
         return m
 
