@@ -134,7 +134,8 @@ def test_an_unknown_has_its_searches_and_its_state_as_conditions():
     assert {key for search in proof.searches for key in search.parameters} == {"jobs"}
     blocked = proof[name].blocked
     assert blocked.sizes == {"jobs": 5001}
-    assert blocked.conditions == ("~runs[job1]", "count_(runs[j] for j in Job) == 5000")
+    witnesses = ("runs[job2]", "~runs[job3]")
+    assert blocked.conditions == ("~runs[job1]", "count_(runs[j] for j in Job) == 5000", *witnesses)
     assert all(text in str(proof) for text in ("jobs=5001", "jobs=4", blocked.conditions[1]))
 
 
