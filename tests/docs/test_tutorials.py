@@ -43,7 +43,7 @@ PROMISED = {
     "python -m pytest": "1 passed",
     "python review.py": "today: HOLDS proposal: VIOLATED",
     "gangproof check my_spec.py:toy slots=2": "HOLDS: every property",
-    "gangproof prove my_spec.py:fitting --any size,slots --only deadlock_free | head -n 4": "HOLDS: deadlock_free",
+    "gangproof prove my_spec.py:fitting --any size,slots --only deadlock_free": "HOLDS: deadlock_free",
 }
 
 

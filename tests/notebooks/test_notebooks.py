@@ -23,9 +23,9 @@ PROMISED = {
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "review_a_proposal": [
-        "deadlock_free: VIOLATED.*healed: deadlock_free.*3 +2 +VIOLATED.*3 +3 +HOLDS",
+        "deadlock_free: VIOLATED.*healed: deadlock_free.*1 +4 +VIOLATED.*3 +2 +VIOLATED.*3 +3 +HOLDS",
         r"VIOLATED.*allocate.*PASSED.*2, 2, 4, 5 \| 3 \| 3 \| 3 .*4, 5, 2, 2 \| 1 \| 3 \| 3 ",
-        "HOLDS repair: [^.]*one_gang_reserves[^.]*any.{1,2}number.{1,2}of",
+        "HOLDS repair [^.]*one_gang_reserves[^.]*any.{1,2}number.{1,2}of",
     ],
     "test_your_scheduler": [
         "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
@@ -37,13 +37,17 @@ PROMISED = {
         "healed: no_partial_gang_runs.*healed: evictions_are_needed",
         "proposal: VIOLATED.*HOLDS",
     ],
-    "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
+    "why_fair_is_rejected": [
+        "quota 5: impossible.*quota 6: possible",
+        "one_leaf +1 +VIOLATED.*one_leaf +2 +HOLDS.*two_leaves +2 +VIOLATED.*two_leaves +3 +HOLDS",
+        "deadlock_free: VIOLATED",
+    ],
     "write_a_spec": [
         "quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
         "HOLDS repair.*: quota_never_exceeded for any number of Gang.*every.{1,2}size.*every.{1,2}quota",
         "HOLDS fitting.*: deadlock_free for any number of Gang",
     ],
-    "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*regressions: 0"],
+    "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*, 0 regressions"],
 }
 
 
