@@ -258,7 +258,7 @@ class Verdict(Displayed):
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
     changes: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
-    """The changes in force, if notebook cells without IDs have made them."""
+    """The changes in force, if the IDs of a notebook's cells cannot tell an edit."""
 
     def scope_of(self, result: PropertyVerdict | None) -> ScopeVerdict | None:
         """Return the scope from which a merged verdict has taken ``result``."""

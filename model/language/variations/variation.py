@@ -110,7 +110,7 @@ class Variation(Machine):
 
     @property
     def changes_in_force(self) -> tuple[str, ...]:
-        """Each change since the first base, if notebook cells without IDs have made them."""
+        """Each change since the first base, if the IDs of a notebook's cells cannot tell an edit."""
         return self._provenance.changes_since(self._root._provenance)
 
     @property
