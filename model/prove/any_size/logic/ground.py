@@ -463,15 +463,25 @@ class Ground:
         for where, expr, env in self._everywhere:
             for found, counter, inside in list(self.counters.values()):
                 if tuple(map(_sort, expr.symbols)) == tuple(map(_sort, counter.symbols)):
-                    key = (self._text(expr, env), self._text(counter, inside))
+                    key = self._shape((expr, env), (counter, inside))
                     if key not in self.words.vanishing:
                         self.words.vanishing[key] = self._vanishes(expr, env, counter, inside)
                     if (ends := self.words.vanishing[key]) is not None:
                         self.clauses.append(z3.Implies(z3.And(where, ends), found == 0))
 
-    def _text(self, expr: Expr, env: Env) -> tuple[str, ...]:
-        name = self.words.name(expr)
-        return (name.text, *(env[symbol.uid].decl().name() for symbol in name.free))
+    def _shape(self, *parts: tuple[Expr, Env]) -> tuple[str | int, ...]:
+        """A key that ``parts`` share with all that differ only in the names of their unknowns.
+
+        Each query has new witnesses, so their names would never be found again. The name of an image must stay,
+        because it ties the image to its source.
+        """
+        texts = [self.words.name(expr).text for expr, _ in parts]
+        terms = [env[symbol.uid] for expr, env in parts for symbol in self.words.name(expr).free]
+        assert all(term.decl().kind() == z3.Z3_OP_UNINTERPRETED for term in terms), "only unknowns can be renamed"
+        ids = [term.get_id() for term in terms]
+        if self._images.isdisjoint(ids):
+            return (*texts, *map(ids.index, ids))
+        return (*texts, *(term.decl().name() for term in terms))
 
     def _vanishes(self, expr: Quantified, env: Env, counter: Quantified, inside: Env) -> Formula | None:
         if not _variables(expr) & _variables(counter):

@@ -116,3 +116,23 @@ def test_no_law_contradicts_a_real_state(seed: int) -> None:
     solver = world.words.terms.solver()
     solver.add(*said, *ground.clauses, *world.facts())
     assert solver.check() == z3.sat
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_fact_about_one_job_empties_no_count_about_another(order):
+    """The law is remembered between queries, whose elements have other names."""
+    m = Machine("rows")
+    m.sort(Job, 2)
+    m.sort(Queue, 2)
+    is_in = m.variable("is_in", (Job, Queue), bool, init=False)
+    job, queue = Job("j"), Queue("q")
+    is_nowhere = Quantified("all", (queue,), ~is_in[job, queue])
+    places = Quantified("sum", (queue,), ite(is_in[job, queue], 1, 0))
+    words = Words(m)
+    for known, counted in ["aa", "ab", "cc", "dc"][::order]:
+        ground, solver = Ground(words), words.terms.solver()
+        solver.add(ground.truth(is_nowhere, {job.uid: ground.element(Job, known)}))
+        solver.add(ground.number(places, {job.uid: ground.element(Job, counted)}) != 0)
+        ground.close()
+        solver.add(ground.clauses)
+        assert (solver.check() == z3.unsat) == (known == counted)
