@@ -132,10 +132,13 @@ def _advice(blocked: Blocked) -> str:
         )
     sizes = " ".join(assignment(name, size) for name, size in blocked.sizes.items() if size > _SMALL_SIZE)
     larger = f"It may need {sizes} or more, so first check the spec there. " if sizes else ""
+    doubt = f"the prover cannot rule out that {step} violates {blocked.needed or 'it'}"
+    limits = "knows only some laws of sums, and not all that by_size computes."
+    if not blocked.conditions and not blocked.state:
+        return f"{doubt}, but found no such state at small sizes. {larger}The prover {limits}"
     return (
-        f"the prover cannot rule out that {step} violates {blocked.needed or 'it'} with the values below, but found no "
-        f"such state at small sizes. {larger}The values may contradict each other: the prover knows only some laws of "
-        "sums, and not all that by_size computes."
+        f"{doubt} with the values below, but found no such state at small sizes. "
+        f"{larger}The values may contradict each other: the prover {limits}"
     )
 
 
@@ -144,6 +147,8 @@ def _induction_failure(claimed: Claimed) -> Iterator[str]:
     assert blocked is not None
     yield ""
     yield paragraph(f"Induction fails for {claimed.verdict.name} at k = {blocked.k}: {_advice(blocked)}", indent="  ")
+    if not blocked.conditions and not blocked.state:
+        return
     yield ""
     if blocked.conditions:
         yield from (paragraph(f"  {condition}", indent="      ") for condition in blocked.conditions[:_MAX_CONDITIONS])
