@@ -28,6 +28,7 @@ from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.printing import atoms_in, claim_text
 from model.prove.any_size.progress_text import with_progress_text
 from model.prove.any_size.search.attempts import attempts
+from model.prove.any_size.search.budget import Budget
 from model.prove.any_size.search.diagnosis import missing_built_in
 from model.prove.any_size.search.progress import ProgressSearch, is_proved_in_stages
 from model.prove.any_size.search.refutation import Refuter
@@ -40,6 +41,7 @@ SAMPLES: Final = 20_000
 """The number of states explored for lemmas at each small size."""
 _KINDS: Final = dict(zip(BUILT_IN, ("deadlock", "range", "write"), strict=True))
 _LIVENESS: Final = tuple(kind.value for kind in PropertyKind if kind.is_liveness)
+_GIVEN_UP: Final = "a search for a proof reached its limit of work"
 _MAX_FAILURES: Final = 3
 """Each counterexample to induction costs about twenty queries, and several points of that search."""
 
@@ -250,6 +252,7 @@ class _Prover:
         if not self._open:
             return
         supports: list[Support] = []
+        budgets: list[Budget] = []
 
         def is_still_open() -> bool:
             self._note_failures(supports[-1], read.candidates)
@@ -258,15 +261,19 @@ class _Prover:
 
         samples = self._refuter.samples()
         for keeping, tried in attempts(read, samples, lambda name: name in self._open, self._tell, is_still_open):
-            support = Support(keeping, tried, self._deadline)
+            budget = Budget(read.words.terms.context)
+            support = Support(keeping, tried, self._deadline, budget.check)
             supports.append(support)
-            self._attempt(support, read.candidates)
+            budgets.append(budget)
+            self._attempt(support, read.candidates, budget)
             if len(supports) > 1:  # the first attempt has no lemmas, without which most stages fail
-                self._attempt_stages(support, read)
+                self._attempt_stages(support, read, budget)
             if not self._open:
                 break
         for name in self._open:
-            self._blocked_by(name, supports, read)
+            # To explain the failure of an attempt that was given up would be to finish it.
+            finished = [each for each, budget in zip(supports, budgets, strict=True) if name not in budget.exhausted]
+            self._blocked_by(name, finished, read, was_given_up=len(finished) < len(supports))
         if self._proved:
             self._prove_other_ends(read)
 
@@ -284,14 +291,17 @@ class _Prover:
         self._refuter.failures.extend(blocking.failure for blocking in stuck if blocking)
         self._refuter.failures.extend(blocking.failure for blocking in itertools.islice(blockings, _MAX_FAILURES))
 
-    def _attempt(self, support: Support, parts: Sequence[Candidate]) -> None:
+    def _attempt(self, support: Support, parts: Sequence[Candidate], budget: Budget) -> None:
         """Answer each property as soon as it is proved, so that a time limit loses none. Then shorten the proofs."""
         proved = []
+        # Other failures are cheap, and a large spec may need hundreds of them before its proof.
+        is_limited = any(keeping.termwise for keeping in support.keeping)
         for name in self._open_safety:
             self._tell(f"proving {name} with {len(support.holding)} candidate lemmas")
-            if (invariant := support.of(name, parts)) is not None:
-                self._holds(name, invariant)
-                proved.append(name)
+            with budget.renewed(name) if is_limited else contextlib.nullcontext():
+                if (invariant := support.of(name, parts)) is not None:
+                    self._holds(name, invariant)
+                    proved.append(name)
             self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})
         if self._open:
             return
@@ -308,20 +318,21 @@ class _Prover:
         assert self._read is not None
         return Consequences(self._read)
 
-    def _attempt_stages(self, support: Support, read: Translation) -> None:
+    def _attempt_stages(self, support: Support, read: Translation, budget: Budget) -> None:
         names = [name for name in self._open if is_proved_in_stages(name, self._machine)]
         if names and any(claim.is_auxiliary and claim.name in self._open for claim in self._machine.properties):
             # The stages probably need that invariant, and failing without it costs more than all guards do.
-            support = Support(read.keeping_with_all_guards, support.tried, self._deadline)
-            self._attempt(support, read.candidates)
+            support = Support(read.keeping_with_all_guards, support.tried, self._deadline, budget.check)
+            self._attempt(support, read.candidates, budget)
         for name in (name for name in names if name in self._open):
             self._tell(f"proving {name} in stages, with {len(support.holding)} candidate lemmas")
             try:
                 if name not in self._staged:
                     self._staged[name] = ProgressSearch(self._consequences, name, self._refuter.samples())
                 known = max((search.stages for search in self._staged.values()), key=len)
-                if (argument := self._staged[name].attempt(support, known)) is not None:
-                    self._holds(name, list(self._staged[name].invariant), argument)
+                with budget.renewed(name):
+                    if (argument := self._staged[name].attempt(support, known)) is not None:
+                        self._holds(name, list(self._staged[name].invariant), argument)
                 if (claimed := self._answers.get(name)) is not None:
                     verdict = self._staged[name].qualified(claimed.verdict, support)
                     self._answers[name] = replace(claimed, verdict=verdict)
@@ -329,9 +340,9 @@ class _Prover:
                 self._unknown(name, str(why))
             self._counters = len({counter for keeping in support.keeping for counter in keeping.counters})
 
-    def _blocked_by(self, name: str, supports: Sequence[Support], read: Translation) -> None:
+    def _blocked_by(self, name: str, supports: Sequence[Support], read: Translation, *, was_given_up: bool) -> None:
         if name not in self._open_safety:
-            self._unknown(name, self._staged[name].reason)
+            self._unknown(name, _GIVEN_UP if was_given_up else self._staged[name].reason)
             return
         if (missing := missing_built_in(name, supports, read)) is not None:
             how, blocking = missing
@@ -340,6 +351,8 @@ class _Prover:
         else:
             self._unknown(name, "the induction for any size is too large to decide")
             return
+        if was_given_up:
+            how += f"; {_GIVEN_UP}"
         self._refuter.failures.insert(0, blocking.failure)
         needed = None if blocking.claim == name else blocking.claim
         self._unknown(name, how, replace(self._refuter.explained(blocking), needed=needed))

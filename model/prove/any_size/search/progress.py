@@ -116,8 +116,10 @@ class ProgressSearch:
     def _refute(self, stuck: Stuck, support: Support, known: Sequence[Stage]) -> Argument | None:
         search = StageSearch(self._logic, stuck, self._samples, functools.partial(self._prove, support))
         search.resume(known)
-        is_refuted = search.run()
-        self.stages = tuple(search.stages)
+        try:
+            is_refuted = search.run()
+        finally:  # the next attempt also resumes a search that was given up
+            self.stages = tuple(search.stages)
         if (fact := search.unproved) is not None:
             self.reason += f"; cannot show that there, {claim_text(fact.symbols, fact.body)}"
         return Argument(stages=self.stages) if is_refuted else None

@@ -7,7 +7,7 @@ proves what Houdini proves, but never tests the many candidates that no proof as
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from model.language.terms.properties import ONE_WRITE
@@ -19,14 +19,22 @@ from model.prove.solving import Deadline
 
 class Support:
     """Selects from ``holding``, the candidates that have not failed. It prefers what is already selected, and then the
-    earlier ones. ``implying`` maps a property to the `Keeping` that proves it, if that is not every step."""
+    earlier ones. ``implying`` maps a property to the `Keeping` that proves it, if that is not every step.
+    ``on_failure`` is called after each goal that has no proof, and may end the search with an exception."""
 
-    def __init__(self, keeping: Sequence[Keeping], holding: Sequence[Candidate], deadline: Deadline) -> None:
+    def __init__(
+        self,
+        keeping: Sequence[Keeping],
+        holding: Sequence[Candidate],
+        deadline: Deadline,
+        on_failure: Callable[[], None] = lambda: None,
+    ) -> None:
         self.keeping: Final = keeping
         self.tried: Final = tuple(holding)
         self.holding: Final = list(holding)
         self.implying: Final[dict[Candidate | str, Keeping]] = {}
         self._deadline: Final = deadline
+        self._on_failure: Final = on_failure
         self._chosen: Final[set[Candidate]] = set()
 
     def of(self, claim: str, candidates: Sequence[Candidate]) -> list[Candidate] | None:
@@ -60,14 +68,15 @@ class Support:
         while all(isinstance(goal, str) or goal in self.holding for goal in goals):
             needed = [*goals, ONE_WRITE]  # without it, the effect of a step is undefined
             failed = self._extend(needed)
+            if failed is None:
+                found = [c for c in self.holding if c in needed]
+                self._chosen.update(found)
+                return found
             if isinstance(failed, str):
+                self._on_failure()
                 return None
-            if failed is not None:
-                self.holding.remove(failed)
-                continue
-            found = [c for c in self.holding if c in needed]
-            self._chosen.update(found)
-            return found
+            self.holding.remove(failed)
+            self._on_failure()
         return None
 
     def _extend(self, needed: list[Candidate | str]) -> Candidate | str | None:
