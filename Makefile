@@ -4,7 +4,7 @@
 #   review           Review examples/spark-gangs and write report.html
 #   test             Run the quick tests, in four to five minutes
 #   test-changed     Also run the costlier tests of the folders that differ from BASE, which is HEAD by default
-#   test-release     Run every test, in about two hours; after an interruption, go on with the parts that have not passed
+#   test-release     Run all tiers and external programs except test-live, in about two hours; after an interruption, go on with the parts that have not passed
 #   test-costs       Measure the tests of SUITES again, or those in ONLY, and rewrite tests/costs.csv
 #   test-all         Run a part of test-release: test, and test-{extended,verdicts,samples,newest,peers,page,upstream}
 #   test-extended    Run the tests that are not quick, and take under 20 seconds each
