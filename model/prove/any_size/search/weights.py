@@ -51,15 +51,23 @@ class Weights:
         self._models += 1
         if self._models > _MAX_MODELS:
             return []
-        deadline = self._words.deadline
         given = self._words.terms.every([leaf == model.eval(leaf, model_completion=True) for leaf in self._leaves])
-        try:
-            with limited_work(self._words.terms.context, _MAX_WORK):
-                found = [(search.comparison, search.against(model, given, deadline)) for search in self._searches]
-        except OutOfTime:
-            deadline.check()
-            return []
-        return [(comparison, weights) for comparison, weights in found if weights is not None]
+        # Weights from the solver often fit only this model. Their laws make the numbers of the next one larger.
+        return self._uses(model, given, may_solve=False) or self._uses(model, given, may_solve=True)
+
+    def _uses(self, model: z3.ModelRef, given: Formula, *, may_solve: bool) -> list[tuple[Comparison, list[int]]]:
+        deadline = self._words.deadline
+        found = []
+        for search in self._searches:
+            try:
+                with limited_work(self._words.terms.context, _MAX_WORK):
+                    weights = search.against(model, given, deadline, may_solve)
+            except OutOfTime:
+                deadline.check()
+                continue  # the proof may need only another comparison
+            if weights is not None:
+                found.append((search.comparison, weights))
+        return found
 
 
 class _Search:
@@ -72,8 +80,9 @@ class _Search:
         self._solver: Final = z3.SimpleSolver(assumed.ctx)
         self._solver.add(assumed, comparison.facts, comparison.is_unnamed)
 
-    def against(self, model: z3.ModelRef, given: Formula, deadline: Deadline) -> list[int] | None:
-        """Weights whose total is positive in ``model``, but for no element that is possible under ``given``."""
+    def against(self, model: z3.ModelRef, given: Formula, deadline: Deadline, may_solve: bool) -> list[int] | None:
+        """Weights whose total is positive in ``model``, but for no element that is possible under ``given``.
+        Without ``may_solve``, only the listed weights are tried."""
         rests = _numbers(model, self.comparison.rests)
         if not any(rests):
             return None
@@ -84,6 +93,8 @@ class _Search:
         try:
             self._solver.add(given)
             for _ in range(_MAX_ELEMENTS):
+                if not len(listed) and not may_solve:
+                    return None
                 weights = listed[0].astype(int).tolist() if len(listed) else self._solve(rests, possible, deadline)
                 if weights is None:
                     return None
