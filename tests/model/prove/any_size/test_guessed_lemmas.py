@@ -3,6 +3,7 @@
 import inspect
 
 import pytest
+import z3
 
 from model.language import Machine, all_, implies
 from model.prove.any_size import prove_any_size
@@ -16,7 +17,7 @@ from model.prove.any_size.search.weights import Weights
 from model.prove.solving import Deadline
 from model.verdict import Outcome
 from tests.helpers.model.protocols import PROTOCOLS, Node, with_nodes
-from tests.helpers.model.quota_designs import QUOTA_DESIGNS, slots
+from tests.helpers.model.quota_designs import QUOTA_DESIGNS, assume_and_bind, slots
 
 pytestmark = [pytest.mark.slow, pytest.mark.no_cover]
 
@@ -32,6 +33,17 @@ def test_a_design_is_proved_for_any_size(design) -> None:
     proof = prove_any_size(design, defaults(design), properties=["safe"], any_values=OPEN[design])
     assert proof.outcome is Outcome.HOLDS
     assert all(proof.any_size.sorts.values())
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_a_proof_with_several_comparisons_needs_no_lucky_models(seed: int) -> None:
+    design = assume_and_bind
+    z3.set_param("smt.random_seed", seed)
+    try:
+        proof = prove_any_size(design, defaults(design), properties=["safe"], any_values=OPEN[design])
+    finally:
+        z3.set_param("smt.random_seed", 0)
+    assert proof.outcome is Outcome.HOLDS
 
 
 @pytest.mark.parametrize(("size", "quota"), [(20, 1000), (200, 500)])
