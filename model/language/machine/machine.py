@@ -190,8 +190,7 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
         with self._advising(sort.__name__):
             if sort in self.sorts:
                 raise SpecError(f"{sort.__name__} is declared twice", where())
-        symmetric = revealed(symmetric)  # no proof reads it
-        if symmetric and ordered:
+        if revealed(symmetric) and ordered:
             raise SpecError(f"{sort.__name__}: a sort cannot be both ordered and symmetric", where())
         self.sorts[sort] = SortDeclaration(sort, checks.element_names(sort, size, names), symmetric, ordered, where())
         self._record_declaration("sort", sort.__name__)

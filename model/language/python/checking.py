@@ -50,10 +50,10 @@ def begins_checking_loop(frame: FrameType) -> bool:
 def _loop_at(source: Source, span: tuple[int | None, ...]) -> ast.AST | None:
     """Depending on Python's version, ``span`` is that of the loop or of what it iterates over."""
     for node in source.parents:
-        if isinstance(node, ast.For) and span in (span_of(node), span_of(node.iter)):
+        if isinstance(node, ast.For) and span in (_span_of(node), _span_of(node.iter)):
             return node
         if isinstance(node, ast.GeneratorExp | ast.ListComp):
-            if span in map(span_of, [node, *(clause.iter for clause in node.generators)]):
+            if span in map(_span_of, [node, *(clause.iter for clause in node.generators)]):
                 return node
     return None
 
@@ -68,7 +68,7 @@ def _has_plain_names(loop: ast.AST, frame: FrameType) -> bool:
     return True
 
 
-def span_of(node: ast.expr | ast.stmt) -> tuple[int | None, ...]:
+def _span_of(node: ast.expr | ast.stmt) -> tuple[int | None, ...]:
     """Return the place of ``node`` in the form of `Instruction.positions`."""
     return node.lineno, node.end_lineno, node.col_offset, node.end_col_offset
 

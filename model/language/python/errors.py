@@ -138,9 +138,16 @@ def line_of(frame: FrameType) -> Location:
 def spec_line(frame: FrameType) -> Location:
     """The current line of the nearest caller outside this package and the standard library."""
     found: FrameType | None = frame
-    while found is not None and (is_language(found.f_code) or found.f_code.co_filename.startswith(_LIBRARY)):
+    while found is not None and _file_of(found).startswith((LANGUAGE, _LIBRARY)):
         found = found.f_back
     return line_of(found or frame)
+
+
+def _file_of(frame: FrameType) -> str:
+    """The methods that `dataclass` generates have no file, but that of their module."""
+    file = frame.f_code.co_filename
+    of_module = str(frame.f_globals.get("__file__"))
+    return of_module if file == "<string>" and of_module.startswith(LANGUAGE) else file
 
 
 STANDING: ContextVar[Location | None] = ContextVar("the line that new expressions get", default=None)

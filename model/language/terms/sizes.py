@@ -225,7 +225,7 @@ for _name in ("add", "sub", "mul", "floordiv", "truediv", "mod", "pow", "lshift"
     _plain = f"{_name}_" if _name in ("and", "or") else _name
     _what = "is divided with `/` instead of `//`" if _name == "truediv" else _CALCULATION
     setattr(_Recorded, f"__{_name}__", _recorded(_plain, _what))
-    setattr(_Recorded, f"__r{_name}__", _reflected(_plain, _CALCULATION))
+    setattr(_Recorded, f"__r{_name}__", _reflected(_plain, _what))
 for _name in ("neg", "pos", "abs", "invert"):
     setattr(_Recorded, f"__{_name}__", _recorded(_name, _CALCULATION))
 for _name in ("divmod", "rdivmod", "round", "floor", "ceil", "trunc"):

@@ -15,6 +15,7 @@ from fnmatch import fnmatchcase
 from types import CodeType, FrameType, FunctionType, MethodType, ModuleType
 from typing import Any, Final
 
+from model.language.python.marks import BUNDLED
 from model.language.terms.environments import is_library, is_ours
 
 # Each only stores its arguments, raises TypeError, or calls their methods, which a stand-in records.
@@ -50,6 +51,11 @@ _HIGHER_ORDER: Final = {
 _IMMUTABLE_TYPE: Final = 1 << 8  # in ``__flags__``; a class statement never sets it
 _PROGRAM: Final = (type, ModuleType, FunctionType, CodeType, FrameType)
 """These are no containers, although they refer to the whole program."""
+
+
+def is_users(frame: FrameType) -> bool:
+    """Whether ``frame`` runs neither a library nor a bundled spec."""
+    return not is_library(frame.f_globals.get("__name__")) and not frame.f_code.co_filename.startswith(BUNDLED)
 
 
 @functools.cache

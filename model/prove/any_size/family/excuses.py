@@ -3,51 +3,81 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
-from types import CodeType
-from typing import Final
+import contextlib
+import sys
+from collections.abc import Iterable, Iterator
+from types import FrameType
+from typing import Any, Final, NamedTuple
 
 from model.language import Machine, PropertyKind
-from model.language.python import bytecode
 from model.language.python.errors import Location, nodes_at
-from model.language.python.marks import BUNDLED
-from model.language.python.redirection import code_of
-from model.language.terms.environments import Environment, is_library, names_in
+from model.language.terms.components import Action
+from model.language.terms.properties import Property
+from model.prove.any_size.family.callees import is_foreign, is_users
 
-_EXCUSES: Final = frozenset({"must_fire", "must_apply", "omitted_goals"})
+_FIELDS: Final = {"must_fire": Action, "must_apply": Property, "omitted_goals": Machine, "properties": Machine}
+_COPIERS: Final = ("replace", "_replace", "_dataclass_getstate")
+"""These functions of `dataclasses` read a field only to store it in a copy."""
 
 
-def reads_of_excuses(machine: Machine) -> Iterator[tuple[CodeType, str]]:
-    """Yield each function of the user that may learn what is excused, with the attribute that it reads."""
+class Reading(NamedTuple):
+    """The user's ``function`` reads ``field``."""
+
+    function: str
+    field: str
+    at: Location
+
+
+@contextlib.contextmanager
+def watched_excuses() -> Iterator[list[Reading]]:
+    """Collect the user's reads in the block. The fields note them, so ``getattr`` and ``repr`` count too."""
+    readings: list[Reading] = []
+    with contextlib.ExitStack() as undo:
+        for field, owner in _FIELDS.items():
+            slot = vars(owner).get(field)
+            setattr(owner, field, _noting_field(field, slot, readings))
+            if slot is None:
+                undo.callback(delattr, owner, field)
+            else:
+                undo.callback(setattr, owner, field, slot)
+        yield readings
+
+
+def telling(readings: Iterable[Reading], machine: Machine) -> Iterator[Reading]:
+    """Yield the ``readings`` from which the spec may learn what is excused. An excused goal leaves ``properties``."""
     has_goals = any(claim.kind is PropertyKind.SOMETIMES for claim in machine._claims())
-    telling = _EXCUSES | {"properties"} if has_goals else _EXCUSES  # an excused goal leaves `properties`
-    for code in sorted(_own_code(machine), key=lambda code: (code.co_filename, code.co_firstlineno)):
-        for name in sorted(names_in(code) & telling):
-            if not all(_only_excuses(at, name) for at in _mentions(code, name)):
-                yield code, name
+    for reading in dict.fromkeys(readings):
+        if (has_goals or reading.field != "properties") and not _only_excuses(reading.at, reading.field):
+            yield reading
 
 
-def _own_code(machine: Machine) -> set[CodeType]:
-    """The bundled specs read excuses only to make others."""
-    declaring = (*machine._audit.scopes.values(), *machine._audit.functions.values())
-    own = [(code, values) for code, values in declaring if _is_own(code, values.get("__name__"))]
-    mentioned = tuple(
-        values.get(name) for code, values in own for name in (*names_in(code), *code.co_freevars, *code.co_varnames)
-    )
-    reached = [(code_of(function), function.__globals__) for function in Environment(mentioned).functions()]
-    return {code for code, values in (*own, *reached) if _is_own(code, values.get("__name__"))}
+def _noting_field(field: str, slot: Any, readings: list[Reading]) -> property:
+    """Stands for ``slot``, or else for an entry in the dictionary of each object."""
+
+    def read(part: object) -> Any:
+        frame = _reader(sys._getframe(1))
+        if is_users(frame):  # the bundled specs read excuses only to make others
+            readings.append(Reading(frame.f_code.co_name, field, Location(frame.f_code.co_filename, frame.f_lineno)))
+        return vars(part)[field] if slot is None else slot.__get__(part)
+
+    def write(part: object, value: object) -> None:
+        vars(part)[field] = value
+
+    return property(read, write if slot is None else slot.__set__)
 
 
-def _is_own(code: CodeType, module: object) -> bool:
-    return not is_library(str(module)) and not code.co_filename.startswith(BUNDLED)
+def _reader(frame: FrameType) -> FrameType:
+    """The function on whose behalf ``frame`` reads."""
+    while frame.f_back is not None and _returns_what_it_reads(frame):
+        frame = frame.f_back
+    return frame
 
 
-def _mentions(code: CodeType, name: str) -> Iterator[Location]:
-    for instruction in bytecode.instructions(code):
-        if isinstance(instruction.argval, CodeType):
-            yield from _mentions(instruction.argval, name)
-        elif instruction.argval == name:
-            yield Location(code.co_filename, bytecode.line_at(code, instruction.offset))
+def _returns_what_it_reads(frame: FrameType) -> bool:
+    module, function = frame.f_globals.get("__name__"), frame.f_code.co_qualname
+    if module == "dataclasses" and function.partition(".")[0] in _COPIERS:
+        return False
+    return is_foreign(module) or function.endswith(".__repr__")
 
 
 def _only_excuses(at: Location, attribute: str) -> bool:

@@ -11,11 +11,12 @@ from model.language import Machine, SpecError
 from model.language.terms.open_values import Open, OpenItems
 from model.language.terms.sizes import READ, Record, Term, Use
 from model.prove.any_size.family.advice import advice_on, brief_reason
+from model.prove.any_size.family.excuses import watched_excuses
 from model.prove.any_size.family.probes import watched
 from model.prove.any_size.family.regions import Region, Regions, negated
 from model.prove.any_size.family.rejections import is_rejection, outside_message
 from model.prove.any_size.family.terms import Point, term_text
-from model.prove.any_size.family.uses import Build, check_excuses
+from model.prove.any_size.family.uses import Build, check_excuses, reveal_symmetry
 from model.prove.any_size.logic.terms import Unreadable
 
 # A path that builds a machine takes up to a second. A loop up to a parameter has no end of paths.
@@ -103,7 +104,7 @@ class _Call:
         opened = {name: self._stand_in(name, point) for name in point if name in self._regions.floor}
         machine, error = None, None
         try:
-            with watched(record, replaces_builtins=replaces_builtins):
+            with watched_excuses() as readings, watched(record, replaces_builtins=replaces_builtins):
                 machine = build(**{**point, **opened}).finish()
         except (ValueError, SpecError, TypeError, AttributeError, ZeroDivisionError) as raised:
             error = raised
@@ -115,7 +116,8 @@ class _Call:
         if uses := outside_message(record.uses, error) if error else record.uses + record.told:
             raise UnsupportedUse(uses)
         if machine is not None and record.has_by_size:
-            check_excuses(machine)
+            check_excuses(machine, readings)
+            reveal_symmetry(machine)
         return Path(tuple(self._branches), self._branches, machine, error, is_rejected, record)
 
     def _stand_in(self, name: str, point: Point) -> Open | OpenItems:

@@ -23,14 +23,12 @@ from typing import Any, Final
 from model.language.python import stack
 from model.language.python.checking import catching_lines
 from model.language.python.errors import Location, where
-from model.language.python.marks import BUNDLED
-from model.language.terms.components import SortDeclaration
-from model.language.terms.environments import is_library
+from model.language.terms.environments import is_library, spec_frames
 from model.language.terms.open_tuples import BUILTINS
 from model.language.terms.open_values import Open, OpenItems, OpenRange
 from model.language.terms.sizes import Opaque, Record, Size, Use
 from model.language.terms.tracing import OPEN
-from model.prove.any_size.family.callees import is_foreign, is_transparent, unlisted_code, with_contents
+from model.prove.any_size.family.callees import is_foreign, is_transparent, is_users, unlisted_code, with_contents
 from model.prove.any_size.logic.terms import Unreadable
 
 _RESULTS: Final = (Opaque, OpenRange)
@@ -97,7 +95,7 @@ class _Tracer:
             return None
         if OPEN.recording is None:
             self._replace(frame.f_globals, self._builtins)
-        if not _is_users(frame):
+        if not is_users(frame):
             if self._record.has_by_size and OPEN.recording is None:
                 _enter_bundled_spec(frame)
             return None
@@ -124,15 +122,8 @@ class _Tracer:
                 self._check_call(callee, arguments, frame)
             case "CONTAINS_OP":
                 self._last_operands = stack.operands(frame, 2)
-            case "LOAD_ATTR" if step.argval == "symmetric":
-                self._check_attribute(stack.operands(frame, 1)[0], step.argval)
             case _:
                 _check_instruction(step, frame)
-
-    def _check_attribute(self, owner: Any, name: Any) -> None:
-        """A sort keeps the plain value of a result of `by_size`."""
-        if self._record.has_by_size and type(owner) is SortDeclaration and name == "symmetric":
-            self.refuse("may decide the `symmetric` that is read")
 
     def _check_call(self, callee: Any, arguments: Sequence[Any], frame: FrameType) -> None:
         if callee is type or callee is id:
@@ -143,7 +134,6 @@ class _Tracer:
             _check_class("isinstance", arguments[0], arguments[1], frame)
         elif (callee is hasattr or callee is getattr) and len(arguments) > 1:
             owner, field, *_ = arguments
-            self._check_attribute(owner, field)
             is_wrong = type(owner) in _STAND_INS and not hasattr(owner._value, field)
             _note(f"is tested with `{callee.__name__}`", [owner], _STAND_INS if is_wrong else (*_RESULTS, Size), frame)
         elif name := unlisted_code(callee, arguments):
@@ -154,9 +144,11 @@ class _Tracer:
 
     def _enter_library(self, frame: FrameType) -> None:
         caller, module, code = frame.f_back, frame.f_globals["__name__"], frame.f_code
-        if code is threading.Thread.start.__code__ and any(self._users_frames()):
-            self.refuse("may be used by another thread")
-        if caller is None or not _is_users(caller) or is_transparent(module, code.co_qualname):
+        if code is threading.Thread.start.__code__:
+            starter = next(outer for outer in _callers(frame) if not is_foreign(outer.f_globals.get("__name__")))
+            if is_users(starter):  # the solver that decides the spec's comparisons starts one too
+                self.refuse("may be used by another thread")
+        if caller is None or not is_users(caller) or is_transparent(module, code.co_qualname):
             return
         name = f"{module}.{code.co_qualname.partition('.<locals>')[0]}"
         if name in _TESTS_OF_FIRST_ARGUMENT:
@@ -165,7 +157,7 @@ class _Tracer:
             _note(f"is passed to `{name}`", with_contents(_arguments(frame)), _STAND_INS, caller)
 
     def _users_frames(self) -> Iterator[FrameType]:
-        return (frame for frame in _callers(sys._getframe()) if frame not in self._outside and _is_users(frame))
+        return (frame for frame in _callers(sys._getframe()) if frame not in self._outside and is_users(frame))
 
     def _replace(self, names: dict[str, Any], builtins: dict[str, Any]) -> None:
         for name in builtins.keys() - names.keys():
@@ -185,10 +177,6 @@ def _callers(frame: FrameType | None) -> Iterator[FrameType]:
     while frame is not None:
         yield frame
         frame = frame.f_back
-
-
-def _is_users(frame: FrameType) -> bool:
-    return not is_library(frame.f_globals.get("__name__")) and not frame.f_code.co_filename.startswith(BUNDLED)
 
 
 def _location(frame: FrameType) -> Location:
@@ -248,6 +236,6 @@ def _check_class(word: str, subject: Any, classes: Any, frame: FrameType) -> Non
 
 def _enter_bundled_spec(frame: FrameType) -> None:
     """Our specs take open numbers and tuples, but test their other parameters with ``is``."""
-    caller = next((outer for outer in _callers(frame.f_back) if not is_library(outer.f_globals.get("__name__"))), None)
-    if caller is not None and _is_users(caller):
+    caller = next((outer for outer in spec_frames() if outer is not frame), None)
+    if caller is not None and is_users(caller):
         _note("is passed to a bundled spec", with_contents(_arguments(frame)), _RESULTS, caller)

@@ -17,17 +17,16 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from math import prod
 from typing import Any, Final, TypeAlias
 
 from model.language import Machine, SpecError
-from model.language.python.errors import definition
 from model.language.terms.open_values import unrecorded
 from model.language.terms.sizes import Record, Size, Use
 from model.prove.any_size.family.advice import correction
-from model.prove.any_size.family.excuses import reads_of_excuses
+from model.prove.any_size.family.excuses import Reading, telling, watched_excuses
 from model.prove.any_size.family.probes import watched
 from model.prove.any_size.family.rejections import is_crash, is_rejection
 from model.prove.any_size.logic.terms import Unreadable
@@ -122,10 +121,17 @@ def open_names(build: Build, parameters: Mapping[str, Any], sizes: Iterable[str]
     return frozenset([*variables, *(table.name for table in machine.tables if table.is_open)])
 
 
-def check_excuses(machine: Machine) -> None:
+def check_excuses(machine: Machine, readings: Iterable[Reading]) -> None:
     """Raise Unreadable if the spec reads back what is excused."""
-    for code, name in reads_of_excuses(machine):
-        raise Unreadable(f"{code.co_name} reads {name}, which by_size may set: {_UNKNOWN}", definition(code))
+    for function, field, at in telling(readings, machine):
+        raise Unreadable(f"{function} reads {field}, which by_size may set: {_UNKNOWN}", at)
+
+
+def reveal_symmetry(machine: Machine) -> None:
+    """While the spec runs, a sort keeps a result of `by_size`, which records each read. No proof depends on it."""
+    machine.sorts = {
+        sort: replace(declared, symmetric=unrecorded(declared.symmetric)) for sort, declared in machine.sorts.items()
+    }
 
 
 def _representatives(given: int, compared: Iterable[int]) -> list[int]:
@@ -158,14 +164,15 @@ def _called(
     made: Text | str
     is_cut_short = False
     try:
-        with watched(record):
+        with watched_excuses() as readings, watched(record):
             machine = build(**{**parameters, **{name: Size(name, value, record) for name, value in given.items()}})
         machine.parameters = {}  # those that were given, which the loader keeps
         for table in machine.finish().tables:  # the spec is done, so reading them is no longer a use
             table.values = {position: unrecorded(entry) for position, entry in table.values.items()}
+        reveal_symmetry(machine)
         made = read(machine)
         if record.has_by_size:
-            check_excuses(machine)
+            check_excuses(machine, readings)
     except _REFUSALS as error:
         if is_crash(error) and not record.uses:
             raise Unreadable(f"cannot trace how the spec uses its sizes at {_shown(given)}: {error}") from None

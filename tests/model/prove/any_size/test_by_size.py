@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import copy
+import dataclasses
+import operator
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
@@ -203,6 +206,34 @@ def test_an_excuse_that_is_read_back_ends_the_proof() -> None:
 
     with pytest.raises(Unreadable, match="must_fire"):
         family_of(build, SIZES)
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        lambda action: getattr(action, "must_fire", True),
+        lambda action: operator.attrgetter("must_fire")(action),
+        lambda action: any(getattr(action, field, False) for field in ("must_fire", "is_wanted")),
+        lambda action: "must_fire=True" in repr(action),
+        lambda action: copy.copy(action).must_fire,
+    ],
+)
+def test_an_excuse_that_is_read_indirectly_ends_the_proof(read: Callable[[object], bool]) -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        new = Variation(spec(jobs, slots)).excuse("up", unless=by_size(lambda: jobs > 40))
+        return new.drop_guard("up", "most") if read(new.actions[0]) else new
+
+    with pytest.raises(Unreadable, match="must_fire"):
+        family_of(build, SIZES)
+
+
+def test_an_excused_action_may_be_copied() -> None:
+    def build(jobs: int, slots: int) -> Machine:
+        new = Variation(spec(jobs, slots)).excuse("up", unless=by_size(lambda: jobs > 40))
+        new.actions[0] = dataclasses.replace(copy.copy(new.actions[0]), doc="Count up.")
+        return new
+
+    assert "jobs" in family_of(build, SIZES).extent().open_parameters
 
 
 def has_goal(machine: Machine) -> bool:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import itertools
 import re
+import subprocess
+import sys
 import textwrap
 from collections.abc import Callable
 from pathlib import Path
@@ -362,6 +364,7 @@ def test_a_limit_on_a_size_that_no_expression_has_is_not_assumed(write: Write) -
 
 GATE = "gate = by_size(lambda: Gate.QUICK if jobs > 16 else Gate.EXACT)\n"
 OPTIONS = "options = types.SimpleNamespace(large=by_size(lambda: jobs > 16), policy=policy)\nquick = False\n"
+SORT = "m = Machine('m')\nm.sort(Node, 2, symmetric=by_size(lambda: jobs > 16))\ndeclared = m.sorts[Node]\n"
 PROBES = {
     "is": GATE + "quick = gate is Gate.QUICK",
     "is not": GATE + "gate = (\n    Gate.QUICK\n    is not gate\n)\nquick = not gate",
@@ -424,6 +427,10 @@ PROBES = {
         "from specs.yunikorn.design import Policy, design\nquick = False\n"
         "inspect.unwrap(design)(policy=by_size(lambda: Policy.FAIR if jobs > 16 else Policy.FIFO))"
     ),
+    "symmetry": SORT + "quick = declared.symmetric",
+    "symmetry by a getter": SORT + "quick = operator.attrgetter('symmetric')(declared)",
+    "symmetry in a copy": SORT + "quick = dataclasses.asdict(dataclasses.replace(declared, at=None))['symmetric']",
+    "symmetry as text": SORT + "quick = 'symmetric=True' in repr(declared)",
     "type": "quick = type(jobs) is int and jobs > 16",
     "identity": "many = 17\nquick = jobs is many",
     "caught": "quick = False\ntry:\n    by_size(lambda: range(17)[jobs])\nexcept IndexError:\n    quick = True",
@@ -461,8 +468,8 @@ def test_a_spec_without_source_keeps_its_proof(write: Write) -> None:
 
 UNSEEN = {
     "thread": "import threading\nthreading.Thread(target=int).start()",
+    "another thread": "import concurrent.futures\nconcurrent.futures.ThreadPoolExecutor().submit(int)",
     "tracing ended": "import sys\nsys.settrace(None)",
-    "symmetric": "m = Machine('m')\nm.sort(Job, 2, symmetric=by_size(lambda: quota < 17))\nm.sorts[Job].symmetric",
 }
 
 
@@ -470,6 +477,19 @@ UNSEEN = {
 def test_a_use_that_no_stand_in_would_see_is_refused(write: Write, cause: str) -> None:
     with pytest.raises(Unreadable, match=rf"{cause}.* at \S*design\.py:\d+"):
         family(write(UNSEEN[cause], **NUMBER))
+
+
+def test_the_solvers_own_thread_is_not_the_specs(write: Write) -> None:
+    # It starts with the first question of a process, which this spec's comparison asks.
+    spec = write(reject("jobs > 16"), **NUMBER)
+    program = f"from {__name__} import family\nassert 'jobs' in family({spec!r}, 'jobs').extent().open_parameters"
+    subprocess.run([sys.executable, "-c", program], check=True, cwd=Path(__file__).parents[4])
+
+
+@pytest.mark.parametrize("division", ["quota / 2", "100 / quota"])
+def test_a_true_division_is_refused_with_its_correction(write: Write, division: str) -> None:
+    with pytest.raises(Unreadable, match="`//`"):
+        family(write(f"share = {division}", **NUMBER))
 
 
 def test_a_size_is_not_tested_for_any_class_of_numbers(write: Write) -> None:
