@@ -43,20 +43,18 @@ def watched_excuses() -> Iterator[list[Reading]]:
         yield readings
 
 
-def telling(readings: Iterable[Reading], machine: Machine) -> Iterator[Reading]:
-    """Yield the ``readings`` from which the spec may learn what is excused. An excused goal leaves ``properties``."""
-    has_goals = any(claim.kind is PropertyKind.SOMETIMES for claim in machine._claims())
-    for reading in dict.fromkeys(readings):
-        if (has_goals or reading.field != "properties") and not _only_excuses(reading.at, reading.field):
-            yield reading
+def telling(readings: Iterable[Reading]) -> list[Reading]:
+    """The ``readings`` that do more than choose what else to excuse."""
+    return [reading for reading in dict.fromkeys(readings) if not _only_excuses(reading.at, reading.field)]
 
 
 def _noting_field(field: str, slot: Any, readings: list[Reading]) -> property:
     """Stands for ``slot``, or else for an entry in the dictionary of each object."""
 
-    def read(part: object) -> Any:
+    def read(part: Any) -> Any:
         frame = _reader(sys._getframe(1))
-        if is_users(frame):  # the bundled specs read excuses only to make others
+        # The bundled specs read excuses only to make others. An excused goal leaves `properties`.
+        if is_users(frame) and (field != "properties" or _has_goals(part)):
             readings.append(Reading(frame.f_code.co_name, field, Location(frame.f_code.co_filename, frame.f_lineno)))
         return vars(part)[field] if slot is None else slot.__get__(part)
 
@@ -64,6 +62,10 @@ def _noting_field(field: str, slot: Any, readings: list[Reading]) -> property:
         vars(part)[field] = value
 
     return property(read, write if slot is None else slot.__set__)
+
+
+def _has_goals(machine: Machine) -> bool:
+    return any(claim.kind is PropertyKind.SOMETIMES for claim in machine._claims())
 
 
 def _reader(frame: FrameType) -> FrameType:

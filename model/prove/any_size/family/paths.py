@@ -115,8 +115,9 @@ class _Call:
                 raise Unreadable(f"{record.uses[0].name} cannot be open here: {error.message}", error.at)
         if uses := outside_message(record.uses, error) if error else record.uses + record.told:
             raise UnsupportedUse(uses)
+        if record.has_by_size:
+            check_excuses(readings)
         if machine is not None and record.has_by_size:
-            check_excuses(machine, readings)
             reveal_symmetry(machine)
         return Path(tuple(self._branches), self._branches, machine, error, is_rejected, record)
 

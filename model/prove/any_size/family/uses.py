@@ -121,9 +121,9 @@ def open_names(build: Build, parameters: Mapping[str, Any], sizes: Iterable[str]
     return frozenset([*variables, *(table.name for table in machine.tables if table.is_open)])
 
 
-def check_excuses(machine: Machine, readings: Iterable[Reading]) -> None:
+def check_excuses(readings: Iterable[Reading]) -> None:
     """Raise Unreadable if the spec reads back what is excused."""
-    for function, field, at in telling(readings, machine):
+    for function, field, at in telling(readings):
         raise Unreadable(f"{function} reads {field}, which by_size may set: {_UNKNOWN}", at)
 
 
@@ -171,12 +171,12 @@ def _called(
             table.values = {position: unrecorded(entry) for position, entry in table.values.items()}
         reveal_symmetry(machine)
         made = read(machine)
-        if record.has_by_size:
-            check_excuses(machine, readings)
     except _REFUSALS as error:
         if is_crash(error) and not record.uses:
             raise Unreadable(f"cannot trace how the spec uses its sizes at {_shown(given)}: {error}") from None
         made, is_cut_short = str(error), not is_rejection(error, record)
+    if record.has_by_size:
+        check_excuses(readings)
     uses = record.uses + ([] if isinstance(made, str) or refused >= 0 else record.told)
     if uses:
         advice = correction(uses[0]) or "Compute a constant, a range or an excuse inside by_size"

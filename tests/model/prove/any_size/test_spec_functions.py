@@ -479,6 +479,20 @@ def test_a_use_that_no_stand_in_would_see_is_refused(write: Write, cause: str) -
         family(write(UNSEEN[cause], **NUMBER))
 
 
+def test_an_excuse_may_not_decide_which_sizes_are_rejected(write: Write) -> None:
+    excuse = (
+        "m = Machine('m')\nis_on = m.scalar('is_on', bool, init=False)\n"
+        "@m.action\ndef switch():\n    is_on.next = True\n"
+        "m.excuse(switch, unless=by_size(lambda: jobs > 40))\n"
+    )
+    spec = write(excuse + reject("(quick := jobs > 16) and not m.actions[0].must_fire"), **QUICK)
+    with pytest.raises(Unreadable, match="must_fire"):
+        family(spec, "jobs")
+    loaded = load_family(spec)
+    with pytest.raises(Unreadable, match="must_fire"):
+        family_of(loaded.build, loaded.parameters)
+
+
 def test_the_solvers_own_thread_is_not_the_specs(write: Write) -> None:
     # It starts with the first question of a process, which this spec's comparison asks.
     spec = write(reject("jobs > 16"), **NUMBER)
