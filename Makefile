@@ -2,11 +2,11 @@
 #   demo             Show a proof, a counterexample in YuniKorn's design, generated tests, and a ranking of schedulers
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about four minutes
+#   test             Run the quick tests, in about six minutes
 #   check            Run what CI runs: lint, test and test-extended, in about 35 minutes
 #   test-extended    Run the costlier tests that every change must pass
 #   test-external    Test with real programs; ONLY=peers selects one of those in CONTRIBUTING.md
-#   test-release     Run all tests, in about two hours; after an interruption, go on with the parts that have not passed
+#   test-release     Run all tests, in about 2.5 hours; after an interruption, go on with the parts that have not passed
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   coverage         Run the tests that need no other program, and check their coverage
 #   lint             Run ruff and mypy
