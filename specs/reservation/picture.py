@@ -1,4 +1,4 @@
-"""A state of the reservation spec as a cluster."""
+"""The picture that users' copies of the design.py of release 0.7.0 import. Today's has its own."""
 
 from __future__ import annotations
 
