@@ -41,6 +41,12 @@ class Notice(str):
     __slots__ = ()
 
 
+class EarlyVerdict(str):
+    """A line of progress that should stay on the screen, because it gives the verdict on one property."""
+
+    __slots__ = ()
+
+
 class Method(enum.Enum):
     """How an answer was found."""
 

@@ -7,8 +7,10 @@ from typing import Any
 
 import pytest
 
+import gangproof
 from model.language import Machine
 from model.prove.any_size.family.open_family import open_family
+from model.prove.any_size.family.sizes import Family
 from model.prove.solving import Deadline
 from specs._support.families import widest_family
 from specs._support.loading import Instance
@@ -19,7 +21,9 @@ pytestmark = pytest.mark.no_cover
 
 def opened_and_fixed(spec: str | Callable[..., Machine]) -> tuple[set[str], set[str]]:
     widest = widest_family(Instance.parse(spec), Deadline(None))
-    extent = open_family(widest.build, widest.parameters, widest.any_values, Deadline(None)).extent()
+    arguments = (widest.build, widest.parameters, widest.any_values, Deadline(None))
+    extent = open_family(*arguments).extent()
+    assert open_family(*arguments, found=widest.opened).extent() == extent
     return extent.open_parameters, {*widest.why_fixed, *extent.fixed_sizes}
 
 
@@ -40,6 +44,20 @@ def test_only_what_cannot_be_open_stays_fixed(limit: Callable[..., Any], fixed: 
         return pool(jobs, size, quota, limit(jobs, size, quota))
 
     assert opened_and_fixed(build) == ({"jobs", "size", "quota"} - fixed, fixed)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("fixed", ["jobs", "size"])
+def test_the_proof_takes_over_the_family_although_a_number_stays_fixed(fixed: str) -> None:
+    def build(jobs: int = 2, size: int = 3, quota: int = 4) -> Machine:
+        return pool(jobs, size, quota, len(range(jobs if fixed == "jobs" else size)))
+
+    proved = gangproof.prove(build, any_values=True)
+    assert list(proved.why_fixed) == [fixed]
+    assert proved.family is not None
+    assert proved.family.opened is not None
+    assert isinstance(proved.subject, Family)
+    assert proved.subject.known is proved.family.opened.known
 
 
 @pytest.mark.slow
