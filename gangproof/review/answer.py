@@ -12,7 +12,7 @@ from gangproof.fixes import Fix, Fixes, Problem
 from gangproof.fixes.report import attachments, named, without_fix
 from gangproof.render.answers.lint import FINDING
 from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
-from gangproof.render.answers.solver import STRANDED, Stranded, stranded
+from gangproof.render.answers.stranding import STRANDED, Stranded, stranded
 from gangproof.render.answers.views import At, View, each, plain
 from gangproof.review.actions import Action, actions
 from gangproof.review.api import Reviewed

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.render.answers.solver import ADVISED_PLAN, MOVE
+from gangproof.render.answers.place import MOVE
+from gangproof.render.answers.stranding import ADVISED_PLAN
 from gangproof.render.answers.views import At, View, each
 from gangproof.render.change import Change
 from gangproof.whatif.results import GangAnswer, WhatIf

@@ -15,7 +15,7 @@ from gangproof.render.answers.views import plain
 WRITERS: Final = {
     # By result type: the schema, and the writer, by default in this package. Names keep other engines unloaded.
     "gangproof.api.check.Checked": ("check", "specs:check_answer"),
-    "gangproof.api.compare.ComparisonReport": ("compare", "solver:COMPARE"),
+    "gangproof.api.compare.ComparisonReport": ("compare", "compare:COMPARE"),
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),
@@ -27,8 +27,8 @@ WRITERS: Final = {
     "gangproof.api.comparison.launches.LaunchComparison": ("compare_ray", "launches:COMPARE_RAY"),
     "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
     "gangproof.api.comparison.over_time.ComparedOverTime": ("simulate_comparison", "simulation:OVER_TIME"),
-    "gangproof.api.pending.PendingReport": ("explain-pending", "solver:PENDING"),
-    "gangproof.api.place.Placed": ("place", "solver:PLACE"),
+    "gangproof.api.pending.PendingReport": ("explain-pending", "pending:PENDING"),
+    "gangproof.api.place.Placed": ("place", "place:PLACE"),
     "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),
     "gangproof.api.ranking.results.Ranking": ("compare_samples", "ranking:RANKING"),
     "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
@@ -39,7 +39,7 @@ WRITERS: Final = {
     "gangproof.api.simulate.Simulated": ("simulate_cluster", "simulation:SIMULATION"),
     "gangproof.api.slice.Refinement": ("slice", "specs:slice_answer"),
     "gangproof.api.specs.Catalogue": ("list", "specs:CATALOGUE"),
-    "gangproof.api.comparison.worst_case.WorstCase": ("compare_worst_case", "solver:WORST_CASE"),
+    "gangproof.api.comparison.worst_case.WorstCase": ("compare_worst_case", "compare:WORST_CASE"),
     "gangproof.linting.Linted": ("lint", "lint:LINT"),
     "gangproof.sweeps.run.Sweep": ("sweep", "sweep:SWEEP"),
     "model.difference.result.Difference": ("diff", "diff:diff_answer"),

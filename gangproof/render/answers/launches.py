@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from gangproof.api.comparison.launches import LaunchComparison
+from gangproof.render.answers.place import PHASE, SOLUTION
 from gangproof.render.answers.placement import PLACEMENT
-from gangproof.render.answers.solver import PHASE, SOLUTION
 from gangproof.render.answers.views import At, View, each
 
 

@@ -41,7 +41,13 @@ class View:
     """A JSON object, with the ``name`` and ``description`` that its schema has.
 
     A positional part is a list of attribute names, ``...`` for all fields of a dataclass that no keyword uses, or a
-    writer whose keys are merged in. A keyword is a key, given as a dotted path or a writer.
+    writer whose keys are merged in. A keyword is a key, given as a dotted path or a writer. For example::
+
+        View("Plan", "", "gang cost.pods", first="steps.first", moves=each("moves", MOVE))
+
+    writes a plan ``p`` as::
+
+        {"gang": p.gang, "pods": p.cost.pods, "first": p.steps.first, "moves": [MOVE(move) for move in p.moves]}
     """
 
     def __init__(
