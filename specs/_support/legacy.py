@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import functools
 import gc
 import inspect
@@ -25,6 +26,7 @@ from model.language.terms.sizes import Opaque, Size
 from model.scene import Scene
 from specs._released import frozen_function, function_of_third, variation_of_third
 from specs._released.sharing import accept_live_enums
+from specs._support.added_properties import ADDED_PROPERTIES
 from specs._support.parameters import shown
 from specs.registry import SOURCE_DESIGNS
 
@@ -126,10 +128,10 @@ WRAPPERS.update({(_SPECS / name / "design.py", _DESIGN): _with_releases for name
 
 
 def _added_properties(design: Callable[..., Machine], machine: Machine) -> frozenset[str]:
-    """Return those that the first release of ``design`` lacked. Each is a local function, so nothing is built."""
-    code = inspect.unwrap(_function_in(Release.THIRD, design)).__code__
-    expected = frozenset(claim.name for claim in machine.properties if claim.must_apply)
-    return expected.difference(code.co_varnames, code.co_cellvars)
+    """Return those that the first release of ``design`` lacked, unless ``machine`` excuses them anyway."""
+    expected = [claim.name for claim in machine.properties if claim.must_apply]
+    patterns = ADDED_PROPERTIES.get(_file_of(design).parent.name, ())
+    return frozenset(name for pattern in patterns for name in fnmatch.filter(expected, pattern))
 
 
 def _draw_design(design: Callable[..., Machine], given: dict[str, Any], s: Any, cluster: Scene) -> None:

@@ -1,5 +1,7 @@
 """A variation that held with the released specs, and keeps the rules of its document, still holds."""
 
+from importlib import import_module
+
 import pytest
 
 import gangproof
@@ -7,8 +9,9 @@ from gangproof.ci.suites import of_check
 from gangproof.testing import assert_holds
 from model.language import PropertyKind
 from model.verdict import Outcome
-from specs._released import frozen_function
+from specs._released import frozen_function, function_of_third
 from specs.ray.design import design as ray_design
+from specs.registry import SOURCE_DESIGNS
 from tests.helpers.specs.proposals import PROPOSALS
 
 pytestmark = pytest.mark.extended
@@ -30,6 +33,14 @@ def test_the_premise_of_an_added_property_need_not_occur(spec):
     added = [claim for claim in gangproof.machine(spec).properties if claim.name not in released]
     required = [claim.name for claim in added if claim.must_apply and claim.kind is not PropertyKind.SOMETIMES]
     assert required == [], f"add them to _ADDED_PROPERTIES in specs/{spec}/former.py"
+
+
+@pytest.mark.parametrize("spec", SOURCE_DESIGNS)
+def test_the_added_properties_of_a_design_are_listed(spec):
+    released = {claim.name for claim in function_of_third(spec, "design", "design")().properties}
+    design = import_module(f"specs.{spec}.design").design()
+    added = {claim.name for claim in design.properties if claim.must_apply} - released
+    assert added <= design._added, "add them to specs/_support/added_properties.py"
 
 
 @pytest.mark.extended(cases=1)
