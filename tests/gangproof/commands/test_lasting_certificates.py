@@ -140,3 +140,28 @@ def test_other_checks_of_another_release_are_made_again() -> None:
     assert (renewed.answer, len(renewed.warnings)) == (Answer.VERIFIED, 1)
     assert gangproof.verify_certificate(FILE, "faulty.py").answer is Answer.REFUSED
     assert gangproof.verify_certificate(FILE, "right.py", jobs=2).answer is Answer.REFUSED
+
+
+@pytest.mark.parametrize(
+    ("guard", "answer"),
+    [
+        ("~runs[j], count_(runs[k] for k in Job) < 2", Answer.VERIFIED),
+        ("count_(runs[k] for k in Job) < 3", Answer.REFUSED),
+        ("(count_(runs[k] for k in Job) < 2) | (count_(~runs[k] for k in Job) > 500)", Answer.REFUSED),
+    ],
+)
+def test_another_release_gets_its_answer_for_any_size_before_the_large_budgets(
+    monkeypatch: pytest.MonkeyPatch, guard: str, answer: Answer
+) -> None:
+    prove(any_size=True)
+    FILE.write_text(FILE.read_text().replace(gangproof.__version__, "0.6.0"))
+    Path("edited.py").write_text(POOL.replace("count_(runs[k] for k in Job) < 2", guard))
+    ask = Solver.ask
+
+    def ask_briefly(solver, script, deadline):
+        assert int(re.search(r":rlimit-per (\d+)", script)[1]) < check._BUDGETS[-1]
+        return ask(solver, script, deadline)
+
+    monkeypatch.setattr(Solver, "ask", ask_briefly)
+    checked = gangproof.verify_certificate(FILE, "edited.py")
+    assert (checked.answer, len(checked.warnings)) == (answer, 1)

@@ -9,6 +9,7 @@ from unittest import mock
 import pytest
 
 import gangproof
+from model.argument import RankTerm
 from model.prove.any_size.certificate.check import _BUDGETS, Checks
 from model.prove.any_size.certificate.file import read_outline
 from model.prove.any_size.certificate.formulas import Inexpressible
@@ -88,6 +89,21 @@ def test_a_rank_cannot_fall_below_zero(path: Path) -> None:
     negative = replace(argument.rank.levels[0][0], weight=-1)
     falling = replace(argument, rank=replace(argument.rank, levels=((negative,),)))
     assert "no negative term" in failed_check(family, replace(outline, claims={ENDS: falling}))
+
+
+def test_no_level_of_a_rank_may_rise_before_the_one_that_falls(path: Path) -> None:
+    family, outline = outline_for(path, ENDS)
+    argument = outline.claims[ENDS]
+    (pods,) = (variable for variable in family.machine.variables if variable.name == "pods")
+    job = pods.sorts[0]("j")
+    rising = (RankTerm(1, (job,), pods[job]),)
+
+    def failure_with(*levels: tuple[RankTerm, ...]) -> str | None:
+        changed = replace(argument, rank=replace(argument.rank, levels=levels))
+        return failed_check(family, replace(outline, claims={ENDS: changed}))
+
+    assert failure_with(*argument.rank.levels, rising) is None
+    assert "bind lowers" in failure_with(rising, *argument.rank.levels)
 
 
 def test_the_last_stage_cannot_be_left_out(path: Path) -> None:
