@@ -18,6 +18,7 @@ A spec is the name of a bundled one, a path ``FILE.py:FUNCTION``, a function tha
 
 from __future__ import annotations
 
+import inspect
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -37,7 +38,7 @@ from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
 from model.trace import Value
 from model.verdict import Outcome, Verdict
-from specs._support.loading import load_spec
+from specs._support.loading import find_function, load_spec
 from specs._support.own_mutants import load_mutants
 from specs._support.trials import Fate, tried
 from specs._support.walking import Call, SpecWalk
@@ -92,6 +93,9 @@ def assert_holds(
     Undecided and vacuous properties fail. Without ``only``, so does an action that never fires. An invalid step, such
     as a value out of range, always fails, because it hides the states behind it.
 
+    With ``draws=N``, assert instead that `gangproof.check` passes with that option. If the spec has a parameter of that
+    name, it gets the number.
+
     With ``any_values=True``, assert instead that `gangproof.prove` proves the main properties, or ``only`` these, for
     every size and value, and return the proof. A list opens only the parameters that it names.
     """
@@ -103,6 +107,13 @@ def assert_holds(
         if proof.not_seen_to_fire or proof.without_case:  # nobody reads the headline of a test that passes
             warnings.warn(str(proof), stacklevel=2)
         return proof
+    if "draws" in parameters and not _has_parameter(spec, "draws"):
+        checked = gangproof.check(spec, only=only or None, symmetry=symmetry, time_limit=time_limit, **parameters)
+        if checked.outcome is not Outcome.HOLDS:
+            raise AssertionError(f"{checked.spec} does not hold\n{checked}")
+        for text in checked.warnings:
+            warnings.warn(text, stacklevel=2)
+        return checked
     machine = machine_of(spec, **parameters)
     for text in machine.warnings:
         warnings.warn(text, stacklevel=2)
@@ -127,6 +138,12 @@ def assert_holds(
     if not only and verdict.outcome is not Outcome.HOLDS:
         raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
     return verdict
+
+
+def _has_parameter(spec: Spec, name: str) -> bool:
+    if isinstance(spec, Machine):
+        return False
+    return name in inspect.signature(find_function(spec)).parameters
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,14 +4,55 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from model.drawn import Draws
 from model.trace import Trace, in_steps
-from model.verdict import AS_WRITTEN, CHECKS_NOTHING, OUT_OF_DATE, Outcome, Verdict, changes_text, with_subject
+from model.verdict import (
+    AS_WRITTEN,
+    CHECKS_NOTHING,
+    OUT_OF_DATE,
+    Outcome,
+    Verdict,
+    assignment,
+    changes_text,
+    with_subject,
+)
+
+_MAX_PARAMETERS = 8
+"""Of a spec with more, a headline shows only those that differ from their defaults."""
 
 
 def finding_text(verdict: Verdict) -> str:
     """Return what follows the outcome in a headline."""
     finding = reason_of(verdict) or holding_text(verdict)
+    if verdict.draws is not None:
+        finding += _draws_text(verdict, verdict.draws)
     return f"{finding}. {verdict.caution}" if verdict.caution else finding
+
+
+def _draws_text(verdict: Verdict, draws: Draws) -> str:
+    """Say where the fault is, or else how much was explored."""
+    first = verdict.leading_violation
+    where = ""
+    if first is not None and (part := verdict.scope_of(first)) is not None:
+        numbers = (item for item in part.verdict.parameters.items() if type(item[1]) in (int, list))
+        shown = dict(numbers) if len(verdict.parameters) <= _MAX_PARAMETERS else {}
+        sizes = " ".join(assignment(name, value) for name, value in (shown | part.verdict.changed_parameters).items())
+        where = f", at {sizes}" if sizes else ""
+        if any(p.name == first.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
+            where += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
+        if not first.is_known:
+            return where
+    elif verdict.outcome is Outcome.HOLDS:
+        where = f", in {_sets(len(verdict.scopes), 'declared')} of sizes"
+    if not draws.explored:
+        return f"{where}. No other set was explored, so this is no proof"
+    cut = f"{draws.cut_short:,} {'was' if draws.cut_short == 1 else 'were'} cut short"
+    fault = "fault" if first is None else "other fault"
+    return f"{where}. No {fault} in {_sets(draws.explored, 'drawn')}, of which {cut}. This is no proof"
+
+
+def _sets(count: int, kind: str) -> str:
+    return f"{count:,} {kind} {'set' if count == 1 else 'sets'}"
 
 
 def holding_text(verdict: Verdict) -> str:
@@ -75,11 +116,22 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
         violated = [result.name for result in verdict.left_out if result.outcome is Outcome.VIOLATED]
         among = f" Violated among them: {', '.join(violated)}." if violated else ""
         yield f"{only} leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
-    if (count := len(verdict.unchecked_scopes)) and verdict.outcome is Outcome.HOLDS:
-        scopes = "scopes=True" if in_python else "--scopes"
-        yield f"This covers one set of sizes; {scopes} also checks {count} other {'scope' if count == 1 else 'scopes'}."
     if verdict.see_also:
         yield verdict.see_also
+    if verdict.draws is not None and verdict.draws.remark:
+        yield verdict.draws.remark
+    if verdict.outcome is Outcome.HOLDS:
+        yield from _remarks_on_sizes(verdict, in_python)
+
+
+def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
+    if verdict.draws is not None:
+        if kept := [assignment(name, value) for name, value in verdict.draws.not_drawn.items()]:
+            yield f"Not drawn: {' '.join(kept)}."
+        yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
+    elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
+        covered = _sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
+        yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
 
 
 def brief_text(verdict: Verdict) -> str:

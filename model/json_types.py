@@ -226,6 +226,19 @@ class InductionFailureJson(TypedDict):
     parameters: dict[str, int | list[int]]
 
 
+class DrawsJson(TypedDict):
+    """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
+
+    not_drawn names the parameters with one value in all of them. remark describes a stuck run that is not counted.
+    """
+
+    asked: int
+    explored: int
+    cut_short: int
+    not_drawn: list[str]
+    remark: str | None
+
+
 class SearchJson(TypedDict):
     """A search for violations. parameters has those that differ from the given ones.
 

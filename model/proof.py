@@ -366,7 +366,7 @@ class Proof:
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that the spec marks as known comes last."""
-        return leading_violation(self.properties)
+        return leading_violation(self.properties, main=self.main)
 
     def __getitem__(self, name: str) -> Claimed:
         """The answer for one property. KeyError if there is none of that name."""

@@ -19,6 +19,7 @@ from model.trace import Trace
 
 if TYPE_CHECKING:
     from model.coverage import Unseen
+    from model.drawn import Draws
     from model.language import Location, Machine
     from model.language.terms.components import Scope
     from model.vacuity import Vacuity
@@ -166,11 +167,17 @@ def _counterexamples(results: Iterable[PropertyVerdict]) -> list[PropertyVerdict
     return [result for result in results if result.outcome is Outcome.VIOLATED and result.trace is not None]
 
 
-def leading_violation(results: Iterable[PropertyVerdict], inherited: Collection[str] = ()) -> PropertyVerdict | None:
-    """Return the violation to show first. An ``inherited`` or a known one must not hide what the user has broken."""
+def leading_violation(
+    results: Iterable[PropertyVerdict], inherited: Collection[str] = (), main: Iterable[MainProperty] = ()
+) -> PropertyVerdict | None:
+    """Return the violation to show first, which is that of a ``main`` property if there is one.
+
+    An ``inherited`` or a known one must not hide what the user has broken.
+    """
+    leading = {name for claim in main for name in claim.parts}
 
     def rank(result: PropertyVerdict) -> tuple[object, ...]:
-        return result.name in inherited, result.is_known, trace_rank(result)
+        return result.name in inherited, result.is_known, result.name not in leading, trace_rank(result)
 
     return min(_counterexamples(results), key=rank, default=None)
 
@@ -255,6 +262,11 @@ class Coverage:
     bytes_per_state: float = 0.0
     symmetry: str | None = None
 
+    @property
+    def fired(self) -> frozenset[str]:
+        """The actions that fired."""
+        return frozenset(name for name, count in self.actions.items() if count)
+
 
 @dataclass(frozen=True, slots=True)
 class ScopeVerdict:
@@ -263,6 +275,8 @@ class ScopeVerdict:
     scope: Scope
     verdict: Verdict
     machine: Machine = field(repr=False, compare=False)
+    command: str | None = field(default=None, kw_only=True, repr=False, compare=False)
+    """With the option ``draws``, the command or the call in Python that checks this scope alone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -301,6 +315,8 @@ class Verdict(Displayed):
     """With the option ``scopes``, the verdicts of which this one is merged."""
     unchecked_scopes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """Without that option, the names of the scopes that the spec declares."""
+    draws: Draws | None = field(default=None, kw_only=True, repr=False)
+    """With the option ``draws``, what it has explored. The smallest set with a fault is the last of ``scopes``."""
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
     changes: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
@@ -420,7 +436,7 @@ class Verdict(Displayed):
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that is known, or that a variation has only inherited, comes last."""
-        return leading_violation(self.properties, self.inherited_violations)
+        return leading_violation(self.properties, self.inherited_violations, self.main)
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(pkgutil.resolve_name("model.headline:brief_text")(self))

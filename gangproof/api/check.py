@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 import functools
 import pkgutil
+import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -14,7 +15,7 @@ import model.explore
 from gangproof._notebook import attribute_or_advice, short_repr
 from gangproof._progress import Status, shows_progress, states
 from gangproof.api.options.arguments import StrPath, bytes_of, fields_of, selection_of
-from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
+from gangproof.api.specs import Spec, check_properties, instance_for, machine, source_files, takes_parameters
 from gangproof.api.verification.scopes import explore_scopes, in_scopes, warnings_of_omitted
 from gangproof.api.verification.selection import holding_own_properties, inherited_violations, restricted
 from gangproof.errors import UsageError
@@ -62,6 +63,7 @@ def check(
     *,
     only: str | Sequence[str] | None = None,
     scopes: bool = False,
+    draws: int | None = None,
     max_states: int | None = None,
     max_memory: int | str | None = None,
     time_limit: float | None = None,
@@ -81,6 +83,7 @@ def check(
     saving: Saving | None = None,
     progress: Callable[[Progress], None] | None = None,
     mutant_progress: Callable[[int, int], None] | None = None,
+    draw_progress: Callable[[str], None] | None = None,
     warn: Callable[[str], None] | None = None,
     stop: Callable[[], bool] | None = None,
     **parameters: object,
@@ -92,13 +95,17 @@ def check(
     ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
     ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
     ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
+    ``draws`` checks those scopes, and then looks for a fault in up to that many drawn sets of sizes and values.
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
-    if scopes and (vacuity or strict or checkpoint or checkpoint_every or resume):
-        raise UsageError("`scopes` cannot be combined with `vacuity`, `strict`, `checkpoint` or `resume`")
+    if (scopes or draws) and (vacuity or strict or checkpoint or checkpoint_every or resume):
+        option = "`draws`" if draws else "`scopes`"
+        raise UsageError(f"{option} cannot be combined with `vacuity`, `strict`, `checkpoint` or `resume`")
     built = machine(spec, **parameters)
-    by_scope = in_scopes(spec) if scopes else []
+    if draws:
+        spec = instance_for(spec, "`draws`")
+    by_scope = in_scopes(spec, are_required=scopes) if scopes or draws else []
     machines = [instance.machine for _, instance in by_scope]
     memory = bytes_of(max_memory)
     built, notes = (built, ()) if resume is None else machine_to_resume(Path(resume), built)
@@ -131,7 +138,8 @@ def check(
         stop=stop,
         spill=None if spill is None else Path(spill),
     )
-    if scopes:
+    started = time.monotonic()
+    if by_scope:
         parts = explore_scopes(by_scope, explore, time_limit=time_limit, stop_at_first=stop_at_first, stop=stop)
         verdict = merged(list(parts))
         notes = warnings_of_omitted(by_scope)
@@ -155,10 +163,17 @@ def check(
         verdict = with_vacuity(verdict, found)
     written = saving.path if saving and saving.written is not None else None
     verdict = replace(verdict, about=subject_of(built), strict=strict, warnings=(*verdict.warnings, *notes))
-    verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
-    verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     main = {claim.name: claim for scoped in (built, *machines) for claim in main_properties(scoped, names)}
     verdict = replace(verdict, main=tuple(main.values()), see_also=remark_on_code(built))
+    verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
+    if draws:
+        from gangproof.api.verification.draws import with_draws
+        from model.prove.solving import Deadline
+
+        deadline = Deadline(time_limit, stop, spent=time.monotonic() - started)
+        scoped = [instance for _, instance in by_scope]
+        verdict = with_draws(verdict, scoped, draws, explore, deadline, draw_progress or (lambda _: None))
+    verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
     if html is not None:
         from gangproof.views.page import check_page
 

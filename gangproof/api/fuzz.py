@@ -16,11 +16,11 @@ from gangproof._progress import counting, shows_progress
 from gangproof._user_files import isolating
 from gangproof.api.clusters.inputs import RAY
 from gangproof.api.comparison.decision_order import decision_order
-from gangproof.api.hypothesis_home import hypothesis_in_cache
 from gangproof.api.options.arguments import StrPath, with_checked_limits
 from gangproof.api.options.policy_grid import one_setting
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
+from model.hypothesis_home import hypothesis_in_cache
 from reference.cluster import Cluster
 from reference.cluster.features import RULES, Feature
 from reference.external.properties import parse_properties

@@ -61,7 +61,8 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
             case = replace(case, status=Status.PASSED, message=f"{result.name} is not tested: {result.how}")
         cases.append(case)
     # Without these options, the command in the report's title could give another verdict.
-    options = {"--scopes": verdict.scopes, "--strict": verdict.strict, "--vacuity": verdict.vacuity is not None}
+    sizes = f"--draws {verdict.draws.asked}" if verdict.draws else "--scopes"
+    options = {sizes: verdict.scopes, "--strict": verdict.strict, "--vacuity": verdict.vacuity is not None}
     return Suite(" ".join([*words, *(name for name, is_given in options.items() if is_given)]), (*cases, whole))
 
 
@@ -70,7 +71,7 @@ def _scope_text(words: Sequence[str], part: ScopeVerdict) -> str:
     from gangproof.api.verification.scopes import assignments_in
 
     spec, *given = words
-    command = shlex.join(["gangproof", "check", spec, *assignments_in(part.scope, given)])
+    command = part.command or shlex.join(["gangproof", "check", spec, *assignments_in(part.scope, given)])
     symmetry = " --symmetry" if part.verdict.coverage.symmetry else ""
     return f"This is in the scope {part.scope.name}: {command}{symmetry}"
 

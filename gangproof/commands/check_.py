@@ -27,6 +27,9 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @only_option
+@click.option(
+    "--draws", type=Count(), help="Also check the scopes, and up to N drawn sets of sizes and values."
+)
 @click.option("--scopes", is_flag=True, help="Also check each scope that SPEC declares, and merge the verdicts.")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
@@ -77,6 +80,9 @@ def command(
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. A file with one public function needs no :FUNCTION.
 
+    One set of sizes hides many faults. With --draws 100, Hypothesis draws others, and a fault is shown at the smallest
+    cluster found. A parameter that you give stays fixed.
+
     Ctrl-C or SIGTERM stops the search with UNKNOWN and writes a checkpoint: to the file of --checkpoint or --resume, or
     else to SPEC-DIGEST.checkpoint. A second Ctrl-C exits at once. Building the trace of a deep violation can exceed the
     time limit.
@@ -102,7 +108,9 @@ def command(
     machine = instance.machine if resume is None else machine_to_resume(resume, instance.machine)[0]
     # Only another scope may declare the property. Building the scopes is slow, so look there last.
     is_undeclared = not {claim.name for claim in machine.properties}.issuperset(traced)
-    by_scope = in_scopes(instance) if options["scopes"] and is_undeclared else []
+    by_scope = []
+    if is_undeclared and (options["scopes"] or options["draws"]):
+        by_scope = in_scopes(instance, are_required=options["scopes"])
     check_properties(machine, traced, *(scoped.machine for _, scoped in by_scope))
     if options["only"] is not None:
         options["only"] = ",".join([options["only"], *traced])
@@ -115,6 +123,7 @@ def command(
             saving=Saving(target, required=False, own_name=resume is None, always=False, warn=_warn),
             progress=bar.update,
             mutant_progress=lambda tried, left: bar.show(f"{tried:,} mutants tried  {left:,} properties left"),
+            draw_progress=bar.show,
             warn=_warn,
             stop=interrupts.stop,
         )

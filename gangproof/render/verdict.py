@@ -39,6 +39,9 @@ def verdict_text(machine: Machine | None, verdict: Verdict, shown: str | None = 
     parts += _scope_text(verdict, told)
     if told is not None:
         parts += ["", *trace_text(machine, told)]
+        part = verdict.scope_of(told)
+        if part is not None and part.command and told.trace is not None:  # not wrapped, so that it can be copied
+            parts += ["", "To repeat it:", f"  {part.command}"]
     if shown and not verdict.selected and verdict[shown].trace is None:
         parts.append(paragraph(f"--property only chooses the trace. To check no other property, write --only {shown}"))
     parts += also_violated(verdict.properties, told)
@@ -65,7 +68,7 @@ def summary_text(verdict: Verdict) -> str:
 
 def _scope_text(verdict: Verdict, result: PropertyVerdict | None) -> list[str]:
     part = verdict.scope_of(result)
-    if part is None:
+    if part is None or (verdict.draws and result is verdict.leading_violation):  # the headline has its sizes
         return []
     sizes = instance_text(f"In the scope {part.scope.name}:", part.verdict.changed_parameters)
     return ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
@@ -73,7 +76,7 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict | None) -> list[str]:
 
 def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:
     parts = [heading(verdict.spec, parameters, verdict.about), paragraph(headline(verdict), indent="  ")]
-    if verdict.scopes:
+    if verdict.scopes and not verdict.draws:
         parts += ["", table(["scope", "verdict", "states", "what it tests"], verdict.scope_rows)]
     return parts
 
@@ -144,6 +147,8 @@ def also_violated(
 def headline(verdict: Verdict) -> str:
     """Return the outcome with its reason, the number of states, and the time."""
     c = verdict.coverage
+    if verdict.draws:
+        return f"{verdict.outcome.name}: {finding_text(verdict)} ({c.seconds + c.compile_seconds:.2f} s)."
     up_to = f" up to symmetry of {c.symmetry}" if c.symmetry else ""
     states, transitions = counted(c.distinct_states, "distinct state"), counted(c.transitions, "transition")
     covered = f"{states}{up_to}, {transitions}, depth {c.depth}"

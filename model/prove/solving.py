@@ -29,8 +29,8 @@ class OutOfTime(Exception):
 class Deadline:
     """A time limit in seconds for all queries together, or None. ``stop`` returns true to stop at once."""
 
-    def __init__(self, seconds: float | None, stop: Callable[[], bool] | None = None) -> None:
-        self.started: Final = time.perf_counter()
+    def __init__(self, seconds: float | None, stop: Callable[[], bool] | None = None, *, spent: float = 0.0) -> None:
+        self.started: Final = time.perf_counter() - spent
         self.seconds: Final = seconds
         self.stop: Final = stop or (lambda: False)
         self.checks = 0

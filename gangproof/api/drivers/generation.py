@@ -28,8 +28,8 @@ from gangproof.api.drivers.runs import Run
 from gangproof.api.drivers.situations import Situations
 from gangproof.api.drivers.steering import Steering
 from gangproof.api.drivers.vocabulary import Vocabulary
-from gangproof.api.hypothesis_home import hypothesis_in_cache
 from model.conform.tracking import Candidates, least_state
+from model.hypothesis_home import hypothesis_in_cache
 from reference.external.drivers import Call
 
 _BATCH: Final = 40

@@ -1,4 +1,4 @@
-"""The commands that a proof suggests: to find a violation again, and to cover every value."""
+"""The commands that an answer suggests: to find a violation again, and to cover every value."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from gangproof.errors import UserError
 from model.language.terms.parameters import takes_any_keyword
 from model.main_properties import provable, theorem_of
 from model.proof import Claimed, Proof, Search
+from model.verdict import Verdict
 from specs._support.families import SpecFamily
 
 
@@ -49,19 +50,32 @@ def command_for_any_values(instance: Instance, only: Sequence[str]) -> str:
     return shlex.join(["gangproof", "prove", *instance.words, "--any", *selection])
 
 
+def check_command(instance: Instance, verdict: Verdict) -> str:
+    """Return the plain `check` of ``instance`` that gives ``verdict``."""
+    options: dict[str, object] = {"only": ",".join(dict.fromkeys(verdict.selected))} if verdict.selected else {}
+    if not verdict.coverage.complete and verdict.coverage.distinct_states:
+        options["max_states"] = verdict.coverage.distinct_states
+    return _call("check", instance, instance.values, options)
+
+
 def _command(instance: Instance, opened: Mapping[str, object], search: Search, name: str) -> str:
-    """A spec that was given as a function gets a call in Python."""
     values = {**instance.values, **opened, **search.parameters}
     verb, options = "check", {} if search.is_complete else {"max_states": search.states}
     if search.walks:
         verb, options = "simulate", {"walks": search.walks, "steps": search.steps}
+    call = _call(verb, instance, values, options)
+    return f"{call} --property {shlex.quote(name)}" if isinstance(instance.spec, str) else f"{call}[{name!r}]"
+
+
+def _call(verb: str, instance: Instance, values: Mapping[str, object], options: Mapping[str, object]) -> str:
+    """A spec that was given as a function gets a call in Python."""
     if not isinstance(instance.spec, str):
-        keywords = [f"{key}={_python_text(value)}" for key, value in (values | options).items()]
-        return f"gangproof.{verb}({', '.join([instance.name, *keywords])})[{name!r}]"
+        keywords = [f"{key}={_python_text(value)}" for key, value in {**values, **options}.items()]
+        return f"gangproof.{verb}({', '.join([instance.name, *keywords])})"
     words = ["gangproof", verb, instance.name, *(f"{key}={value_text(value)}" for key, value in values.items())]
-    for option, number in options.items():
-        words += [f"--{option.replace('_', '-')}", str(number)]
-    return shlex.join([*words, "--property", name])
+    for option, value in options.items():
+        words += [f"--{option.replace('_', '-')}", str(value)]
+    return shlex.join(words)
 
 
 def _python_text(value: object) -> str:

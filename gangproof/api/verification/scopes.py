@@ -21,17 +21,20 @@ _LATER_PARAMETERS: Final = frozenset({"spare_cpu_nodes"})
 """Bundled scopes have set these since 0.5.0. An older variation that lists its parameters cannot pass them on."""
 
 
-def in_scopes(spec: Spec) -> list[tuple[Scope, Instance]]:
-    """Return ``spec`` itself, and then its instance for each scope. Its own parameters override those of a scope."""
+def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Instance]]:
+    """Return ``spec`` itself, and then its instance for each scope. Its own parameters override those of a scope.
+
+    Unless they ``are_required``, it may have none, and a scope that does not fit its parameters is left out.
+    """
     instance = instance_for(spec, "`scopes`")
-    if not instance.machine.scopes:
+    if are_required and not instance.machine.scopes:
         example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
         raise UsageError(f"{' '.join(instance.words)} declares no scopes; a spec declares one with {example}")
     known = inspect.signature(instance.function).parameters
     found = [(DEFAULT_SCOPE, instance)]
     for scope in instance.machine.scopes:
         if missing := [name for name in scope.parameters if name not in known]:
-            if _LATER_PARAMETERS.issuperset(missing):
+            if _LATER_PARAMETERS.issuperset(missing) or not are_required:
                 continue
             raise UsageError(
                 f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.name}; "
@@ -42,6 +45,8 @@ def in_scopes(spec: Spec) -> list[tuple[Scope, Instance]]:
             scoped = instance.given(assignments)
             _ = scoped.machine  # an invalid scope is reported before any search
         except (SpecError, SpecLoadError) as error:
+            if instance.assignments and not are_required:
+                continue
             raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
         found.append((scope, scoped))
     return found
@@ -57,12 +62,17 @@ def assignments_in(scope: Scope, given: Sequence[str]) -> tuple[str, ...]:
 def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]]) -> tuple[str, ...]:
     """Return a warning for each declared scope that `in_scopes` has left out."""
     built = {scope.name for scope, _ in by_scope}
-    return tuple(
-        f"the scope {scope.name} was not checked; to check it, let {instance.name} take **sizes and pass them on"
-        for _, instance in by_scope[:1]
-        for scope in instance.machine.scopes
-        if scope.name not in built
-    )
+    warnings = []
+    for _, instance in by_scope[:1]:
+        known = inspect.signature(instance.function).parameters
+        for scope in instance.machine.scopes:
+            if scope.name in built:
+                continue
+            why = f"to check it, let {instance.name} take **sizes and pass them on"
+            if scope.parameters.keys() <= known.keys():
+                why = f"it does not fit {' '.join(instance.assignments)}"
+            warnings.append(f"the scope {scope.name} was not checked; {why}")
+    return tuple(warnings)
 
 
 def explore_scopes(

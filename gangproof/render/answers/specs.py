@@ -9,6 +9,7 @@ from gangproof.render.answers.views import View, each
 from gangproof.reproduction.result import ManifestsJson
 from model.json_types import (
     CertificateJson,
+    DrawsJson,
     EnablingJson,
     ProofJson,
     PropertyJson,
@@ -53,6 +54,7 @@ class CheckAnswer(VerdictJson):
     trace is the shortest counterexample; a lasso repeats the steps after loop_start. checkpoint is the file that this
     run wrote for --resume. manifests is the result of --manifests. left_out has the properties that --only excludes.
     With --scopes, the answer is merged from scopes, the counts are sums, and trace_scope names the scope of trace.
+    With --draws, the smallest set with a fault is the scope "drawn", and command is the plain check of trace_scope.
     about says in words what the spec models. caution says so if little was checked.
     """
 
@@ -63,6 +65,8 @@ class CheckAnswer(VerdictJson):
     left_out: NotRequired[list[PropertyJson]]
     scopes: NotRequired[list[ScopeJson]]
     trace_scope: NotRequired[str | None]
+    draws: NotRequired[DrawsJson | None]
+    command: NotRequired[str | None]
 
 
 def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
@@ -79,6 +83,8 @@ def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
             {"name": part.scope.name, "description": part.scope.doc, **part.verdict.to_json()} for part in result.scopes
         ],
         "trace_scope": None if traced is None else traced.scope.name,
+        "draws": None if result.draws is None else result.draws.to_json(),
+        "command": None if traced is None else traced.command,
     }
 
 

@@ -7,7 +7,7 @@ import sys
 import pytest
 from hypothesis.configuration import storage_directory
 
-from gangproof.api.hypothesis_home import hypothesis_in_cache
+from model.hypothesis_home import hypothesis_in_cache
 
 IDLE = """
 class Idle:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from types import CodeType
 from typing import Final
 
 from model.language import Const, Expr, Machine
+from model.language.python.bytecode import instructions
 from model.language.terms.definitions import expressions_of
 from model.language.terms.types import INT
 from model.language.terms.walking import walk
@@ -164,6 +166,21 @@ def thresholds_in(machine: Machine, properties: Collection[str], opened: Collect
     numbers = {part.raw for part in walk(*roots) if isinstance(part, Const) and part.type == INT}
     numbers |= {max(table.values.values(), default=0) for table in machine.tables if table.name not in opened}
     return _beyond_small_instances(map(abs, numbers))
+
+
+def numbers_in_source(machine: Machine) -> list[int]:
+    """The numbers in the functions that declare ``machine``. It does not show that of an ``if quota > 50``."""
+    numbers = [number for code, names in machine._audit.scopes.values() for number in _numbers_in(code, names)]
+    return _beyond_small_instances(map(abs, numbers))
+
+
+def _numbers_in(code: CodeType, names: Mapping[str, object]) -> Iterator[int]:
+    constants = [step.argval for step in instructions(code) if step.opname == "LOAD_CONST"]
+    for constant in (*constants, *map(names.get, code.co_names)):
+        if isinstance(constant, CodeType):
+            yield from _numbers_in(constant, names)
+        elif type(constant) is int:
+            yield constant
 
 
 def fixed_range_ends(machine: Machine, opened: Collection[str]) -> list[int]:

@@ -1,0 +1,36 @@
+"""Runs Hypothesis so that the same input gives the same examples, whatever the caller's settings are."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from typing import TypeVar
+
+import hypothesis
+from hypothesis.errors import NoSuchExample
+from hypothesis.strategies import SearchStrategy
+
+from model.hypothesis_home import hypothesis_in_cache
+
+T = TypeVar("T")
+
+
+def find(strategy: SearchStrategy[T], condition: Callable[[T], bool], *, examples: int, seed: int = 0) -> T | None:
+    """Return the simplest value found that satisfies ``condition``, or None if none of the ``examples`` does."""
+    if hypothesis.currently_in_test_context():  # a nested run in this thread would fail the caller's health check
+        with ThreadPoolExecutor(1) as pool:
+            return pool.submit(find, strategy, condition, examples=examples, seed=seed).result()
+    settings = hypothesis.settings(
+        hypothesis.settings.get_profile("default"),
+        max_examples=examples,
+        database=None,
+        deadline=None,
+        derandomize=False,
+        phases=[hypothesis.Phase.generate, hypothesis.Phase.shrink],
+        verbosity=hypothesis.Verbosity.quiet,
+    )
+    with hypothesis_in_cache(), contextlib.suppress(NoSuchExample):
+        return hypothesis.find(strategy, condition, settings=settings, random=random.Random(seed))
+    return None

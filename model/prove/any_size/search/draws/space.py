@@ -1,0 +1,128 @@
+"""The numeric parameters of a spec that a search may change, found by calling its function with other values."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from typing import Any, Final
+
+from model.language import Machine
+from model.prove.any_size.family.sizes import Build, built, followers, resized_sorts
+from model.prove.any_size.family.terms import Point, value_of
+from model.prove.any_size.family.tuples import Lengths, changed, items_of, sizes_with_tuples
+from model.prove.any_size.search.search_cost import SearchCost
+
+MAX_VALUE: Final = 100_000
+"""A spec may list all numbers up to a value."""
+_MAX_UNROLLED: Final = 40
+"""For a value that makes the machine itself grow, as the count of a Python loop does."""
+
+
+@dataclass(frozen=True, slots=True)
+class Value:
+    """A parameter that sets no size. Its numbers are drawn from ``least`` to ``most``.
+
+    ``length`` is set if it may be a tuple: to a size, or to a number. If its items are positions in a sort, such as the
+    queue of each gang, then ``positions_in`` is the size of that sort.
+    """
+
+    name: str
+    least: int
+    most: int
+    length: str | int | None
+    positions_in: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class Space:
+    """The points that differ from ``given`` in ``sizes`` and ``values``. The tuples in ``lengths`` follow their size.
+
+    The values are in ascending order of their given numbers, so a demand usually comes before the limit on it.
+    """
+
+    given: Point
+    sizes: tuple[str, ...]
+    values: tuple[Value, ...]
+    lengths: Lengths
+
+    def point(self, changes: Point, base: Point | None = None) -> dict[str, Any]:
+        """Return ``base``, or the given point, with ``changes``. Tuples are repeated or cut, and numbers bounded."""
+        base = base or self.given
+        merged = {**base, **changes}
+        tuples = {name: size for name, size in self.lengths.items() if tuple in (type(base[name]), type(merged[name]))}
+        point = changed(base, changes, tuples)
+        for value in self.values:
+            most = value_of(value.positions_in, point) - 1 if value.positions_in else value.most
+            items = tuple(max(value.least, min(item, most)) for item in items_of(point[value.name]))
+            is_one_number = type(self.given[value.name]) is int and len(set(items)) == 1
+            point[value.name] = items[0] if is_one_number else items
+        return point
+
+
+def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: Collection[str]) -> Space:
+    """Return the space of all sizes and the values in ``asked``, without the ``fixed`` parameters.
+
+    None asks for every value but the switches. A switch is one number that is 0 by default and in every scope, as in
+    ``failures=0``. Another value would select another design.
+    """
+    machine = build(**given).finish()
+    numbers = [name for name, value in given.items() if type(value) is int]
+    neighbours = {name: other for name in numbers if (other := _neighbour(build, given, name))}
+    computed = {follower for name, other in neighbours.items() for follower in followers(machine, other, [name])}
+    tied_sizes, tied = sizes_with_tuples(build, given, machine)
+    sizes = [*(name for name, other in neighbours.items() if resized_sorts(machine, other)), *tied_sizes]
+    kept = {*fixed, *computed, *(tied[name] for name in fixed if name in tied)}
+    cost = SearchCost(machine).to_compile
+
+    values = []
+    for name, default in given.items():
+        if type(default) not in (int, tuple) or default == () or name in (*sizes, *kept):
+            continue
+        if asked is not None and name not in asked:
+            continue
+        declared = _declared_numbers(machine, name, default)
+        length = tied.get(name) or _length(build, given, name, sizes, tied)
+        if asked is None and max(declared) <= 0 and length is None:
+            continue
+        is_unrolled = name in neighbours and SearchCost(neighbours[name]).to_compile > cost
+        most = max(_MAX_UNROLLED if is_unrolled else MAX_VALUE, 2 * max(declared))
+        positions_in = _indexed_size(build, given, name, sizes, tied) if length and min(declared) == 0 else None
+        values.append(Value(name, min(1, *declared), most, length, positions_in))
+
+    values.sort(key=lambda value: max(items_of(given[value.name])))
+    lengths = {**tied, **{value.name: value.length for value in values if value.length}}
+    return Space(given, tuple(name for name in sizes if name not in kept), tuple(values), lengths)
+
+
+def _neighbour(build: Build, given: Point, name: str) -> Machine | None:
+    """The machine at another value of ``name``. A spec may accept only even numbers, or powers of two."""
+    others = (given[name] + 1, given[name] - 1, 2 * given[name])
+    return next(filter(None, (built(build, {**given, name: value}) for value in others)), None)
+
+
+def _declared_numbers(machine: Machine, name: str, default: int | tuple[int, ...]) -> list[int]:
+    declared = [default, *(scope.parameters.get(name) for scope in machine.scopes)]
+    return [item for value in declared if isinstance(value, int | tuple) for item in items_of(value)]
+
+
+def _length(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | int | None:
+    """The length of a tuple for ``name``. Two sizes may be equal by chance, so the tuple must follow a change too."""
+    if isinstance(given[name], tuple):
+        return len(given[name])
+
+    def is_accepted(size: str, change: int) -> bool:
+        count = value_of(size, given) + change
+        return built(build, changed(given, {size: count}, {**tied, name: size})) is not None
+
+    following = (size for size in sizes if is_accepted(size, 0) and (is_accepted(size, 1) or is_accepted(size, -1)))
+    return next(following, None)
+
+
+def _indexed_size(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | None:
+    """A position that equals a size is accepted only once that size has grown."""
+    for size in sizes:
+        count = value_of(size, given)
+        beyond = {**given, name: (count, *given[name][1:]) if isinstance(given[name], tuple) else count}
+        if not built(build, beyond) and built(build, changed(beyond, {size: count + 1}, tied)):
+            return size
+    return None
