@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis
 from gangproof.analysis.support import ON_PURPOSE
@@ -16,14 +15,20 @@ from gangproof.review.overview import main_resource, with_unit
 from gangproof.review.problems import at_risk
 from reference.cluster import Cluster, ReasonCode
 
-_EXAMPLES: Final = 2
+
+class _Title(NamedTuple):
+    in_some_run: str
+    in_snapshot: str
+
+
 _TITLES: Final = {
-    Question.DEADLOCK: ("Gangs can deadlock", "Gangs are deadlocked"),
-    Question.BELOW_MINIMUM: ("A gang can fall below its minimum", "A gang is below its minimum"),
-    Question.QUOTA: ("A quota can be exceeded", "A quota is not honoured"),
-    Question.NEVER_STARTS: ("A gang can wait forever", "A gang cannot start"),
+    Question.DEADLOCK: _Title("Gangs can deadlock", "Gangs are deadlocked"),
+    Question.BELOW_MINIMUM: _Title("A gang can fall below its minimum", "A gang is below its minimum"),
+    Question.QUOTA: _Title("A quota can be exceeded", "A quota is not honoured"),
+    Question.NEVER_STARTS: _Title("A gang can wait forever", "A gang cannot start"),
 }
-"""For a possible run, and for the snapshot itself."""
+_GANGS_IN_EVIDENCE: Final = 2
+"""Enough to show both sides of a deadlock. The check's own section has the details."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,86 +59,143 @@ class Action:
 
 def actions(review: Review) -> Iterator[Action]:
     """Yield first the problems that leave resources idle now, and the most costly first."""
-    problems = {each.question or each.name: each for each in review.fixes.problems} if review.fixes else {}
+    searched = review.fixes.problems if review.fixes else ()
+    problems = {problem.question or problem.name: problem for problem in searched}
     cluster = review.subject.question if isinstance(review.subject.question, Cluster) else review.placed.cluster
     costs = _Costs(cluster)
-    found = list(_violated(review, costs, problems))
-    found += _blocked(review, costs, problems, {gang for each in found for gang in each.gangs})
-    covered = {gang for each in found for gang in each.gangs}
-    for risk in at_risk([each for each in review.diagnoses if each.gang not in covered]):
-        found.append(Action(risk.title, " ".join(risk.why), (), "gangs", None, risk.gangs, is_present=False))
-    yield from sorted(found, key=lambda each: (not (each.is_present and each.idle), -each.idle))
-    numbers = {check.result.question: number for number, check in enumerate(review.checks, 1)}
-    for result in (each for each in review.lasting if each.violations):
-        title, anchor = f"{_TITLES[result.question][0]} when more gangs arrive", f"check-{numbers[result.question]}"
-        yield Action(title, result.summary, (), anchor, None, is_present=False)
+    # A gang that an earlier kind of problem covers is not listed again.
+    found = list(_violated_checks(review, costs, problems))
+    found += _blocked_gangs(review, costs, problems, covered=_gangs_of(found))
+    found += _gangs_at_risk(review, covered=_gangs_of(found))
+    yield from sorted(found, key=_urgency, reverse=True)
+    yield from _violated_with_more_gangs(review)
 
 
-def _violated(review: Review, costs: _Costs, problems: Mapping[Question | str, Problem]) -> Iterator[Action]:
+def _gangs_of(found: Sequence[Action]) -> set[str]:
+    return {gang for action in found for gang in action.gangs}
+
+
+def _urgency(action: Action) -> tuple[bool, int]:
+    is_idle_now = action.is_present and action.idle > 0
+    return is_idle_now, action.idle
+
+
+def _violated_checks(review: Review, costs: _Costs, problems: Mapping[Question | str, Problem]) -> Iterator[Action]:
     for number, check in enumerate(review.checks, 1):
-        if (violations := check.result.violations) and not check.repeats(review.checks[: number - 1]):
-            first, result = violations[0], check.result
-            evidence = [f"{gang}: {reason}" for gang, reason in first.reasons.items()][:_EXAMPLES]
-            is_present = first.in_snapshot or (result.question is Question.NEVER_STARTS and not first.steps)
-            idle = (
-                costs.now(result.gangs)
-                if is_present or result.question is Question.NEVER_STARTS
-                else costs.after(first)
-            )
-            title, problem = _TITLES[result.question][first.in_snapshot], problems.get(result.question)
-            anchor, idle = f"check-{number}", 0 if result.question is Question.QUOTA else idle
-            cost = costs.resource, idle, is_present
-            yield Action(title, check.summary, evidence, anchor, problem, result.gangs, *cost, result.question)
+        if not check.result.violations or check.repeats(review.checks[: number - 1]):
+            continue
+        question = check.result.question
+        violation = check.result.violations[0]
+        never_starts = question is Question.NEVER_STARTS
+        if question is Question.QUOTA:
+            idle = 0  # pods beyond a quota do work
+        elif violation.in_snapshot or never_starts:
+            idle = costs.idle_now(check.result.gangs)
+        else:
+            idle = costs.held_after(violation)
+        yield Action(
+            title=_TITLES[question].in_snapshot if violation.in_snapshot else _TITLES[question].in_some_run,
+            cause=check.summary,
+            evidence=[f"{gang}: {reason}" for gang, reason in violation.reasons.items()][:_GANGS_IN_EVIDENCE],
+            anchor=f"check-{number}",
+            problem=problems.get(question),
+            gangs=check.result.gangs,
+            resource=costs.resource,
+            idle=idle,
+            is_present=violation.in_snapshot or (never_starts and not violation.steps),
+            question=question,
+        )
 
 
-def _blocked(
+def _blocked_gangs(
     review: Review, costs: _Costs, problems: Mapping[Question | str, Problem], covered: Collection[str]
 ) -> Iterator[Action]:
-    groups: dict[ReasonCode, list[Diagnosis]] = {}
-    for each in (row.diagnosis for row in review.waiting if row.diagnosis and row.gang.name not in covered):
-        if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
-            groups.setdefault(each.reason.code, []).append(each)
-    for code, own in groups.items():
-        shown = next((each for each in own if each.gang in problems and problems[each.gang].offered), own[0])
-        evidence = [f"Will waiting help? {shown.advice}"]
-        if shown.message:
-            evidence.append(f"The real scheduler says: {shown.message}")
-        title, names = f"{len(own):,} blocked: {code.value.replace('_', ' ')}", tuple(each.gang for each in own)
-        cause = f"{shown.gang}: {shown.reason}"
-        if len(own) > 1:
-            cause = f"for example, {cause}"
-        yield Action(title, cause, evidence, "gangs", problems.get(shown.gang), names, costs.resource, costs.now(names))
+    """Yield one action for each cause. Its example is a gang that has a fix, if there is one."""
+    by_cause: dict[ReasonCode, list[Diagnosis]] = {}
+    for diagnosis in (row.diagnosis for row in review.waiting if row.gang.name not in covered):
+        if diagnosis and diagnosis.outlook in BLOCKED and diagnosis.reason.code not in ON_PURPOSE:
+            by_cause.setdefault(diagnosis.reason.code, []).append(diagnosis)
+    fixable = {name for name, problem in problems.items() if problem.offered}
+    for code, diagnoses in by_cause.items():
+        gangs = tuple(diagnosis.gang for diagnosis in diagnoses)
+        example = next((diagnosis for diagnosis in diagnoses if diagnosis.gang in fixable), diagnoses[0])
+        cause = f"{example.gang}: {example.reason}"
+        evidence = [f"Will waiting help? {example.advice}"]
+        if example.message:
+            evidence.append(f"The real scheduler says: {example.message}")
+        yield Action(
+            title=f"{len(gangs):,} blocked: {code.value.replace('_', ' ')}",
+            cause=f"for example, {cause}" if len(gangs) > 1 else cause,
+            evidence=evidence,
+            anchor="gangs",
+            problem=problems.get(example.gang),
+            gangs=gangs,
+            resource=costs.resource,
+            idle=costs.idle_now(gangs),
+        )
+
+
+def _gangs_at_risk(review: Review, covered: Collection[str]) -> Iterator[Action]:
+    for risk in at_risk([diagnosis for diagnosis in review.diagnoses if diagnosis.gang not in covered]):
+        cause = " ".join(risk.why)
+        yield Action(risk.title, cause, evidence=(), anchor="gangs", problem=None, gangs=risk.gangs, is_present=False)
+
+
+def _violated_with_more_gangs(review: Review) -> Iterator[Action]:
+    anchors = {check.result.question: f"check-{number}" for number, check in enumerate(review.checks, 1)}
+    for result in review.lasting:
+        if result.violations:
+            title = f"{_TITLES[result.question].in_some_run} when more gangs arrive"
+            anchor = anchors[result.question]
+            yield Action(title, result.summary, evidence=(), anchor=anchor, problem=None, is_present=False)
 
 
 class _Costs:
     """Counts the GPUs that gangs keep from working, or the CPUs in a cluster without GPUs."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster, self._gangs, self._pods = cluster, cluster.gangs(), cluster.pods_by_gang()
+        self._cluster = cluster
+        self._gangs = cluster.gangs()
+        self._pods = cluster.pods_by_gang()
         self.resource = main_resource(cluster)
 
-    def _held(self, gang: str) -> int:
-        return sum(pod.resources.amount(self.resource) for pod in self._pods.get(gang, ()))
+    def idle_now(self, names: Collection[str]) -> int:
+        """Return what the gangs hold, and what they still ask for as far as it is free on nodes that match them.
 
-    def now(self, names: Collection[str]) -> int:
-        """Return what the gangs hold, and what they still ask for as far as it is free on nodes that match them."""
+        For example, a gang holds 4 of its 16 GPUs, and 6 more are free. It leaves 10 idle.
+        """
         gangs = [self._gangs[name].definition for name in names if name in self._gangs]
         groups = [group for gang in gangs for group in gang.task_groups if group.min_resource.amount(self.resource)]
-        held = sum(self._held(gang.name) for gang in gangs)
+        held = sum(self._held_now(gang.name) for gang in gangs)
         asked = sum(group.min_resource[self.resource] * group.max_pods for group in groups)
-        rules, free = {group.constraints for group in groups}, self._cluster.free_by_node()
-        nodes = [n for n in self._cluster.nodes if any(not n.why_not_selected(each) for each in rules)]
-        return held + min(max(asked - held, 0), sum(max(free[n.name].amount(self.resource), 0) for n in nodes))
+        rules = {group.constraints for group in groups}
+        matching = [node for node in self._cluster.nodes if any(not node.why_not_selected(rule) for rule in rules)]
+        free_by_node = self._cluster.free_by_node()
+        free = sum(max(free_by_node[node.name].amount(self.resource), 0) for node in matching)
+        missing = max(asked - held, 0)
+        return held + min(missing, free)
 
-    def after(self, violation: Violation) -> int:
+    def held_after(self, violation: Violation) -> int:
         """Return what the gangs of a counterexample hold at its end."""
-        held = Counter({name: self._held(name) for name in violation.reasons})
+        held = {gang: self._held_now(gang) for gang in violation.reasons}
         for step in violation.steps:
-            for name in (each for each in step.gangs if each in held and each in self._gangs):
-                sizes = {g.name: g.min_resource.amount(self.resource) for g in self._gangs[name].definition.task_groups}
-                amount = len(step.nodes) * sizes.get(step.task_group, max(sizes.values(), default=0))
-                if step.event is Event.TIMEOUT:
-                    held[name] = 0
-                elif step.event in (Event.BIND, Event.EVICT):
-                    held[name] += amount if step.event is Event.BIND else -amount
-        return sum(max(each, 0) for each in held.values())
+            for gang in step.gangs:
+                if gang not in held or gang not in self._gangs:
+                    continue
+                amount = len(step.nodes) * self._pod_size(gang, step.task_group)
+                if step.event is Event.BIND:
+                    held[gang] += amount
+                elif step.event is Event.EVICT:
+                    held[gang] -= amount
+                elif step.event is Event.TIMEOUT:
+                    held[gang] = 0
+        return sum(max(amount, 0) for amount in held.values())
+
+    def _held_now(self, gang: str) -> int:
+        return sum(pod.resources.amount(self.resource) for pod in self._pods.get(gang, ()))
+
+    def _pod_size(self, gang: str, task_group: str) -> int:
+        """If the step names none of the gang's task groups, assume its largest pod."""
+        groups = self._gangs[gang].definition.task_groups
+        sizes = {group.name: group.min_resource.amount(self.resource) for group in groups}
+        return sizes.get(task_group, max(sizes.values(), default=0))
