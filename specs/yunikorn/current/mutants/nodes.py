@@ -1,8 +1,14 @@
-"""Bugs in node removal, quotas, user limits and restarts."""
+"""Bugs in node removal, quotas, user limits and restarts.
+
+Each `report` gives the number of a YuniKorn issue (or none, for a fault of our own), the mutant's name, the root cause,
+the property that must catch it, and the edits that put it into the spec. The functions above them are those edits:
+each returns a faulty action, or turns a right guard into a faulty one.
+"""
 
 from __future__ import annotations
 
-from typing import Any, Final
+from collections.abc import Callable
+from typing import Final
 
 from model.language import Expr, Machine, Op, Operand, all_, require, sum_
 from model.language.mutation import (
@@ -20,12 +26,13 @@ from specs.yunikorn.current.recovery import goes_on, live_pods, restarted, start
 from specs.yunikorn.current.state import App, Core, Member, Node, Queue, Shim, State, Task, least
 from specs.yunikorn.parameters import Queues, Timers
 
+# Scopes in which a node is removed, three small applications compete, or the scheduler restarts.
 NODE: Final = {"node_removals": 1, "repaired": True}
 THREE: Final = {"apps": 3, "size": 1, "nodes": 1, "capacity": 3, "timers": Timers.OFF}
 RESTART: Final = {"restarts": 1, "repaired": True, "style": Style.HARD}
 
 
-def _root_first(m: Machine) -> Any:
+def _shrink_root_before_releasing(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def remove_node(n: Node) -> None:
@@ -37,23 +44,26 @@ def _root_first(m: Machine) -> Any:
     return remove_node
 
 
-def _nothing_allocated(old: Expr) -> Operand:
-    """Check only for allocated pods, not parked ones."""
-    assert isinstance(old, Op)
-    assert isinstance(old.args[0], Op)
-    return old.args[0].args[0] == 0
+def _ignore_parked_pods(old: Expr) -> Operand:
+    """Turn ``allocated + parked == 0`` into ``allocated == 0``."""
+    usage, _zero = _operands(old)
+    allocated, _parked = _operands(usage)
+    return allocated == 0
 
 
-def _nothing_where_nothing_is_listed(old: Expr) -> Operand:
-    """Use the smallest headroom on the path, where a leaf without a maximum has 0."""
-    assert isinstance(old, Op)
-    with_it, maximum = old.args
-    assert isinstance(with_it, Op)
-    used, units = with_it.args
-    return units <= least(lift(0), maximum - used)
+def _treat_missing_maximum_as_zero(old: Expr) -> Operand:
+    """Turn ``used + asked <= maximum`` into a test of the least headroom on the path, where the leaf has 0."""
+    used_after, maximum = _operands(old)
+    used, asked = _operands(used_after)
+    return asked <= least(lift(0), maximum - used)
 
 
-def _least_of_all_levels(m: Machine) -> Any:
+def _operands(operation: Expr) -> tuple[Expr, ...]:
+    assert isinstance(operation, Op)
+    return operation.args
+
+
+def _accept_by_smallest_maximum(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def accept_application(a: App) -> None:
@@ -65,7 +75,7 @@ def _least_of_all_levels(m: Machine) -> Any:
     return accept_application
 
 
-def _each_leaf(m: Machine) -> Any:
+def _give_each_leaf_all_headroom(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def tell_autoscaler() -> None:
@@ -75,7 +85,7 @@ def _each_leaf(m: Machine) -> Any:
     return tell_autoscaler
 
 
-def _whatever_the_time(m: Machine) -> Any:
+def _restart_ignoring_timeout(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def restart() -> None:
@@ -84,7 +94,7 @@ def _whatever_the_time(m: Machine) -> Any:
     return restart
 
 
-def _placeholders_count(m: Machine) -> Any:
+def _restart_counting_placeholders_as_pods(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def restart() -> None:
@@ -93,7 +103,7 @@ def _placeholders_count(m: Machine) -> Any:
     return restart
 
 
-def _ended_too(m: Machine) -> Any:
+def _restart_with_ended_pods(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def restart() -> None:
@@ -102,7 +112,7 @@ def _ended_too(m: Machine) -> Any:
     return restart
 
 
-def _whatever_runs(m: Machine) -> Any:
+def _restart_ignoring_running_pods(m: Machine) -> Callable[..., None]:
     s = m.attached(State)
 
     def restart() -> None:
@@ -119,10 +129,7 @@ NODES = (
         "real_pods_are_counted_once",
         without_update("remove_placeholder_of_node", "real_asks"),
         parameters=NODE,
-        consequences=(
-            "deadlock_free",
-            "every_application_can_end",
-        ),
+        consequences=("deadlock_free", "every_application_can_end"),
     ),
     report(
         "854",
@@ -130,7 +137,7 @@ NODES = (
         "removing a node misses real pods on it that are replacing a placeholder on another node",
         "lost_nodes_are_empty",
         disabled("unpark_real_pod_of_node"),
-        replace_guard("node_removed", "s.on_node(n) == 0", _nothing_allocated),
+        replace_guard("node_removed", "s.on_node(n) == 0", _ignore_parked_pods),
         parameters=NODE,
     ),
     report(
@@ -138,7 +145,7 @@ NODES = (
         "root_shrinks_first",
         "the maximum of the root queue is lowered before the allocations of the node are removed",
         "quota_on_every_level",
-        rewritten("remove_node", _root_first, "the root's maximum shrinks when the removal begins"),
+        rewritten("remove_node", _shrink_root_before_releasing, "the root's maximum shrinks when the removal begins"),
         without_update("node_removed", "total"),
         parameters={**NODE, "capacity": 1},
     ),
@@ -163,9 +170,9 @@ NODES = (
         "reserves_when_time_is_up",
         "after a restart, placeholders are created although their timeout has passed",
         "reservation_ends_with_its_time",
-        rewritten("restart", _whatever_the_time, "reservation continues even after its timeout"),
-        # Soft: the application continues after a timeout. With one pod per placeholder, none ends with only
-        # placeholders.
+        rewritten("restart", _restart_ignoring_timeout, "reservation continues even after its timeout"),
+        # The default style is soft, so the application outlives its timeout. With a real pod for each placeholder,
+        # it does not end while it holds only placeholders.
         parameters={"restarts": 1, "repaired": True, "reals": 2},
     ),
     report(
@@ -173,7 +180,7 @@ NODES = (
         "reserves_again",
         "after a restart placeholders are created for an application whose real pods run",
         "no_reservation_beside_real_pods",
-        rewritten("restart", _whatever_runs, "reservation continues even after real pods have started"),
+        rewritten("restart", _restart_ignoring_running_pods, "reservation continues even after real pods have started"),
         parameters=RESTART,
         consequences=("deadlock_free", "every_application_can_end"),
     ),
@@ -189,9 +196,11 @@ NODES = (
     report(
         "1197",
         "replaced_during_recovery",
-        ("a recovered placeholder counts as a started pod, so real pods are submitted before the gang is reserved"),
+        "a recovered placeholder counts as a started pod, so real pods are submitted before the gang is reserved",
         "real_pods_wait_for_the_gang",
-        rewritten("restart", _placeholders_count, "a bound placeholder counts as a started real pod"),
+        rewritten(
+            "restart", _restart_counting_placeholders_as_pods, "a bound placeholder counts as a started real pod"
+        ),
         parameters=RESTART,
         consequences=("gangs_start_whole",),
     ),
@@ -200,12 +209,9 @@ NODES = (
         "terminated_pods_recovered",
         "pods that have ended are recovered, and bring their application back",
         "ends_are_final",
-        rewritten("restart", _ended_too, "recovery includes pods that have ended"),
+        rewritten("restart", _restart_with_ended_pods, "recovery includes pods that have ended"),
         parameters=RESTART,
-        consequences=(
-            "deadlock_free",
-            "every_application_can_end",
-        ),
+        consequences=("deadlock_free", "every_application_can_end"),
     ),
     report(
         "",
@@ -242,8 +248,8 @@ NODES = (
         "nothing_of_a_type_not_listed",
         "a resource type that a queue's maximum omits is treated as limited to 0",
         "every_admitted_gang_is_decided",
-        replace_guard("allocate_placeholder", "fits_parent", _nothing_where_nothing_is_listed),
-        replace_guard("allocate_real", "fits_parent", _nothing_where_nothing_is_listed),
+        replace_guard("allocate_placeholder", "fits_parent", _treat_missing_maximum_as_zero),
+        replace_guard("allocate_real", "fits_parent", _treat_missing_maximum_as_zero),
         parameters={"leaf_quota": 0},
         consequences=(
             "an_application_completes",
@@ -259,7 +265,9 @@ NODES = (
         "the smallest maximum on the queue path is 0 for a type that one level omits, so the gang is rejected",
         "oversized_gangs_are_rejected",
         rewritten(
-            "accept_application", _least_of_all_levels, "a leaf without a maximum is treated as having a maximum of 0"
+            "accept_application",
+            _accept_by_smallest_maximum,
+            "a leaf without a maximum is treated as having a maximum of 0",
         ),
         parameters={"leaf_quota": 0},
         consequences=("an_application_completes", "every_real_pod_runs"),
@@ -269,7 +277,11 @@ NODES = (
         "head_room_used_twice",
         "each leaf asks the autoscaler for nodes as if it had all of the parent's headroom",
         "nodes_are_wanted_for_head_room",
-        rewritten("tell_autoscaler", _each_leaf, "one leaf's requests are not subtracted from the parent's headroom"),
+        rewritten(
+            "tell_autoscaler",
+            _give_each_leaf_all_headroom,
+            "one leaf's requests are not subtracted from the parent's headroom",
+        ),
         parameters={
             "apps": 2,
             "queues": Queues.TWO_LEAVES,
