@@ -14,7 +14,7 @@ from gangproof._notebook import Viewed
 from gangproof._progress import shows_progress
 from gangproof.api.clusters.inputs import Input, load, paths_of, policy_name, reading
 from gangproof.api.comparison.contenders import Row, with_common_rules
-from gangproof.api.comparison.workloads import Shapes, draw_shapes
+from gangproof.api.comparison.workloads import Shapes, at_most, draw_shapes
 from gangproof.api.options.arguments import check_limits, names_of
 from gangproof.api.place import Placed, place
 from gangproof.errors import UsageError
@@ -120,7 +120,7 @@ def _draw(cluster: Cluster, gpu: str, demand: int, chance: random.Random) -> Clu
     sizes = {gang.name: gang.placeholder_ask.amount(gpu) for gang in cluster.applications}
     originals = chance.sample(list(sizes), len(sizes))
     room = demand - sum(sizes.values())
-    copies = list(draw_shapes(sizes, room, chance, MAX_GANGS)) if room >= 0 else []
+    copies = at_most(MAX_GANGS, draw_shapes(sizes, room, chance)) if room >= 0 else []
     while room < 0:
         room += sizes[originals.pop()]
     shape_of = {name: name for name in originals}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import random
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence, Set
@@ -17,16 +18,20 @@ _Label = tuple[str, str]
 _Rule = TypeVar("_Rule", PodAffinityTerm, SpreadConstraint)
 
 
-def draw_shapes(sizes: Mapping[str, int], room: int, chance: random.Random, limit: int) -> Iterator[str]:
-    """Draw names until the size of the next would exceed ``room``. Raises UsageError above ``limit`` names."""
+def draw_shapes(sizes: Mapping[str, int], room: int, chance: random.Random) -> Iterator[str]:
+    """Draw names until the size of the next would exceed ``room``."""
     names = list(sizes)
-    drawn = 0
     while sizes[name := chance.choice(names)] <= room:
-        if drawn >= limit:
-            raise UsageError(f"the gangs ask for so little that a workload needs more than {limit:,} of them")
         yield name
-        drawn += 1
         room -= sizes[name]
+
+
+def at_most(limit: int, shapes: Iterator[str]) -> list[str]:
+    """Return the shapes of a draw. Raises UsageError if there are more than ``limit``."""
+    drawn = list(itertools.islice(shapes, limit + 1))
+    if len(drawn) > limit:
+        raise UsageError(f"the gangs ask for so little that a workload needs more than {limit:,} of them")
+    return drawn
 
 
 class Shapes:

@@ -9,9 +9,10 @@ from fractions import Fraction
 from typing import Final
 
 from gangproof.api.comparison.contenders import Row
-from gangproof.api.comparison.workloads import Shapes, draw_shapes
+from gangproof.api.comparison.workloads import Shapes, at_most
+from gangproof.api.ranking.drawing import Drawer
 from gangproof.systems import default_policy, profile_of
-from reference.cluster import PODS, Cluster, Node, Placement
+from reference.cluster import Cluster, Node, Placement
 from reference.errors import InputError
 from reference.framework import get_policy
 from reference.validate import validate
@@ -80,6 +81,7 @@ class Sampler:
         free = cluster.free_by_node()
         usable = (node for node in cluster.nodes if any(map(node.admits, rules)))
         self.capacity = sum(max(amount_of(resource, free[node.name]), 0) for node in usable)
+        self._drawer = Drawer([with_guarantees(row.cluster) for row in self._questions], self.sizes, resource)
         self._selected_keys = set(_selected_keys(cluster))
 
     def check_time(self) -> None:
@@ -88,28 +90,16 @@ class Sampler:
             raise Stopped
 
     def draw(self, chance: random.Random) -> Sample:
-        """Copy random gangs until the next would exceed the capacity, and keep those that the solver places."""
+        """Copy random gangs while their pools and quotas have room. The solver drops the few that only fit in sum."""
         names = sorted(node.name for node in self._cluster.nodes)
         for _ in range(_ATTEMPTS):
-            shapes = list(self._within_pod_limits(draw_shapes(self.sizes, self.capacity, chance, _MAX_GANGS)))
+            shapes = at_most(_MAX_GANGS, self._drawer.draw(chance))
             # Schedulers break ties by name or by position.
             node_names = dict(zip(chance.sample(names, len(names)), names, strict=True))
             sample = self.fitting(Sample(numbered(shapes), node_names))
             if any(self.sizes[shape] for shape in sample.shape_of.values()):
                 return sample
         raise InputError("no workload can be drawn: the solver places none of the gangs on the idle nodes", "")
-
-    def _within_pod_limits(self, shapes: Iterator[str]) -> Iterator[str]:
-        """Small pods reach the nodes' limits on pods long before they use up the resource."""
-        nodes = self._cluster.nodes
-        is_limited = all(PODS in node.capacity for node in nodes)
-        room = sum(node.available.amount(PODS) for node in nodes)
-        members = {gang.name: gang.members for gang in self._cluster.applications}
-        for shape in shapes:
-            room -= members[shape]
-            if is_limited and room < 0:
-                return
-            yield shape
 
     def fitting(self, sample: Sample, known: Placement | None = None) -> Sample:
         """Return a part of the sample of which the validator accepts a placement for each row, such as ``known``."""
