@@ -56,16 +56,30 @@ if TYPE_CHECKING:
         Assignment,
         Cluster,
         CompositeGroup,
+        Constraints,
         Eviction,
         EvictionRule,
+        GangStyle,
+        InterPodConstraints,
+        Limit,
         Node,
         NodeType,
+        Operator,
         Placement,
+        PodAffinityTerm,
         Queue,
         QueueTree,
+        Requirement,
         Resources,
+        RunningPod,
+        SpreadConstraint,
+        Taint,
+        TaintEffect,
         TaskGroup,
+        Toleration,
+        Topology,
         TopologyConstraint,
+        User,
     )
     from reference.cluster.features import Feature
     from reference.external.errors import InvalidPlacement, PolicyError
@@ -87,6 +101,8 @@ __all__ = [
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
     "what_if", "compare_over_time", "fuzz_driver", "worst_case", "rank",
+    "Constraints", "GangStyle", "InterPodConstraints", "Limit", "Operator", "PodAffinityTerm", "Requirement",
+    "RunningPod", "SpreadConstraint", "Taint", "TaintEffect", "Toleration", "Topology", "User",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -126,6 +142,8 @@ _MODULES: Final = {
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",
         "Assignment", "Eviction", "EvictionRule", "Placement", "TopologyConstraint",
+        "Constraints", "GangStyle", "InterPodConstraints", "Limit", "Operator", "PodAffinityTerm", "Requirement",
+        "RunningPod", "SpreadConstraint", "Taint", "TaintEffect", "Toleration", "Topology", "User",
     ),
     "reference.cluster.features": ("Feature",),
     "reference.external.errors": ("InvalidPlacement", "PolicyError"),

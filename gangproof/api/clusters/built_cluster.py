@@ -12,7 +12,7 @@ from types import NoneType, UnionType
 from typing import Any, get_args, get_origin, get_type_hints
 
 from gangproof.errors import UsageError
-from reference.cluster import Cluster, Queue, QueueTree, Resources
+from reference.cluster import Cluster, Constraints, Queue, QueueTree, Resources
 from reference.cluster.gang import User
 from reference.cluster.topology import TopologyConstraint
 from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warning, resource_warnings
@@ -20,6 +20,7 @@ from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warnin
 _Convert = Callable[[Any], Any]
 _PLAIN = (str, int, bool, Resources)
 _DESCRIPTIONS: Mapping[object, str] = {
+    Constraints: "Constraints, such as gangproof.Constraints(node_selector={'pool': 'a100'})",
     Mapping: "a dict",
     QueueTree: "a QueueTree or the root Queue",
     Resources: "Resources, such as Resources(vcore=1000)",
