@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from fractions import Fraction
 
+from gangproof.api.clusters.about import DESIGN_POLICY
 from gangproof.api.simulate import Simulated
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph, percent, table
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
+from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
 
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
@@ -42,6 +44,8 @@ def _text(result: Simulated) -> str:
     parts = [paragraph(head, indent="  ")]
     if others:
         parts.append(paragraph(", ".join(others)))
+    if m.killed:
+        parts.append(paragraph(_killed_text(result)))
     if result.completion_bound is not None:
         parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
     parts += ["", _metrics_text(m, cluster.system or "kubernetes"), "", _times_text(m)]
@@ -55,6 +59,19 @@ def _text(result: Simulated) -> str:
     if lost:
         parts += ["", cut(["gang", "not finished because"], lost)]
     return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+
+
+def _killed_text(result: Simulated) -> str:
+    killed = [job for job in result.run.jobs if job.state is JobState.KILLED]
+    # A job keeps only the text of its reason.
+    timeouts = sum("placeholder timeout" in job.reason or "ReservationTimeout" in job.reason for job in killed)
+    if not timeouts:
+        return f"{killed[0].name} was killed: {killed[0].reason}."
+    gentler = "--policy yunikorn-current, where Soft gangs go on" if result.policy == DESIGN_POLICY else "Soft gangs"
+    return (
+        f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout. "
+        f"Try {gentler}, or --policy first-fit, which has no timeout."
+    )
 
 
 def _metrics_text(m: Metrics, system: str) -> str:
