@@ -79,6 +79,9 @@ def rank(
             failure=scorer.failure,
             setting=lineup.settings.get(label),
             worst_case=write_worst(scorer, files[label], resource) if files else None,
+            complexity=list(lineup.settings).index(label) if label in lineup.settings else 0,
+            started=dict(scorer.started),
+            held_back_example=scorer.held_back_example,
         )
         for label, scorer in scorers.items()
     ]
@@ -121,7 +124,7 @@ def _play(
             for label, scorer in scorers.items():
                 if not scorer.failure:
                     with suppress(Disqualified):
-                        losses[label] = scorer.score(sample)
+                        losses[label] = scorer.score(sample, is_random=True)
             if not losses:
                 break
             rounds.append(losses)

@@ -9,7 +9,7 @@ from typing import Final
 from gangproof.render.amounts import show_amount
 from gangproof.render.regrets import amount_in_phase, decision_text
 from gangproof.render.text import counted
-from reference.cluster import Cluster
+from reference.cluster import PODS, Cluster
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
@@ -103,3 +103,13 @@ def _price_text(losses: Losses, cluster: Cluster) -> str:
     if price.value < price.bound:
         return f"at least {price.value:,}, and at most {text} (not proved)."
     return f"{text}. The optimum gains that only by taking room from gangs that the policy starts."
+
+
+def nothing_placed_hint(cluster: Cluster) -> str:
+    """Return the likely reason why a user's policy starts no gang, although some would fit."""
+    if all(PODS in node.capacity for node in cluster.nodes):
+        return "Check how it decides whether a pod fits, and what it returns."
+    return (
+        "It probably misses that a node without `pods` takes any number of pods. "
+        "Compare node.counted(group.pod_resource) with the free resources."
+    )

@@ -28,6 +28,17 @@ def warnings_of(result: object) -> list[str]:
     return list(dict.fromkeys(map(str, getattr(result, "warnings", ()))))
 
 
+def slips_of(result: object) -> list[str]:
+    """Return the warnings about a resource's name or unit. They come before the answer, which they may explain."""
+    warnings = warnings_of(result)
+    if not warnings or (cluster := getattr(result, "snapshot", None)) is None:
+        return []
+    from gangproof.api.clusters.built_cluster import name_warnings  # results about specs need not load it
+
+    slips = tuple(name_warnings(cluster))
+    return [warning for warning in warnings if warning.endswith(slips)]
+
+
 def faults_of(result: object) -> list[tuple[str, str]]:
     """Return the first refusals and violations, each after the words that introduce it."""
     listed = []

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from fractions import Fraction
+from itertools import takewhile
 from typing import Final
 
+from gangproof.api.ranking.advice import advised, does_harm, shown_policies, subject_of
 from gangproof.api.ranking.results import RankedPolicy, Ranking
 from gangproof.render.comparison.notes import caveat_paragraphs
-from gangproof.render.losses import resource_noun
+from gangproof.render.losses import nothing_placed_hint, resource_noun
 from gangproof.render.placement import doubts_first, release_text
 from gangproof.render.text import WIDTH, counted, paragraph, percent, table
-from reference.errors import one_line
+from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
 WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
@@ -25,7 +27,10 @@ def ranking_text(ranking: Ranking, *, verbose: bool = False) -> str:
     """Return the answer, the table, and what they cover."""
     parts = ["\n".join(paragraph(sentence, indent="  ") for sentence in answer(ranking))]
     if ranking.samples:
-        parts += [table(*ranking_table(ranking), _TABLE_WIDTH), paragraph(scope(ranking))]
+        parts += [
+            table(*ranking_table(ranking, verbose=verbose), _TABLE_WIDTH),
+            paragraph(scope(ranking, verbose=verbose)),
+        ]
     if command := worst_command(ranking):
         parts.append(f"{paragraph(WORST_INPUTS)}\n  {command}")
     caveats = caveat_paragraphs(doubts_first(ranking.caveats), None if verbose else _SHOWN_CAVEATS)
@@ -49,7 +54,7 @@ def answer(ranking: Ranking) -> Iterator[str]:
 
 
 def _losses(ranking: Ranking, ranked: list[RankedPolicy]) -> Iterator[str]:
-    subject = next((policy for policy in ranked if policy.name == ranking.subject), ranked[0])
+    subject = subject_of(ranking)
     resource = resource_noun(ranking.resource)
     if subject.optimal_samples == ranking.samples:
         yield f"{subject.name} starts every gang in {counted(ranking.samples, 'random workload')} that fit."
@@ -57,16 +62,30 @@ def _losses(ranking: Ranking, ranked: list[RankedPolicy]) -> Iterator[str]:
         yield f"{subject.name} leaves {_mean(subject)} of the requested {resource} waiting, although all would fit."
     else:
         yield f"{subject.name} starts all requested {resource}, but leaves other gangs waiting that would fit."
-    better = [policy for policy in ranked if subject.is_worse_than(policy)]
-    # A setting of the same scheduler is easier to adopt than another scheduler, and a short one is easiest.
-    better.sort(key=lambda policy: (policy.policy != subject.policy, policy.rank, len(policy.setting or "")))
-    own = [policy for policy in ranked if is_external(policy.policy) and policy not in (subject, *better[:1])]
-    for policy in (*better[:1], *own[:_SHOWN_OWN_POLICIES]):
+    yield from _held_back(subject)
+    advice = advised(ranking)
+    own = [policy for policy in ranked if is_external(policy.policy) and policy not in (subject, advice)]
+    for policy in filter(None, (advice, *own[:_SHOWN_OWN_POLICIES])):
         excess = policy.excess_over(subject)
         wins = f"{sum(share < 0 for share in excess):,} of {counted(ranking.samples, 'workload')}"
         yield f"{policy.name} leaves {_mean(policy)}: less in {wins}, more in {sum(share > 0 for share in excess):,}."
         if policy.setting:
             yield f"For that, {policy.setting}."
+    # The table would suggest a setting that stands above the advised one.
+    above = takewhile(lambda policy: policy not in (advice, subject), shown_policies(ranking))
+    if harmful := [policy.name for policy in above if policy.policy == subject.policy and does_harm(policy, subject)]:
+        yield f"Not advised, because other gangs then wait: {series(harmful, 3)}."
+    for policy in ranked:
+        if is_external(policy.policy) and not policy.started:
+            yield f"{policy.name} starts no gang at all. {nothing_placed_hint(ranking.snapshot)}"
+
+
+def _held_back(policy: RankedPolicy) -> Iterator[str]:
+    if held := sum(sample.held_back for sample in policy.samples):
+        share = Fraction(held, sum(sample.waiting for sample in policy.samples))
+        part = "all" if share == 1 else percent(share)
+        yield f"Its own rules cause {part} of that, not its packing. Another policy may rank higher by ignoring them."
+        yield one_line(f"For example, {policy.held_back_example}.")
 
 
 def _mean(policy: RankedPolicy) -> str:
@@ -74,13 +93,13 @@ def _mean(policy: RankedPolicy) -> str:
     return percent(policy.loss.mean)
 
 
-def ranking_table(ranking: Ranking) -> tuple[list[str], list[list[str]]]:
+def ranking_table(ranking: Ranking, *, verbose: bool = False) -> tuple[list[str], list[list[str]]]:
     """Return the head, and a row for each policy."""
     head = ["policy", "rank", "mean loss, %", "worst", "gangs waiting"]
     if is_searched := any(policy.worst_case for policy in ranking.policies):
         head.insert(-1, "searched")
     rows = []
-    for policy in ranking.policies:
+    for policy in ranking.policies if verbose else shown_policies(ranking):
         mean = "INVALID"
         if loss := policy.loss:
             mean = _share(loss.mean) + ("" if loss.margin is None else f" ± {100 * loss.margin:.1f}")
@@ -95,13 +114,15 @@ def _share(value: Fraction | None) -> str:
     return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
 
 
-def scope(ranking: Ranking) -> str:
+def scope(ranking: Ranking, *, verbose: bool = False) -> str:
     """Return what was measured, and what was not."""
+    hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
+    more = f"; --verbose adds {counted(hidden, 'tied variant')} of +pack" if hidden else ""
     return (
         f"{counted(ranking.samples, 'random workload')} of your {counted(ranking.shapes, 'job shape')}, seed "
         f"{ranking.seed}. Each is one burst onto your {counted(len(ranking.snapshot.nodes), 'idle node')}, and fills "
         f"{percent(ranking.fill)} of the {resource_noun(ranking.resource)} on average. Equal ranks cannot be told "
-        "apart. For throughput and waiting times, use `simulate`."
+        f"apart{more}. For throughput and waiting times, use `simulate`."
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pkgutil
 from typing import Any, Final
 
-from gangproof.render.notices import alarm_of, unsaid
+from gangproof.render.notices import alarm_of, slips_of, unsaid
 from gangproof.render.text import paragraph
 
 TEXTS: Final = {
@@ -48,7 +48,8 @@ def result_text(result: Any) -> str:
     """Return what ``print`` shows. A result that is not listed has the text of its view in a notebook."""
     if _type_name(result) not in TEXTS:
         return str(result._repr_mimebundle_()["text/plain"])
-    return with_warnings(result, command_text(result))
+    slips = (paragraph(f"warning: {slip}", indent="  ") for slip in slips_of(result))
+    return with_warnings(result, "\n".join([*slips, command_text(result)]))
 
 
 def with_warnings(result: object, text: str) -> str:

@@ -12,7 +12,7 @@ import html
 import pkgutil
 from typing import Final
 
-from gangproof.render.notices import alarm_of
+from gangproof.render.notices import alarm_of, slips_of
 from gangproof.render.owners import showing_owners, with_owners
 from gangproof.views.blocks import opening, to_html, to_text, warnings
 
@@ -59,7 +59,7 @@ def bundle(result: object) -> dict[str, str]:
     owners = getattr(result, "display_names", {})
     owners = owners() if callable(owners) else owners  # a method of a Cluster, and a field of a result
     with showing_owners(owners):
-        blocks = list(view(result))
+        blocks = [*(f"warning: {slip}" for slip in slips_of(result)), *view(result)]
         if alarm := alarm_of(result):
             blocks.insert(0, opening(alarm))
         blocks.append(warnings(result, to_text(blocks)))

@@ -215,7 +215,8 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
 
 def _note(feature: Feature, who: str) -> str:
     if feature is Feature.SHARES:
-        return f"{who} ignores the {feature.value} when it places gangs, which affects no other result"
+        effect = ", which affects no other result" if who == "the solver" else ""  # a policy may gain by it
+        return f"{who} ignores the {feature.value} when it places gangs{effect}"
     if feature is Feature.RESERVED:
         example = "Volcano caps each of them, but not their sum" if "volcano" in who else "such as by a lendingLimit"
         return f"{who} may let other queues use what a queue has reserved ({example})"

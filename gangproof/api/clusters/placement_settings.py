@@ -35,7 +35,7 @@ class PlacementSetting:
     text: str
     cluster: Cluster
     strength: int = 0
-    """It is higher if the setting has more or heavier weights."""
+    """It is higher if the setting has more parts, or parts that change more."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +52,8 @@ class _Packing:
             name += "-strong"
         if self.stops_spreading:
             name += "-no-spread"
-        return PlacementSetting(name, text, cluster, strength=bool(self.devices) + 2 * self.is_strong)
+        strength = bool(self.devices) + 2 * self.stops_spreading + 4 * self.is_strong
+        return PlacementSetting(name, text, cluster, strength)
 
 
 def placement_settings(cluster: Cluster, policy: str) -> list[PlacementSetting]:
@@ -61,12 +62,20 @@ def placement_settings(cluster: Cluster, policy: str) -> list[PlacementSetting]:
     return list({setting.name: setting for setting in both}.values())
 
 
-def settings_to_try(cluster: Cluster, policy: str) -> list[PlacementSetting]:
+def settings_to_try(cluster: Cluster, policy: str, *, for_replay: bool = False) -> list[PlacementSetting]:
     """Return the settings that may be advised for this input, weakest first. It may have some already.
 
-    Default spreading works against packing. If it can apply to the input's pods, the settings that pack turn it off.
+    Default spreading works against packing, so where it applies, packing is tried with and without it. A replay also
+    places the running pods.
     """
-    settings = _settings(cluster, policy, stops_spreading=_spreads_by_default(cluster, policy))
+    spreads = _spreads_by_default(cluster, policy)
+    if spreads and any(caveat.code is CaveatCode.SERVICES for caveat in cluster.caveats):
+        # Without the Services, no trial can show that packing alone is enough.
+        settings = _settings(cluster, policy, stops_spreading=True)
+    elif spreads and _has_spread_pods(cluster, for_replay):
+        settings = placement_settings(cluster, policy)
+    else:
+        settings = _settings(cluster, policy, stops_spreading=False)
     return sorted(settings, key=lambda setting: setting.strength)
 
 
@@ -84,17 +93,23 @@ def _settings(cluster: Cluster, policy: str, *, stops_spreading: bool) -> list[P
 
 
 def _spreads_by_default(cluster: Cluster, policy: str) -> bool:
-    """Return whether the scheduler has default constraints, and some of its pods have peers or may have them."""
     if policy == "volcano":
         plugin = (cluster.settings.volcano or VolcanoSettings()).plugin("nodeorder")
-        is_on = plugin is not None and dict(plugin.arguments).get(_VOLCANO_SPREAD_WEIGHT) != "0"
-    else:
-        profile = (cluster.settings.kubernetes or KubernetesSettings()).profile
-        is_on = profile.default_spread != () and dict(profile.weights).get("PodTopologySpread") != 0
-    pods = [group.neighbours for gang in cluster.applications for group in gang.task_groups]
-    pods += [pod.neighbours for pod in (*cluster.running, *own_foreign_pods(cluster))]
-    has_peers = any(pod.default_spread for pod in pods)
-    return is_on and (has_peers or any(caveat.code is CaveatCode.SERVICES for caveat in cluster.caveats))
+        return plugin is not None and dict(plugin.arguments).get(_VOLCANO_SPREAD_WEIGHT) != "0"
+    profile = (cluster.settings.kubernetes or KubernetesSettings()).profile
+    return profile.default_spread != () and dict(profile.weights).get("PodTopologySpread") != 0
+
+
+def _has_spread_pods(cluster: Cluster, for_replay: bool) -> bool:
+    """Return whether pods with peers are placed on nodes that a waiting gang could use."""
+    groups = [group for gang in cluster.applications for group in gang.task_groups]
+    if any(group.neighbours.default_spread for group in groups):
+        return True
+    running = (*cluster.running, *own_foreign_pods(cluster)) if for_replay else ()
+    rules = {pod.constraints for pod in running if pod.neighbours.default_spread}
+    nodes = (node for node in cluster.nodes if any(map(node.admits, rules)))
+    waiting = {(group.pod_resource, group.constraints) for group in groups}
+    return any(node.can_hold(request, constraints) for node in nodes for request, constraints in waiting)
 
 
 def with_setting(cluster: Cluster, policy: str, name: str) -> Cluster:

@@ -52,6 +52,11 @@ class HelpfulSetting:
     depends_on_ties: tuple[str, ...] = ()
     all_ties_tried: bool = True
 
+    @property
+    def starts_fewer_gangs(self) -> bool:
+        """Whether more gangs wait with the setting than without it. It is then not advised."""
+        return len(self.displaced) > len(self.started)
+
 
 @dataclass(frozen=True, slots=True)
 class SettingTrials:
@@ -67,29 +72,31 @@ class Candidate(NamedTuple):
 
     text: str
     row: Row
+    strength: int
 
 
-def candidates(row: Row, calls: float) -> list[Candidate]:
+def candidates(row: Row, calls: float, *, for_replay: bool = False) -> list[Candidate]:
     """Return the settings that would change the row, weakest first.
 
-    If there are not enough ``calls`` for all, the strongest comes first, because it is the likeliest to help.
+    If there are not enough ``calls`` for all, the strongest comes before those, because it is the likeliest to help.
     """
-    found = [] if is_external(row.policy) else list(_changed_rows(row))
-    return found if calls >= len(found) else found[::-1]
+    found = [] if is_external(row.policy) else list(_changed_rows(row, for_replay))
+    return found if calls >= len(found) else found[-1:] + found[:-1]
 
 
-def _changed_rows(row: Row) -> Iterator[Candidate]:
+def _changed_rows(row: Row, for_replay: bool) -> Iterator[Candidate]:
     options = {name: value for name, value in (row.options or {}).items() if name not in _OVERRIDING}
-    for setting in settings_to_try(row.cluster, row.policy):
+    for setting in settings_to_try(row.cluster, row.policy, for_replay=for_replay):
         if setting.cluster != row.cluster or options != (row.options or {}):
             label = f"{row.policy}:{setting_text({**options, CONFIG: row.config + PREFIX + setting.name})}"
-            yield Candidate(setting.text, replace(row, label=label, options=options, cluster=setting.cluster))
+            changed = replace(row, label=label, options=options, cluster=setting.cluster)
+            yield Candidate(setting.text, changed, setting.strength)
 
 
 def try_settings(row: Row, placement: Placement, losses: Losses, allowance: Allowance) -> SettingTrials:
     """A setting helps if it starts a lost gang. It may start less in all only if it starts every one of them.
 
-    Of equal settings, the first is the best. One that removes the whole loss without harm ends the search.
+    Of equal settings, the weakest is the best. Once one removes the whole loss without harm, no stronger is tried.
     """
     lost = {*losses.passed_over, *(held.gang for held in losses.held_back if held.holders)}
     if not lost:
@@ -97,9 +104,10 @@ def try_settings(row: Row, placement: Placement, losses: Losses, allowance: Allo
     tried: list[str] = []
     untried: list[str] = []
     best: HelpfulSetting | None = None
+    best_strength = 0
     before = _started(row.cluster, placement, losses)
-    for text, changed in candidates(row, allowance.calls):
-        if best and lost.issubset(best.started) and not any(_harm(best)):
+    for text, changed, strength in candidates(row, allowance.calls):
+        if best and strength >= best_strength and lost.issubset(best.started) and not any(_harm(best)):
             break
         if not allowance.take():
             untried.append(changed.label)
@@ -111,14 +119,19 @@ def try_settings(row: Row, placement: Placement, losses: Losses, allowance: Allo
         is_worth_it = gain >= 0 or (lost.issubset(started) and not losses.undecided)
         if not (is_worth_it and lost.intersection(started)) or validate(changed.cluster, other):
             continue
-        if best and gain < best.gain:
+        if best and gain < best.gain and not best.starts_fewer_gangs:
             continue
         displaced = _displaced(row.cluster, placement, other)
         found = HelpfulSetting(text, changed.label, gain, started, displaced, _shrunk(placement, other))
         found = _with_ties(found, changed, placement, other, allowance.deadline)
-        if best is None or (-gain, _harm(found)) < (-best.gain, _harm(best)):
+        if best is None or (_rank(found), strength) < (_rank(best), best_strength):
             best = found
+            best_strength = strength
     return SettingTrials(best, tuple(tried), tuple(untried))
+
+
+def _rank(setting: HelpfulSetting) -> tuple[int, ...]:
+    return setting.starts_fewer_gangs, -setting.gain, *_harm(setting)
 
 
 def _harm(setting: HelpfulSetting) -> tuple[int, int, int]:

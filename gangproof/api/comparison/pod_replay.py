@@ -56,7 +56,7 @@ def replay_running_pods(
     row: Row, placement: Placement, gangs: Sequence[str], time_limit: float, allowance: Allowance
 ) -> PodReplay:
     """Try the settings for the stranded ``gangs``. A large input gets the calls of ``allowance``, and others more."""
-    if not candidates(row, 0):
+    if not candidates(row, 0, for_replay=True):
         return PodReplay()
     replays = _Replays(row, placement, gangs, allowance.deadline)
     waiting = replays.pods.waiting(row.cluster)
@@ -64,7 +64,7 @@ def replay_running_pods(
     # Kueue's own settings do not change the nodes of a pod that already has its flavor.
     settings = [
         candidate
-        for candidate in candidates(row, calls)
+        for candidate in candidates(row, calls, for_replay=True)
         if replays.pods.waiting(candidate.row.cluster) != waiting or candidate.row.options != (row.options or {})
     ]
     if not (replays.pods.gangs and settings):
@@ -76,16 +76,20 @@ def replay_running_pods(
     tried: list[str] = []
     untried: list[str] = []
     best: ReplayedSetting | None = None
+    best_strength = 0
     for candidate in settings if wanted else ():
-        if best and wanted[0] in best.started and not best.depends_on_ties:
+        if best and candidate.strength >= best_strength and wanted[0] in best.started and not best.depends_on_ties:
             break
         if len(tried) + 1 > calls or not replays.has_time():
             untried.append(candidate.row.label)
             continue
         tried.append(candidate.row.label)
         found = replays.with_setting(candidate, wanted)
-        if found and (best is None or _rank(found, wanted) < _rank(best, wanted)):
+        if found is None:
+            continue
+        if best is None or (_rank(found, wanted), candidate.strength) < (_rank(best, wanted), best_strength):
             best = found
+            best_strength = candidate.strength
     return PodReplay(best, tuple(tried), tuple(untried), anyway)
 
 
@@ -100,6 +104,7 @@ class _Replays:
         self.pods = UnboundPods(row.cluster)
         self._preempted = preempted_gangs(row.cluster, placement)
         self._gangs = gangs
+        self._admitted = len(placement.admitted)
         self._deadline = deadline
         self._seconds = 0.0
 
@@ -109,7 +114,7 @@ class _Replays:
 
     def with_setting(self, candidate: Candidate, wanted: Sequence[str]) -> ReplayedSetting | None:
         """Return None unless every running pod is placed again, and one of the gangs starts."""
-        text, row = candidate
+        text, row, _ = candidate
 
         def started(placed: Placement) -> set[str]:
             return set() if placed.pending else set(self.started(row, placed)).intersection(wanted)
@@ -131,11 +136,12 @@ class _Replays:
         return placement
 
     def started(self, row: Row, placed: Placement) -> tuple[str, ...]:
-        """Return the stranded gangs that start beside the replayed pods, without new victims."""
+        """Return the stranded gangs that start beside the replayed pods, without new victims or fewer starts."""
         run = get_policy(row.policy).run(self.pods.bound(row.cluster, placed), row.options)
         gangs = tuple(gang for gang in self._gangs if gang in run.placement.admitted)
         has_new_victims = not preempted_gangs(run.cluster, run.placement) <= self._preempted
-        return () if not gangs or has_new_victims or validate(run.cluster, run.placement) else gangs
+        is_harmful = has_new_victims or len(run.placement.admitted) < self._admitted
+        return () if not gangs or is_harmful or validate(run.cluster, run.placement) else gangs
 
     def _first_run(self, row: Row) -> Row:
         """Kueue leaves the nodes to kube-scheduler."""

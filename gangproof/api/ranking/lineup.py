@@ -26,7 +26,7 @@ _PACKERS: Final = ("first-fit", "best-fit", "best-fit-by-size")
 
 @dataclass(frozen=True, slots=True)
 class Lineup:
-    """``settings`` describes the rows that add a placement setting to the cluster's own scheduler."""
+    """``settings`` describes the rows that add a placement setting to the cluster's own scheduler, simplest first."""
 
     rows: Sequence[Row]
     settings: Mapping[str, str]
@@ -49,7 +49,7 @@ def line_up(chosen: Sequence[Chosen], options: Mapping[str, object] | None, load
     _check_shapes(rows[0].cluster, loaded.cluster)
     settings = {}
     if not chosen:
-        for text, changed in candidates(rows[0], math.inf):
+        for text, changed, _ in candidates(rows[0], math.inf):
             rows.append(changed)
             settings[changed.label] = text
         packers, omission = _packers_beside(rows[0])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
@@ -23,6 +23,8 @@ class SampleLoss:
     waiting: int
     gangs: int
     waiting_gangs: int
+    held_back: int = 0
+    """The part of ``waiting`` for which the policy gives a rule as the reason, such as the share of a queue."""
 
     @property
     def loss(self) -> Fraction:
@@ -52,6 +54,12 @@ class RankedPolicy:
     """The placement setting that the ranking has added, in the terms of the real scheduler."""
     worst_case: WorstInput | None = None
     rank: int | None = None
+    complexity: int = field(default=0, repr=False)
+    """The position of the ``setting`` among those that were added, simplest first."""
+    started: Mapping[str, int] = field(default_factory=dict, repr=False, compare=False)
+    """How many copies of each shape it has started."""
+    held_back_example: str | None = field(default=None, repr=False)
+    """A shape that a rule has held back, with the policy's reason."""
 
     @property
     def loss(self) -> Estimate | None:
@@ -80,8 +88,13 @@ class RankedPolicy:
 
     def is_worse_than(self, other: RankedPolicy) -> bool:
         """Return whether the 95 % interval of the paired differences is above zero."""
-        excess = Estimate.of(self.excess_over(other))
-        return excess.margin is not None and excess.mean > excess.margin
+        return is_clearly_positive(self.excess_over(other))
+
+
+def is_clearly_positive(differences: Sequence[Fraction]) -> bool:
+    """Return whether the 95 % interval of the mean is above zero."""
+    estimate = Estimate.of(differences)
+    return estimate.margin is not None and estimate.mean > estimate.margin
 
 
 def with_ranks(policies: Iterable[RankedPolicy]) -> Iterator[RankedPolicy]:

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import replace
 from fractions import Fraction
+from typing import Final
 
 from gangproof.api.comparison.contenders import Row
 from gangproof.api.ranking.results import SampleLoss
 from gangproof.api.ranking.sampling import Sample, Sampler
-from reference.cluster import Caveat, Placement
+from reference.cluster import Caveat, Placement, ReasonCode
 from reference.external.errors import PolicyError
 from reference.framework import get_policy
 from reference.framework.registry import without_validation
 from reference.validate import validate
+from solver_placement.comparison.held_back import LIMITS, cause_of
+
+_RULES: Final = frozenset({ReasonCode.FAIR_SHARE, ReasonCode.OVERCOMMIT, ReasonCode.PREDICATE_CACHE})
 
 
 class Disqualified(Exception):
@@ -31,6 +36,8 @@ class Scorer:
         self.worst_loss = Fraction(0)
         self.caveats: dict[str, Caveat] = {}
         """The first caveat about each subject."""
+        self.started = Counter[str]()
+        self.held_back_example: str | None = None
 
     def placement(self, sample: Sample) -> Placement:
         """Run the policy. Raises Disqualified and Stopped."""
@@ -48,12 +55,26 @@ class Scorer:
             self.caveats.setdefault(caveat.subject, replace(caveat, gang=""))
         return run.placement
 
-    def score(self, sample: Sample) -> SampleLoss:
+    def score(self, sample: Sample, *, is_random: bool = False) -> SampleLoss:
         """Return the loss on a sample that is known to fit. Raises Disqualified and Stopped."""
-        admitted = set(self.placement(sample).admitted)
+        placement = self.placement(sample)
+        admitted = set(placement.admitted)
         sizes = {name: self.sampler.sizes[shape] for name, shape in sample.shape_of.items()}
-        waiting = [size for name, size in sizes.items() if name not in admitted]
-        found = SampleLoss(sum(sizes.values()), sum(waiting), gangs=len(sizes), waiting_gangs=len(waiting))
+        waiting = [name for name in sizes if name not in admitted]
+        # The sample fits the quotas. So Kueue lacks quota only after a bad choice of flavors, which is packing.
+        rules = _RULES if placement.flavors else _RULES | LIMITS
+        held = [name for name in waiting if sizes[name] and cause_of(placement.pending.get(name, "")) in rules]
+        found = SampleLoss(
+            requested=sum(sizes.values()),
+            waiting=sum(sizes[name] for name in waiting),
+            gangs=len(sizes),
+            waiting_gangs=len(waiting),
+            held_back=sum(sizes[name] for name in held),
+        )
+        if is_random:  # the search for a worst case must not change the advice
+            self.started.update(shape for name, shape in sample.shape_of.items() if name in admitted)
+            if held and not self.held_back_example:
+                self.held_back_example = f"{sample.shape_of[held[0]]}: {placement.pending[held[0]]}"
         if found.loss >= self.worst_loss:
             self.worst = sample
             self.worst_loss = found.loss

@@ -14,17 +14,20 @@ from gangproof.render.comparison.finding import Change, Finding, Subject, verb
 from gangproof.render.comparison.settings import setting_change
 from gangproof.render.comparison.stranded import stranded_finding
 from gangproof.render.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
-from gangproof.render.losses import amount_text, held_back_text, loss_range
+from gangproof.render.losses import amount_text, held_back_text, loss_range, nothing_placed_hint
 from gangproof.render.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.render.text import counted
+from reference.cluster import ReasonCode
 from reference.errors import series
+from reference.framework.registry import is_external
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
-from solver_placement.comparison.losses import Losses
+from solver_placement.comparison.losses import Losses, PackingLoss
 from solver_placement.comparison.scarce_resource import amount_of, needed_by
 
 MAX_EXPLAINED_POLICIES: Final = 3
 _EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."
+_AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off that cache."
 
 
 def explained_policies(compared: Compared) -> list[PolicyResult]:
@@ -49,7 +52,7 @@ def _of_placement(subject: Subject) -> Finding:
         return Finding([f"That is not known, because the placement of {result.name} failed validation."])
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
-        found += _by_packing(subject, losses)
+        found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
     if found.lost:
         return found
     if losses.held_back_loss and losses.held_back_loss.value:
@@ -62,11 +65,37 @@ def _of_placement(subject: Subject) -> Finding:
     return _without_lost_gangs(subject, losses)
 
 
+def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
+    """Return the answer if the policy leaves out gangs that have room, so that its packing is not the main cause."""
+    result = subject.result
+    gangs = losses.packing.gangs or losses.passed_over
+    lost = f"{subject.names(gangs)} had room, but still {verb(gangs, 'wait')}."
+    if losses.packing.value:
+        lost = f"{_amount(losses.packing)}. {subject.names(gangs)} could start."
+    # A gang of unequal pods can fail by packing alone, even as the first.
+    is_easy = any(len(gang.task_groups) == 1 for gang in subject.cluster.applications if gang.name in gangs)
+    if is_easy and is_external(subject.compared.runs[result.name].policy) and not result.placement.assignments:
+        return Finding([lost], ["The policy starts no gang at all."], [Change(nothing_placed_hint(subject.cluster))])
+    cached = [gang for gang in gangs if cause_of(result.placement.pending[gang]) is ReasonCode.PREDICATE_CACHE]
+    if not cached:
+        return None
+    why = [subject.reason(cached[0])]
+    changes = [Change(_AVOID_THE_CACHE)]
+    if len(cached) < len(gangs):
+        why += [decision_text(decision, gang) for gang, decision in losses.decisions.items() if gang not in cached][:1]
+        changes += _setting(subject, losses)
+    return Finding([lost], why, changes)
+
+
+def _amount(loss: PackingLoss) -> str:
+    return loss_range(loss) + " (not proved)" * (loss.value < loss.bound)
+
+
 def _by_packing(subject: Subject, losses: Losses) -> Finding:
     packing = losses.packing
     lost = []
     if packing.value:
-        amount = loss_range(packing) + " (not proved)" * (packing.value < packing.bound)
+        amount = _amount(packing)
         gain = f"With better packing, {subject.names(packing.gangs)} could start as well"
         lost.append(f"{gain}: {amount}." if subject.result.stranding else f"{amount}. {gain}.")
     if others := [gang for gang in losses.passed_over if gang not in packing.gangs]:

@@ -12,7 +12,7 @@ from gangproof.render.comparison.finding import Finding, Subject
 from gangproof.render.comparison.notes import caveat_paragraphs, notes, shown_caveats
 from gangproof.render.comparison.table import loss_table, optimum_remark, placement_table, row_name
 from gangproof.render.metrics import compaction_text
-from gangproof.render.notices import other_warnings
+from gangproof.render.notices import other_warnings, slips_of
 from gangproof.render.owners import showing_owners
 from gangproof.render.text import counted, paragraph, table
 
@@ -38,8 +38,10 @@ def shown_warnings(report: ComparisonReport, *, verbose: bool = False) -> list[s
     warnings = other_warnings(report)
     if verbose or _warning_lines(warnings) <= _MAX_WARNING_LINES:
         return warnings
-    if _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:
-        return [warnings[0], f"{counted(len(warnings) - 1, 'more warning')}; --verbose lists all"]
+    slips = slips_of(report)
+    if slips or _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:
+        more = [f"{counted(len(warnings) - 1, 'more warning')}; --verbose lists all"] if len(warnings) > 1 else []
+        return [(slips or warnings)[0], *more]
     return [f"{counted(len(warnings), 'warning')} about the input; --verbose lists all"]
 
 

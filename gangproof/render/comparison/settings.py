@@ -29,7 +29,9 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
         if any(pod.is_pinned and was_placed(pod) for pod in (*subject.cluster.running, *subject.cluster.foreign)):
             sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
-        return Change(" ".join(sentences), _option(setting.policy))
+        return Change(
+            " ".join(sentences) + ("" if subject.brief else _untried(replay.untried)), _option(setting.policy)
+        )
     if schedulers := _other_schedulers(subject):
         return Change(
             f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
@@ -72,6 +74,9 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         return Change(
             f"No placement setting is advised: the best displaces as much as it starts.{_untried(trials.untried)}"
         )
+    if best.starts_fewer_gangs:
+        effect = f"starts {subject.names(best.started)}, but displaces {counted(len(best.displaced), 'gang')}"
+        return Change(f"No placement setting is advised: the best {effect}.{_untried(trials.untried)}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
     opening = "On this input with ties broken by name," if _rests_on_names(best) else "On this input,"

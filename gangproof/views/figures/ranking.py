@@ -9,6 +9,7 @@ from fractions import Fraction
 from html import escape
 from typing import Final
 
+from gangproof.api.ranking.advice import shown_policies
 from gangproof.api.ranking.results import RankedPolicy, Ranking
 from gangproof.plots import COLOURS, WIDTH, svg_document
 from gangproof.render.losses import resource_noun
@@ -26,8 +27,9 @@ _MAX_DOTS: Final = 1000
 
 def dot_plot(ranking: Ranking) -> str:
     """Draw the loss in each workload, the mean with its margin, and the worst that a search has found."""
-    searched = [policy.worst_case.loss for policy in ranking.policies if policy.worst_case]
-    largest = max(loss or 0 for loss in (*searched, *(policy.worst_loss for policy in ranking.policies)))
+    policies = shown_policies(ranking)
+    searched = [policy.worst_case.loss for policy in policies if policy.worst_case]
+    largest = max(loss or 0 for loss in (*searched, *(policy.worst_loss for policy in policies)))
     tick = next(size for size in (1, 2, 5, 10) if 100 * largest <= 10 * size)
     end = tick * max(math.ceil(100 * largest / tick), 1)
 
@@ -38,12 +40,12 @@ def dot_plot(ranking: Ranking) -> str:
     if searched:
         legend += " Red: the worst found by search."
     body = [f'<text x="8" y="40" fill="#555">{legend}</text>', _text(WIDTH - 8, _TOP - 4, "mean", "end")]
-    bottom = _TOP + _ROW * len(ranking.policies)
+    bottom = _TOP + _ROW * len(policies)
     for percentage in range(0, end + 1, tick):
         x = x_of(percentage / 100)
         body.append(f'<path d="M{x} {_TOP}V{bottom}" stroke="#ddd"/>')
         body.append(_text(x, bottom + 12, f"{percentage} %" if percentage else "optimal", "middle"))
-    for position, policy in enumerate(ranking.policies):
+    for position, policy in enumerate(policies):
         body += _row(policy, _TOP + _ROW * position + _ROW // 2, x_of)
     title = f"Requested {resource_noun(ranking.resource)} left waiting, although all would fit"
     return svg_document(title, bottom + 28, body)

@@ -170,7 +170,8 @@ def test_the_advice_starts_a_job_that_packing_alone_does_not(system):
         return sum(count for (name, _), count in real_nodes(system, objects, setting).items() if name == "large")
 
     assert large_pods("pack") < 2
-    advised = [setting.name for setting in settings_to_try(loaded(system, objects), system) if "pack" in setting.name]
+    tried = settings_to_try(loaded(system, objects), system)
+    advised = [setting.name for setting in tried if "no-spread" in setting.name]
     assert [large_pods(name) for name in advised] == [2] * 4
 
 

@@ -77,9 +77,9 @@ def test_packing_helps_replicas_only_without_default_spreading(policy):
     for kind, is_enough in (("Job", True), ("Deployment", False)):
         cluster = replicas_before_a_large_job(kind)
         assert starts(with_setting(cluster, policy, "+pack")) == is_enough
-        weakest = settings_to_try(cluster, policy)[0]
-        assert weakest.name == ("pack" if is_enough else "pack-no-spread")
-        assert starts(weakest.cluster)
+        tried = {setting.name: setting.cluster for setting in settings_to_try(cluster, policy)}
+        assert ("pack-no-spread" in tried) != is_enough
+        assert starts(tried["pack" if is_enough else "pack-no-spread"])
 
 
 @pytest.mark.parametrize("policy", ["kubernetes", "volcano"])
