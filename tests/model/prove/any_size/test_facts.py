@@ -11,7 +11,7 @@ import z3
 from hypothesis import given
 from hypothesis import strategies as st
 
-from model.language import Expr, Machine, PropertyKind, Quantified, Sort, Variable, all_, count_, ite, sum_
+from model.language import Expr, Machine, PropertyKind, Quantified, Sort, Variable, all_, count_, implies, ite, sum_
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.obligations import Obligations
 from model.prove.any_size.logic.signature import Words
@@ -161,6 +161,32 @@ def test_only_sums_of_non_negative_terms_are_assumed_non_negative() -> None:
     condition = obligations.never_negative(Quantified("sum", (n,), p.held[a, n]))
     assert z3.simplify(condition).eq(words.switch(lower))
     assert obligations.never_negative(Quantified("sum", (n,), p.debt[a, n])) is None
+
+
+@pytest.mark.parametrize("order", list(itertools.permutations(range(3))))
+def test_a_remembered_zero_applies_only_to_the_same_map_of_the_same_element(order: tuple[int, ...]) -> None:
+    p = pods(2, 2)
+    home, spare = (p.machine.mapping(name, App, Node, [0, 1]) for name in ("home", "spare"))
+    words = Words(p.machine)
+    a, b, n = App("a"), App("b"), Node("n")
+    fact = all_(implies(home[a] == n, p.held[other, n] == 0) for other in App)
+    load = sum_(p.held[other, n] for other in App)
+    cases = [(home[a] == n, True), (home[b] == n, False), (spare[a] == n, False)]
+
+    def gets_a_zero(link: Expr, suffix: int) -> bool:
+        ground = Ground(words)
+        env = {app.uid: ground.element(App, f"{app.name}!{suffix}") for app in (a, b)}
+        ground.truth(link, env | {n.uid: words.element("anywhere", Node)})
+        ((env[n.uid], _),) = ground.elements[Node]
+        solver = words.terms.solver()
+        solver.add(ground.truth(fact, env), ground.number(load, env) != 0)
+        ground.close()
+        return bool(solver.check(*ground.clauses) == z3.unsat)
+
+    for suffix, number in enumerate(order * 2):
+        link, is_zero = cases[number]
+        assert gets_a_zero(link, suffix) == is_zero
+    assert len(words.vanishing) == len(cases)
 
 
 def test_a_claim_about_a_sum_that_is_false_is_refused() -> None:
