@@ -51,7 +51,7 @@ SECTIONS = {
         "explain": _Help("Explain a reachable state or a disabled action", ["gang --state 'state[app1] == RUNNING'"]),
         "sweep": _Help("Check a spec over a grid of parameters", ["gang quota=2..4"]),
         "mutants": _Help("Check that properties catch injected faults", ["gang", "gang quota=2 --generated"]),
-        "prove": _Help("Prove properties, also for every size", ["gang --certificate gang.smt2"]),
+        "prove": _Help("Prove properties, also for every size", ["reservation --any", "gang --certificate gang.smt2"]),
         "verify-certificate": _Help("Verify a proof certificate with a second solver", ["gang.smt2"]),
         "slice": _Help("Check that a spec refines its abstraction", ["yunikorn apps=1"]),
         "export": _Help("Export a spec as a diagram, or for TLC or Spin", ["gang --to mermaid"]),

@@ -24,8 +24,39 @@ _BARE = "*"
 @click.command("prove")
 @click.argument("spec", required=False, metavar="SPEC")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
+@click.option(
+    "--any",
+    "any_values",
+    metavar="[NAME,...]",
+    multiple=True,
+    is_flag=False,
+    flag_value=_BARE,
+    help="Prove the main properties for every size and value. With names, open only those values.",
+)
 @list_option("--only", metavar="NAME,...", help="Prove only these properties. May be repeated.")
 @click.option("--property", "properties", multiple=True, hidden=True)  # the released spelling of --only
+@click.option(
+    "--effort",
+    type=Count(1, 1000),
+    default=1,
+    show_default=True,
+    help="For any size, multiply the work that failed attempts may use. 1 is about a minute for a spec of 100 lines.",
+)
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
+@click.option(
+    "--certificate",
+    metavar="FILE",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write an SMT-LIB proof certificate. See `gangproof verify-certificate`.",
+)
+@click.option("--verbose", is_flag=True, help="Also print every property, the lemmas, and what was sampled.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+@with_reports
+@click.option(
+    "--any-size",
+    is_flag=True,
+    help="Prove for any number of elements of each sort. yunikorn, kubernetes and volcano use their slices.",
+)
 @click.option(
     "--method",
     type=click.Choice(["induction", "spacer"]),
@@ -64,64 +95,19 @@ _BARE = "*"
     type=Count(1, 10**7),
     help=f"Maximum number of states to explore for lemmas.  [default: {SAMPLES}; fewer with --any-size]",
 )
-@click.option(
-    "--any-size",
-    is_flag=True,
-    help="Prove for any number of elements of each sort. yunikorn, kubernetes and volcano use their slices.",
-)
-@click.option(
-    "--any",
-    "any_values",
-    metavar="[NAME,...]",
-    multiple=True,
-    is_flag=False,
-    flag_value=_BARE,
-    help="Prove the main properties for every size and value. With names, open only those values.",
-)
-@click.option(
-    "--effort",
-    type=Count(1, 1000),
-    default=1,
-    show_default=True,
-    help="For any size, multiply the work that failed attempts may use. 1 is about a minute for a spec of 100 lines.",
-)
-@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
-@click.option(
-    "--certificate",
-    metavar="FILE",
-    type=click.Path(dir_okay=False, path_type=Path),
-    help="Write an SMT-LIB proof certificate. See `gangproof verify-certificate`.",
-)
-@click.option("--verbose", is_flag=True, help="Also print every property, the lemmas, and what was sampled.")
-@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-@with_reports
 def command(
     spec: str | None, parameters: tuple[str, ...], as_json: bool, verbose: bool, reports: Reports, **options: Any
 ) -> int:
     """Prove properties of SPEC for runs of any length.
 
-    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
+    SPEC is a name from `gangproof list`, or FILE.py[:FUNCTION].
 
-    --any proves the main properties, for any number of elements and every value of each number that can be open. If
-    SPEC marks none, it proves all that it supports. --any NAME,... opens only those values, and proves the safety
-    properties. If SPEC is the name of one of the five designs, its design.py is proved, with the variations that your
-    parameters select. Other commands call that NAME:design.
+    Usually you want --any. It proves the main properties for every size and value, or shows a run that violates one.
+    The answer names any parameter that had to stay fixed. If it is UNKNOWN, it says what the proof lacks. Ctrl-C prints
+    the results so far.
 
-    Otherwise the proof covers one set of sizes. Properties of kind always and step, and the built-in ones, are proved
-    by k-induction, with inferred lemmas if needed. Short runs are searched for a shortest counterexample to the rest.
-    Use `gangproof check` for reachability. The answer is vacuous if an action is proved never to fire, or a premise
-    never to hold. Ctrl-C prints the results so far.
-
-    A proof that exceeds --max-k or --max-atoms is reported as unknown, with its size. Lemmas and supporting properties
-    count towards --max-atoms, and a quantified comparison counts once. With --max-atoms the search for a short
-    invariant goes on longer.
-
-    --any-size uses one induction step and tracks sums as counters. Size parameters then only set where counterexamples
-    and lemmas are searched. If SPEC has a slice (an abstraction), the slice is proved, and refinement is checked at the
-    given sizes only.
-
-    --method spacer gets invariants from z3's Horn clause engine and checks them again. --k, --strengthen and --samples
-    apply only to induction.
+    Without --any, the proof covers the safety properties at one set of sizes. The options from --any-size on are
+    rarely needed, and docs/reference/proofs.md explains them.
 
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """

@@ -27,16 +27,22 @@ _BEYOND_THE_DESIGN: Final = {
 
 def overview_text() -> str:
     """Return a line or two for each spec."""
-    others = [name for name in SHIPPED if name not in SOURCE_DESIGNS]
-    tables = [
-        table([title, "about"], [(name, summary_of(name)) for name in names])
-        for title, names in (("source design", SOURCE_DESIGNS), ("other spec", others))
-    ]
+    first = "reservation"
+    groups = {
+        "start here": [first],
+        "source design": SOURCE_DESIGNS,
+        "other spec": [name for name in SHIPPED if name not in (first, *SOURCE_DESIGNS)],
+    }
+    tables = [table([title, "about"], [(name, summary_of(name)) for name in names]) for title, names in groups.items()]
     differences = [paragraph(f"  {name} {text}.", indent="    ") for name, text in _BEYOND_THE_DESIGN.items()]
     tables.append(
         "\n".join(["NAME:design is the design.py of a source design. Compared with that file,", *differences])
     )
-    return "\n\n".join([*tables, "`gangproof list NAME` explains a spec and its parameters."])
+    next_steps = (
+        "`gangproof list NAME` explains a spec and its parameters.\n"
+        f"`gangproof example {first}` gives you a copy to edit."
+    )
+    return "\n\n".join([*tables, next_steps])
 
 
 def spec_text(entry: SpecInfo) -> str:

@@ -14,12 +14,12 @@ from specs.registry import SHIPPED, SOURCE_DESIGNS
 from tests.helpers.paths import ROOT
 
 
-def test_each_spec_has_a_line_or_two_and_the_source_designs_come_first(capsys):
+def test_each_spec_has_a_line_or_two_and_the_designs_come_first(capsys):
     assert run(["list"]) == 0
     lines = capsys.readouterr().out.splitlines()
     names = [line.split(" ")[0] for line in lines if line.split(" ")[0] in SHIPPED]
-    assert (names[:5], sorted(names)) == (list(SOURCE_DESIGNS), sorted(SHIPPED))
-    assert len(lines) <= 2 * len(SHIPPED) + 2 * len(SOURCE_DESIGNS) + 8
+    assert (names[:6], sorted(names)) == (["reservation", *SOURCE_DESIGNS], sorted(SHIPPED))
+    assert len(lines) <= 2 * len(SHIPPED) + 2 * len(SOURCE_DESIGNS) + 12
 
 
 @pytest.mark.parametrize("name", SHIPPED)
