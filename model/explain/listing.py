@@ -14,7 +14,7 @@ from model.language import Machine, VariableBase
 from model.language.data.base import View
 from model.language.data.mappings import MappingTable
 from model.language.printing.helpers import HelperWording
-from model.language.printing.statements import Part, behaviour
+from model.language.printing.statements import Part, behaviour, doc_summary
 from model.language.terms.types import describe_domain
 from model.language.terms.variables import BooleanTable
 from model.notebook import Displayed
@@ -75,7 +75,8 @@ def listing(machine: Machine) -> Listing:
     """List ``machine``. The helpers that its actions and properties use are defined at the end."""
     wording = HelperWording(machine, constructs=True)
     parts = [*declarations(machine), *behaviour(machine, wording)]
-    parts += [Part("helper", head, f"{head} = {body}") for head, body in sorted(wording.definitions.items())]
+    for head, body in sorted(wording.definitions.items()):
+        parts.append(Part("helper", head, f"{head} = {body}", doc=doc_summary(wording.docs[head])))
     return Listing(machine.name, dict(machine.parameters), tuple(parts), machine.warnings)
 
 

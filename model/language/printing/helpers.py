@@ -8,7 +8,7 @@ import itertools
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from types import FunctionType
+from types import CellType, CodeType, FunctionType
 
 from model.language.data.base import Derived
 from model.language.data.mappings import MappingTable
@@ -45,6 +45,8 @@ class HelperWording(Wording):
         self._defined: Expr | None = None
         self.definitions: dict[str, str] = {}
         """The expression of each helper, by its signature."""
+        self.docs: dict[str, str] = {}
+        """The docstring of each."""
         self._looped = {s.uid for action in machine.actions for stage in action.later_stages for s in stage.bound}
         self._roots: list[Expr] = []
         for expr, site in _roots(machine):
@@ -167,7 +169,13 @@ class HelperWording(Wording):
             names = itertools.chain([name], (f"{name}_{number}" for number in itertools.count(2)))
             free = (n for n in names if self.definitions.setdefault(_call(n, shown, captured), body) == body)
             self._names[key] = next(free)
+            self.docs[_call(self._names[key], shown, captured)] = _docstring(call.code)
         return self._names[key]
+
+
+def _docstring(code: CodeType) -> str:
+    """A call records only its code. How that stores a docstring depends on Python's version, so ask a function."""
+    return FunctionType(code, {}, closure=tuple(CellType() for _ in code.co_freevars)).__doc__ or ""
 
 
 def _built_as(expr: Expr) -> object:

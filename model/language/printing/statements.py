@@ -44,19 +44,20 @@ def behaviour(machine: Machine, wording: Wording) -> Iterator[Part]:
     """Yield the actions and properties."""
     for action in machine.actions:
         head = f"action {action.name}({_typed(action.parameters)})"
-        yield Part("action", action.name, head, tuple(_body(action, wording)), _summary(action.doc), action.at)
+        yield Part("action", action.name, head, tuple(_body(action, wording)), doc_summary(action.doc), action.at)
     for claim in (*machine.initial_constraints, *machine.terminals, *machine.properties, *machine.auxiliaries):
         if not claim.is_generated:
             kind = "auxiliary" if claim.is_auxiliary else claim.kind.value
             head = f"{kind} {claim.name}" + (f"({_typed(claim.parameters)})" if claim.parameters else "")
-            yield Part(kind, claim.name, head, tuple(_claim(machine, claim, wording)), _summary(claim.doc), claim.at)
+            yield Part(kind, claim.name, head, tuple(_claim(machine, claim, wording)), doc_summary(claim.doc), claim.at)
 
 
 def _typed(symbols: tuple[Symbol, ...]) -> str:
     return ", ".join(f"{each.name}: {describe_domain(each.domain)}" for each in symbols)
 
 
-def _summary(doc: str) -> str:
+def doc_summary(doc: str) -> str:
+    """Return the first paragraph of a docstring, in one line."""
     return " ".join(doc.partition("\n\n")[0].split())
 
 

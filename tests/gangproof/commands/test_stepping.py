@@ -142,3 +142,20 @@ def test_the_views_show_the_result_and_escape_the_specs_text(spec):
     assert "stop(job1)" in run._repr_html_()
     assert "1 &lt; 1" in run.why_not("start", "job2")._repr_html_()
     assert "<td>alone</td><td>broke</td>" in gangproof.diff(new)._repr_html_()
+
+
+def test_show_prints_the_docstring_of_a_helper():
+    new = gangproof.vary("reservation")
+
+    def is_idle():
+        """Nothing takes <room>.
+
+        The details stay in the source.
+        """
+        return new.state.used() == 0
+
+    shown = gangproof.show(new.add_guard("admit", lambda: ~is_idle() | new.state.nobody_reserves()))
+    docs = {part["name"]: part["doc"] for part in gangproof.to_json(shown)["parts"]}
+    assert (docs["is_idle()"], docs["used()"]) == ("Nothing takes <room>.", "")
+    assert "# Nothing takes <room>." in str(shown["admit"])
+    assert "Nothing takes &lt;room&gt;." in shown._repr_html_()
