@@ -4,18 +4,32 @@ from __future__ import annotations
 
 import click
 
-from gangproof.api.example import example, examples
-from gangproof.render.text import paragraph, table
+from gangproof.api.example import example, examples_by_use
+from gangproof.render.text import paragraph
 
 
 @click.command("example")
 @click.argument("name", required=False)
 @click.argument("folder", required=False)
 def command(name: str | None, folder: str | None) -> None:
-    """List the bundled examples, or copy the example NAME into FOLDER (default: ./NAME)."""
+    """List the bundled examples, or copy the example NAME into FOLDER (default: ./NAME).
+
+    To write a design of your own, begin with reservation. A name such as yunikorn:design copies that design.py, by
+    default into ./yunikorn-design.
+    """
     if name is None:
-        click.echo(table(["example", "shows"], list(examples().items())))
-        click.echo("\nCopy one with: gangproof example NAME")
+        groups = examples_by_use()
+        width = max(len(entry) for titles in groups.values() for entry in titles)
+        for use, titles in groups.items():
+            click.echo(f"{use}:")
+            for entry, title in titles.items():
+                click.echo(paragraph(f"  {entry:<{width}}  {title}", indent=" " * (width + 4)))
+            click.echo()
+        click.echo("Copy one with: gangproof example NAME")
+        return
+    target = example(name, folder)
+    if (readme := target / "README.md").exists():
+        click.echo(paragraph(f"Copied to {target}. See {readme} for commands to try."))
     else:
-        target = example(name, folder)
-        click.echo(paragraph(f"Copied to {target}. See {target / 'README.md'} for commands to try."))
+        (file,) = target.iterdir()
+        click.echo(paragraph(f"Copied to {file}. Edit it, and give its path to gangproof check."))

@@ -29,6 +29,7 @@ OTHER_INPUTS = {
     "real-ray",
     "real-volcano",
     "real-yunikorn",
+    "reservation",
     "scenarios",
     "volcano-order",
 }
