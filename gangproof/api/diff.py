@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -14,10 +15,12 @@ from gangproof.api.verification.selection import restricted_difference
 from gangproof.api.verification.sides import machines_by_scope, machines_of, names_of, sides_of
 from gangproof.files import check_file, write_text
 from model.difference import Difference, difference
+from model.difference.comparing import is_size, why_to_end
 from model.difference.observing import RefinementMapping
 from model.difference.scopes import difference_in_scopes
 from model.explore import Progress
 from model.language.terms.components import DEFAULT_SCOPE
+from model.verdict import Outcome
 from specs._support.subjects import subject_of
 
 
@@ -47,6 +50,7 @@ def diff(
     ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
     ``only`` names the properties that count, as in `check`.
     ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
+    Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
     terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
@@ -66,6 +70,7 @@ def diff(
     if html is not None:
         check_file(Path(html), [file for built in machines for file in source_files(built)])
     compare = functools.partial(difference_in_scopes, by_scope) if scopes else functools.partial(difference, *machines)
+    started = time.perf_counter()
     found = compare(
         {} if refines and mapping is None else mapping,
         max_states=max_states,
@@ -76,6 +81,14 @@ def diff(
     )
     if selected:
         found = restricted_difference(found, selected)
+    has_sizes = scopes or any(is_size(built.parameters.get(name)) for built in machines for name in parameters)
+    if not has_sizes and found.refines is None and found.outcome in (Outcome.HOLDS, Outcome.VACUOUS):
+        from gangproof.api.verification.other_scopes import ScopeSearch  # loads the prover's package
+
+        def must_end() -> bool:
+            return why_to_end(time.perf_counter() - started, time_limit, stop) is not None
+
+        found = ScopeSearch(sides, found, max_states, bytes_of(max_memory), must_end).result()
     found = replace(found, old=replace(found.old, about=subject_of(machines[0])))
     found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
     names = names_of(sides, machines)

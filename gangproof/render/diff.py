@@ -17,6 +17,8 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     """Return the verdict, the properties and declarations that changed, a counterexample, and the differing runs."""
     parts = [_side("old", found.names[0], found.old), _side("new", found.names[1], found.new)]
     parts += [paragraph(f"{found.label}: {found.reason}.", indent="  ")]
+    if found.broken_scopes:
+        parts.append(f"To see it: {found.broken_scopes[0].command}")
     if found.scopes:
         parts += ["", table(["scope", "old states", "new states", "result"], found.scope_rows)]
     elif found.extent:
@@ -29,18 +31,22 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
         is_new_statement = any(verdict is own for own in part.new.properties)
         parts += [*_scope(part), "", *trace_text(part.machines[is_new_statement], verdict)]
         trace = verdict.trace
-    violated = [*(change.name for change in found.violations), *found.still_violated]
-    if rest := [other for other in violated if other != name]:
+    violated = [change for change in found.counterexamples if change.name != name]
+    if rest := [change.name + " (old statement)" * change.holds_only_as_restated for change in violated]:
         lead = "Also violated" if name else "Violated in both"
         parts += ["", paragraph(f"{lead}: {', '.join(rest)}; --property NAME shows the trace.")]
     if found.notable:
-        rows = [(each.name, _word(each.old), _word(each.new), each.description) for each in found.notable]
+        rows = [
+            (row.title, _word(row.old), _word(row.new), row.description)
+            for change in found.notable
+            for row in change.rows
+        ]
         parts += ["", table(["property", "old", "new", "change"], rows)]
     others = len(found.properties) - len(found.notable)
     parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
     parts += [line for each in found.edits for line in _edit(each)]
     parts += changes_text(found.changes_in_force)
-    parts += warnings_text(found.warnings)
+    parts += warnings_text(found.other_warnings)
     for inclusion in found.comparisons:
         parts += _scope(found.part_with(inclusion)) if inclusion.trace is not None else []
         parts += _runs(inclusion, trace)

@@ -56,12 +56,14 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
 
 def diff_page(found: Difference) -> str:
     """Return the page of a difference. It has the new violations first, and the runs that only one side allows."""
-    changes = [*found.violations, *(each for each in found.properties if each not in found.violations)]
+    violated = found.counterexamples
+    changes = [*violated, *(change for change in found.properties if change not in violated)]
     runs = []
     for change in changes:
         for side, verdict in (("new", change.new), ("old", change.old)):
             if verdict is not None and verdict.outcome is Outcome.VIOLATED and verdict.trace is not None:
-                title = f"A run of the {side} spec that violates {change.name}"
+                statement = "the old statement of " if change.holds_only_as_restated else ""
+                title = f"A run of the {side} spec that violates {statement}{change.name}"
                 run = _run_of(found.part_with(verdict), side, title, verdict.trace)
                 runs.append(replace(run, name=change.name, note=verdict.note or ""))
                 break

@@ -11,10 +11,11 @@ from typing import NamedTuple
 
 import numpy as np
 
+from model.difference.effect import have_same_graph
 from model.difference.inclusion import Search, Side, Unfinished, Witness
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.restating import DEADLOCK, former, with_old_statements
-from model.difference.result import Difference, Edited, Inclusion, PropertyChange
+from model.difference.result import NO_EFFECT, Change, Difference, Edited, Inclusion, PropertyChange
 from model.explain.evidence import with_evidence
 from model.explain.listing import declarations
 from model.explain.scenes import illustrated
@@ -28,7 +29,7 @@ from model.language.printing.statements import Part, behaviour
 from model.language.printing.wording import Wording
 from model.semantics import Semantics
 from model.trace import Trace
-from model.verdict import Outcome, Verdict, typed
+from model.verdict import Outcome, PropertyVerdict, Verdict, typed
 
 MAX_PAIRS = 20_000_000
 """The default limit of the search for a run, which takes about 100 bytes for each pair of states."""
@@ -89,12 +90,13 @@ def difference(
     )
     olds, news = ({each.name: each for each in side.properties} for side in (old_verdict, new_verdict))
     own = {each.name for each in new.properties}
-    restated = {name: news.pop(former(name)) for name in doubtful if former(name) in news.keys() - own}
+    restated = {
+        name: _as_old_statement(name, news.pop(former(name))) for name in doubtful if former(name) in news.keys() - own
+    }
     verdict = replace(new_verdict, properties=tuple(news.values()))
     for name, each in restated.items():
         if news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS:
-            trace = replace(each.trace, violated=name) if each.trace and each.trace.violated else each.trace
-            news[name] = replace(each, name=name, how=f"as the old spec states it: {each.how}", trace=trace)
+            news[name] = each
     properties = tuple(
         PropertyChange(
             name,
@@ -103,6 +105,8 @@ def difference(
             name in redefined,
             (name in doubtful - restated.keys()) if name in news else mapping is None and name not in generated,
             is_excused=name in verdict.excused_goals,
+            old_statement=restated.get(name),
+            new_statement=verdict[name] if name in restated else None,
         )
         for name in olds | news
     )
@@ -110,7 +114,7 @@ def difference(
     warnings += no_longer_firing(before.verdict, after.verdict)
     only_old = _with_pictures(old, runs.inclusion("old", "new")) if mapping is None else None
     only_new = _with_pictures(new, runs.inclusion("new", "old"))
-    return Difference(
+    found = Difference(
         old_verdict,
         verdict,
         properties,
@@ -122,6 +126,30 @@ def difference(
         tuple(never_run(old, new, edits, new_verdict)),
         names=(old.name, new.name),
     )
+    is_a_change = bool(edits) or (old.name, old.parameters) != (new.name, new.parameters)
+    if mapping is None and is_a_change and _has_same_properties(found) and runs.are_the_same():
+        return replace(found, has_no_effect=True, warnings=(NO_EFFECT, *found.warnings))
+    return found
+
+
+def _as_old_statement(name: str, result: PropertyVerdict) -> PropertyVerdict:
+    trace = replace(result.trace, violated=name) if result.trace and result.trace.violated else result.trace
+    return replace(result, name=name, how=f"as the old spec states it: {result.how}", trace=trace)
+
+
+def _has_same_properties(found: Difference) -> bool:
+    """A property that mentions a size, such as the quota, is still the same one at another size."""
+    old, new = (machine.parameters for machine in found.machines)
+    other_values = [value for name, value in new.items() if old.get(name, value) != value]
+    is_resized = bool(other_values) and all(map(is_size, other_values))
+    return all(
+        change.change is Change.UNCHANGED and (is_resized or not change.is_redefined) for change in found.properties
+    )
+
+
+def is_size(value: object) -> bool:
+    """Return whether the value of a parameter is a number or a list of numbers, and so no switch."""
+    return isinstance(value, int | tuple | list) and not isinstance(value, bool)
 
 
 def why_to_end(seconds: float, time_limit: float | None, stop: Callable[[], bool] | None) -> str | None:
@@ -296,6 +324,15 @@ class Runs:
                 else Inclusion(leader, Outcome.HOLDS)
             )
         return found
+
+    def are_the_same(self) -> bool:
+        """Return whether both machines are known to have the same states, and the same steps that change a state."""
+        if not all(each.search.complete for each in self._explored.values()):
+            return False
+        try:
+            return have_same_graph(self._sides["old"], self._sides["new"], self._check)
+        except Unfinished:
+            return False
 
     def run_of_only(self, leader: str, follower: str) -> Inclusion | None:
         """Return a shortest run of ``leader`` that ``follower`` lacks, if there is one. Raises Unfinished."""

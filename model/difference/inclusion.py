@@ -14,7 +14,7 @@ import numpy as np
 from model.explore.traces.steps import Numbers, Steps
 from model.export.columns import Column
 
-_CHUNK = 1 << 14
+CHUNK = 1 << 14
 _LABEL_BITS, _CLASS_BITS = 22, 27
 """A step is one integer: its pair within a chunk, its label, and the class of its target."""
 
@@ -39,8 +39,8 @@ class Side:
     def classes(self, states: Numbers) -> Numbers:
         """Return the class of each state."""
         new = np.unique(states[self._known[states] < 0])
-        for first in range(0, len(new), _CHUNK):
-            some = new[first : first + _CHUNK]
+        for first in range(0, len(new), CHUNK):
+            some = new[first : first + CHUNK]
             rows = self.observe(self.steps.raw(some))
             small = rows.astype(np.int8)
             keys = (
@@ -108,7 +108,7 @@ class Search:
         while len(level.states):
             self._levels.append(level)
             parts = []
-            for first in range(0, len(level.states), _CHUNK):
+            for first in range(0, len(level.states), CHUNK):
                 self._check(len(self._seen))
                 step, is_matched = self._successors(level, first)
                 if not is_matched.all():
@@ -119,14 +119,16 @@ class Search:
 
     def _successors(self, level: _Level, first: int) -> tuple[_Level, np.ndarray]:
         leader, follower = self._leader, self._follower
-        pairs, targets, instances = leader.leaving(level.states[first : first + _CHUNK])
-        owners, members = self._expanded(level.sets[first : first + _CHUNK])
+        pairs, targets, instances = leader.leaving(level.states[first : first + CHUNK])
+        owners, members = self._expanded(level.sets[first : first + CHUNK])
         sources, theirs, their_instances = follower.leaving(members)
-        keys = _keys(owners[sources], follower.labels[their_instances], follower.classes(theirs))
+        keys = step_keys(owners[sources], follower.labels[their_instances], follower.classes(theirs))
         if self._stutter:
-            keys = np.concatenate([keys, _keys(owners, np.zeros_like(owners), follower.classes(members))])
+            keys = np.concatenate([keys, step_keys(owners, np.zeros_like(owners), follower.classes(members))])
             theirs = np.concatenate([theirs, members])
-        sets, is_matched = self._match(_keys(pairs, leader.labels[instances], leader.classes(targets)), keys, theirs)
+        sets, is_matched = self._match(
+            step_keys(pairs, leader.labels[instances], leader.classes(targets)), keys, theirs
+        )
         return _Level(targets, sets, pairs + first, instances), is_matched
 
     def _match(self, wanted: Numbers, keys: Numbers, targets: Numbers) -> tuple[Numbers, np.ndarray]:
@@ -169,5 +171,6 @@ class Search:
         return Witness(int(self._levels[0].states[at]), instances[::-1], end, stuck)
 
 
-def _keys(pairs: Numbers, labels: Numbers, classes: Numbers) -> Numbers:
+def step_keys(pairs: Numbers, labels: Numbers, classes: Numbers) -> Numbers:
+    """Return one integer for each step of a chunk."""
     return (pairs << _LABEL_BITS | labels) << _CLASS_BITS | classes

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import enum
-import itertools
 import pkgutil
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Final, NamedTuple
 
 from gangproof.errors import UnknownKeyError
 from model.language import Machine
 from model.language.terms.components import Scope
+from model.main_properties import main_properties
 from model.notebook import Displayed
 from model.trace import Trace, in_steps
 from model.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_rank
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
+
+NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
 
 
 class Change(enum.Enum):
@@ -29,6 +31,15 @@ class Change(enum.Enum):
     ADDED = "added"
     UNDECIDED = "undecided"
     UNCHANGED = "unchanged"
+
+
+class Row(NamedTuple):
+    """A row in the table of properties."""
+
+    title: str
+    old: PropertyVerdict | None
+    new: PropertyVerdict | None
+    description: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +57,10 @@ class PropertyChange:
     """Whether the old statement matters, but was not checked in the new spec."""
     is_excused: bool = False
     """Whether it is one of the new verdict's ``excused_goals``."""
+    old_statement: PropertyVerdict | None = field(default=None, kw_only=True)
+    """If the new spec was checked against both statements, its verdict on the old one."""
+    new_statement: PropertyVerdict | None = field(default=None, kw_only=True)
+    """In that case, its verdict on its own."""
 
     @property
     def change(self) -> Change:
@@ -71,6 +86,22 @@ class PropertyChange:
     def is_still_violated(self) -> bool:
         """Whether both specs violate the property."""
         return self.change is Change.UNCHANGED and self.new is not None and self.new.outcome is Outcome.VIOLATED
+
+    @property
+    def holds_only_as_restated(self) -> bool:
+        """Whether the new spec violates the old statement, and satisfies its own."""
+        outcomes = [result.outcome for result in (self.old_statement, self.new_statement) if result]
+        return outcomes == [Outcome.VIOLATED, Outcome.HOLDS]
+
+    @property
+    def rows(self) -> list[Row]:
+        """A row for each statement against which the new spec was checked, the old one first."""
+        if self.old_statement is None:
+            return [Row(self.name, self.old, self.new, self.description)]
+        return [
+            Row(self.name, self.old, self.old_statement, self.description),
+            Row("... as restated", None, self.new_statement, ""),
+        ]
 
     @property
     def description(self) -> str:
@@ -126,6 +157,30 @@ class Inclusion:
         return f"The {other} spec allows every run of the {self.side} one"
 
 
+@dataclass(frozen=True, slots=True)
+class BrokenScope:
+    """A scope that was not asked for, and the ``command`` that compares the specs in it.
+
+    The new spec violates the ``properties`` there, and a longer search of the old spec has found no such violation.
+    """
+
+    name: str
+    properties: tuple[str, ...]
+    command: str
+
+    @property
+    def summary(self) -> str:
+        """What breaks, and where."""
+        return (
+            f"{_few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
+        )
+
+    @property
+    def warning(self) -> str:
+        """The summary and the command."""
+        return f"{self.summary}. To see it: {self.command}"
+
+
 @dataclass(frozen=True, slots=True, repr=False)
 class Difference(Displayed):
     """What a change does. ``only_new`` and ``only_old`` have the shortest runs that only one side allows.
@@ -153,6 +208,10 @@ class Difference(Displayed):
     """The scope of such a part."""
     left_out: tuple[PropertyChange, ...] = field(default=(), kw_only=True)
     """With the option ``only``, the properties that do not count."""
+    has_no_effect: bool = field(default=False, kw_only=True)
+    """Whether both specs have the same states, properties and steps, apart from steps that change nothing."""
+    broken_scopes: tuple[BrokenScope, ...] = field(default=(), kw_only=True)
+    """What a short search of the declared scopes has found. It does not affect the outcome."""
 
     def __bool__(self) -> bool:
         """True only if the outcome is HOLDS, so that ``assert diff(new)`` tests that nothing got worse."""
@@ -213,12 +272,23 @@ class Difference(Displayed):
         found = [each for each in self.properties if each.outcome is Outcome.VIOLATED]
         return tuple(sorted(found, key=lambda each: trace_rank(each.new or self.new[each.name])))
 
+    def is_secondary(self, name: str) -> bool:
+        """Return whether a property is neither a main one nor a part of one. As a key, it sorts those first."""
+        return all(name not in claim.parts for claim in main_properties(self.machines[1]))
+
     @property
     def leading_violation(self) -> PropertyChange | None:
-        """The violation to show: a new one, or else one that the change has not healed and the spec does not mark."""
-        unhealed = (self[name] for name in self.still_violated)
-        unmarked = (change for change in unhealed if change.new and not change.new.is_known)
-        return next(itertools.chain(self.violations, unmarked), None)
+        """The violation to show: a new one, or else one that the new spec does not heal, restate or mark."""
+        unhealed = (self[name] for name in self.still_violated if not self[name].holds_only_as_restated)
+        unmarked = [change for change in unhealed if change.new and not change.new.is_known]
+        return min(self.violations or unmarked, key=lambda change: self.is_secondary(change.name), default=None)
+
+    @property
+    def counterexamples(self) -> list[PropertyChange]:
+        """The properties that the new spec violates, in the order in which their runs are shown."""
+        first = self.leading_violation
+        violated = [*self.violations, *(self[name] for name in self.still_violated)]
+        return sorted(violated, key=lambda change: change is not first)
 
     @property
     def outcome(self) -> Outcome:
@@ -236,7 +306,21 @@ class Difference(Displayed):
 
     @property
     def reason(self) -> str:
-        """The outcome's reason in one line."""
+        """The outcome's reason in one line, and what makes it mean less."""
+        sentences = [self._finding()]
+        if self.has_no_effect:
+            sentences.append(NO_EFFECT)
+        if self.broken_scopes:
+            sentences.append(f"But {self.broken_scopes[0].summary}")
+        return ". ".join(sentences)
+
+    @property
+    def other_warnings(self) -> list[str]:
+        """The warnings that are not in the headline."""
+        in_headline = [NO_EFFECT, *(scope.warning for scope in self.broken_scopes[:1])]
+        return [text for text in self.warnings if text not in in_headline]
+
+    def _finding(self) -> str:
         outcome = self.outcome
         if outcome is Outcome.UNKNOWN and (advice := self.old.what_to_run or self.new.what_to_run):
             return OUT_OF_DATE + advice
@@ -249,15 +333,16 @@ class Difference(Displayed):
                 groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
         if self.never_run and outcome is Outcome.VACUOUS:
             groups["never runs"] = list(self.never_run)
-        words = [f"{what}: {_few(names)}" for what, names in groups.items()]
+        words = [f"{what}: {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
         if self.refines is outcome:
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
             words.insert(0, f"{self.names[1]} {verb} {self.names[0]}")
         if outcome is Outcome.UNKNOWN and self._budget:
             words.insert(0, self._budget)
-        still = [f"still violated: {_few(self.still_violated)}"] if self.still_violated else []
+        still = self._unhealed()
         if outcome is Outcome.HOLDS:
             unbroken = "no selected property broke" if self.new.selected else "no property broke"
+            unbroken += " at these sizes" if self.broken_scopes and not self.has_no_effect else ""
             reason = "; ".join([*still, *words, unbroken, *self._harmless_changes()])
             return f"{reason}. {self.new.caution}" if self.new.caution else reason
         return "; ".join([*(words or ["the runs were not all compared"]), *still])
@@ -266,15 +351,22 @@ class Difference(Displayed):
     def _budget(self) -> str | None:
         return self.old.coverage.budget or self.new.coverage.budget
 
+    def _unhealed(self) -> list[str]:
+        restated = [change.name for change in self.properties if change.holds_only_as_restated]
+        violated = sorted((name for name in self.still_violated if name not in restated), key=self.is_secondary)
+        return _listed({"still violated": violated, "holds only as restated": restated})
+
     def _harmless_changes(self) -> list[str]:
         untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
         changes = {
             "left out, and violated": [change.name for change in self.left_out if change.outcome is Outcome.VIOLATED],
             "healed": self.healed,
             "no longer reached, so not tested": untested,
-            "redefined": [change.name for change in self.properties if change.is_redefined],
+            "redefined": [
+                change.name for change in self.properties if change.is_redefined and not change.holds_only_as_restated
+            ],
         }
-        return [f"{what}: {_few(names)}" for what, names in changes.items() if names]
+        return _listed(changes)
 
     @property
     def label(self) -> str:
@@ -317,8 +409,8 @@ class Difference(Displayed):
             return f"unknown: {self._budget}"
         if self.outcome in (Outcome.VIOLATED, Outcome.UNKNOWN):
             return self.reason
-        changes = {"still violated": self.still_violated, "healed": self.healed}
-        return "; ".join(f"{what}: {_few(names)}" for what, names in changes.items() if names) or "no violation"
+        words = [*self._unhealed(), *_listed({"healed": self.healed})]
+        return "; ".join(words) or ("no effect" if self.has_no_effect else "no violation")
 
     def __getitem__(self, name: str) -> PropertyChange:
         for each in self.properties:
@@ -343,6 +435,10 @@ class Difference(Displayed):
         return "\n".join(
             [f"{self.label}: {self.reason}", *(f"  {each.name}: {each.description}" for each in self.notable)]
         )
+
+
+def _listed(groups: Mapping[str, Sequence[str]]) -> list[str]:
+    return [f"{what}: {_few(names)}" for what, names in groups.items() if names]
 
 
 def _few(names: Sequence[str]) -> str:

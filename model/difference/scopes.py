@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
 from model.difference.comparing import difference, never_run, no_longer_firing, why_to_end
 from model.difference.observing import RefinementMapping
-from model.difference.result import Difference, Edited, Inclusion, PropertyChange
+from model.difference.result import NO_EFFECT, Difference, Edited, Inclusion, PropertyChange
 from model.explore.explorer import unexplored
 from model.language import Machine, PropertyKind
 from model.language.terms.components import Scope
 from model.merging import deciding, merged
-from model.verdict import Outcome, ScopeVerdict, trace_rank
+from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, trace_rank
 
 
 def difference_in_scopes(
@@ -70,6 +70,9 @@ def _merged(parts: Sequence[Difference]) -> Difference:
     # Only the merged verdicts say which actions and when blocks no scope runs.
     of_one_scope = {text for part in parts for text in part.old.warnings + part.new.warnings}
     of_one_scope |= {text for part in parts for text in no_longer_firing(part.old, part.new)}
+    has_no_effect = all(part.has_no_effect for part in parts)
+    if not has_no_effect:
+        of_one_scope.add(NO_EFFECT)
     others = (text for part in parts for text in part.warnings if text not in of_one_scope)
     return replace(
         parts[0],
@@ -81,12 +84,29 @@ def _merged(parts: Sequence[Difference]) -> Difference:
         only_old=parts[0].only_old and _merged_inclusion([part.only_old for part in parts if part.only_old]),
         warnings=tuple(dict.fromkeys((*old.warnings, *new.warnings, *others, *no_longer_firing(old, new)))),
         never_run=tuple(dict.fromkeys(unused)),
+        has_no_effect=has_no_effect,
         scope=None,
         scopes=tuple(parts),
     )
 
 
 def _merged_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
+    worst = _worst_change(changes, excused_goals)
+    if not any(change.old_statement for change in changes):
+        return worst
+    # In a scope where the two statements are the same, ``new`` is the verdict of both.
+    return replace(
+        worst,
+        old_statement=_deciding(change.old_statement if change.is_redefined else change.new for change in changes),
+        new_statement=_deciding(change.new_statement or change.new for change in changes),
+    )
+
+
+def _deciding(results: Iterable[PropertyVerdict | None]) -> PropertyVerdict | None:
+    return next(iter(deciding(result for result in results if result)), None)
+
+
+def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
     """Each scope is compared by itself first. Otherwise an old violation in one would hide a new one in another."""
     if broken := [change for change in changes if change.outcome is Outcome.VIOLATED]:
         return min(broken, key=lambda change: trace_rank(change.new) if change.new else ())
@@ -95,10 +115,10 @@ def _merged_change(changes: Sequence[PropertyChange], excused_goals: Sequence[st
     lost = [change for change in changes if change.is_lost and not _is_excused_goal(change)]
     still_violated = [change for change in changes if change.is_still_violated]
     if worst := lost or still_violated:
-        return worst[0]
+        return min(worst, key=lambda change: change.holds_only_as_restated)
     name = changes[0].name
-    old = next(iter(deciding(change.old for change in changes if change.old)), None)
-    new = next(iter(deciding(change.new for change in changes if change.new)), None)
+    old = _deciding(change.old for change in changes)
+    new = _deciding(change.new for change in changes)
     return PropertyChange(
         name,
         old,

@@ -70,7 +70,7 @@ def _command(instance: Instance, opened: Mapping[str, object], search: Search, n
 def _call(verb: str, instance: Instance, values: Mapping[str, object], options: Mapping[str, object]) -> str:
     """A spec that was given as a function gets a call in Python."""
     if not isinstance(instance.spec, str):
-        keywords = [f"{key}={_python_text(value)}" for key, value in {**values, **options}.items()]
+        keywords = [f"{key}={python_text(value)}" for key, value in {**values, **options}.items()]
         return f"gangproof.{verb}({', '.join([instance.name, *keywords])})"
     words = ["gangproof", verb, instance.name, *(f"{key}={value_text(value)}" for key, value in values.items())]
     for option, value in options.items():
@@ -78,6 +78,6 @@ def _call(verb: str, instance: Instance, values: Mapping[str, object], options: 
     return shlex.join(words)
 
 
-def _python_text(value: object) -> str:
+def python_text(value: object) -> str:
     """A member of an enum may be given by its text, which needs no import."""
     return repr(value if isinstance(value, int | tuple) else value_text(value))

@@ -81,8 +81,11 @@ def machines_by_scope(sides: list[Side], default: tuple[Machine, Machine]) -> li
     old, new = default
     _check_parameters(sides[0], old)
     _check_parameters(sides[-1], new)
+    if not (scopes := declared_scopes(old, new)):
+        example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
+        raise UsageError(f"neither spec declares scopes; a spec declares one with {example}")
     found = []
-    for scope in _scopes(old, new):
+    for scope in scopes:
         try:
             found.append((scope, *machines_of(sides, scope)))
         except (SpecError, SpecLoadError) as error:
@@ -90,16 +93,13 @@ def machines_by_scope(sides: list[Side], default: tuple[Machine, Machine]) -> li
     return found
 
 
-def _scopes(old: Machine, new: Machine) -> list[Scope]:
+def declared_scopes(old: Machine, new: Machine) -> list[Scope]:
     """A scope that the change has removed or redefined still counts, because it may show what the change breaks."""
     scopes = list(new.scopes)
     for scope in old.scopes:
         if all(scope.parameters != other.parameters for other in new.scopes):
             is_redefined = any(scope.name == other.name for other in new.scopes)
             scopes.append(Scope(f"{scope.name}_as_before", scope.doc, scope.parameters) if is_redefined else scope)
-    if not scopes:
-        example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
-        raise UsageError(f"neither spec declares scopes; a spec declares one with {example}")
     return scopes
 
 
@@ -107,7 +107,7 @@ def _check_parameters(side: Side, built: Machine) -> None:
     for scope in built.scopes:
         if missing := [name for name in scope.parameters if name not in side.accepts]:
             raise UsageError(
-                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {_as_given(side.spec)}; "
+                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {as_given(side.spec)}; "
                 "the function of a variation must take **sizes and pass them to its spec"
             )
 
@@ -118,11 +118,12 @@ def names_of(sides: list[Side], machines: tuple[Machine, Machine]) -> tuple[str,
     if old != new:
         return old, new
     old_spec = sides[0].spec if len(sides) == 2 else machines[0]
-    old_function, new_function = _as_given(old_spec), _as_given(sides[-1].spec)
+    old_function, new_function = as_given(old_spec), as_given(sides[-1].spec)
     return (old_function, new_function) if old_function != new_function else (old, new)
 
 
-def _as_given(spec: Spec) -> str:
+def as_given(spec: Spec) -> str:
+    """Return what the user has called ``spec``."""
     if isinstance(spec, Machine):
         return name_in_source(spec)
     if isinstance(spec, Instance):

@@ -23,7 +23,11 @@ class SideJson(SpecJson):
 
 
 class ChangeJson(TypedDict):
-    """A property in both specs. A verdict is null where a spec lacks it. trace is the new spec's, if it is violated."""
+    """A property in both specs. A verdict is null where a spec lacks it. trace is the new spec's, if it is violated.
+
+    If the new spec was checked against both statements of a redefined property, old_statement and new_statement are
+    its verdicts on them.
+    """
 
     name: str
     change: Literal["broke", "healed", "became vacuous", "disappeared", "added", "undecided", "unchanged"]
@@ -31,6 +35,8 @@ class ChangeJson(TypedDict):
     new: OutcomeJson | None
     how: str | None
     redefined: bool
+    old_statement: OutcomeJson | None
+    new_statement: OutcomeJson | None
     loop_start: int | None
     trace: list[StepJson]
     evidence: EvidenceJson | None
@@ -67,6 +73,15 @@ class DifferenceJson(TypedDict):
     only_old: InclusionJson | None
     warnings: Sequence[str]
     still_violated: Sequence[str]
+    no_effect: bool
+
+
+class BrokenScopeJson(TypedDict):
+    """A scope that was not asked for, the properties that break in it, and the command that shows this."""
+
+    name: str
+    properties: Sequence[str]
+    command: str
 
 
 class ScopeDifferenceJson(DifferenceJson):
@@ -84,6 +99,7 @@ class DiffAnswer(DifferenceJson):
     """
 
     scopes: list[ScopeDifferenceJson]
+    broken_scopes: list[BrokenScopeJson]
 
 
 def diff_answer(result: Difference) -> DiffAnswer:
@@ -91,7 +107,10 @@ def diff_answer(result: Difference) -> DiffAnswer:
     scopes: list[ScopeDifferenceJson] = [
         {"name": part.scope.name, "doc": part.scope.doc, **_difference(part)} for part in result.scopes if part.scope
     ]
-    return {**_difference(result), "scopes": scopes}
+    broken: list[BrokenScopeJson] = [
+        {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
+    ]
+    return {**_difference(result), "scopes": scopes, "broken_scopes": broken}
 
 
 def _difference(result: Difference) -> DifferenceJson:
@@ -107,6 +126,7 @@ def _difference(result: Difference) -> DifferenceJson:
         "only_old": None if result.only_old is None else _inclusion(result.only_old),
         "warnings": result.warnings,
         "still_violated": result.still_violated,
+        "no_effect": result.has_no_effect,
     }
 
 
@@ -130,6 +150,8 @@ def _change(each: PropertyChange) -> ChangeJson:
         "new": None if each.new is None else each.new.outcome.value,
         "how": None if each.new is None else each.new.how,
         "redefined": each.is_redefined,
+        "old_statement": None if each.old_statement is None else each.old_statement.outcome.value,
+        "new_statement": None if each.new_statement is None else each.new_statement.outcome.value,
         "loop_start": None if trace is None else trace.loop_start,
         "trace": [] if trace is None else trace.to_json(),
         "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
