@@ -2,7 +2,7 @@
 #   demo             Show a proof, a counterexample in YuniKorn's design, generated tests, and a ranking of schedulers
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
-#   test             Run the quick tests, in about six minutes
+#   test             Run the quick tests, in about three minutes
 #   check            Run what CI runs: lint, test and test-extended, in about 35 minutes
 #   test-extended    Run the costlier tests that every change must pass
 #   test-external    Test with real programs; ONLY=peers selects one of those in CONTRIBUTING.md

@@ -16,6 +16,8 @@ from model.verdict import Outcome, Verdict
 from specs._support.loading import load_spec
 from tests.helpers.paths import ROOT
 
+pytestmark = pytest.mark.extended
+
 FOLDER = ROOT / "examples" / "async-interface"
 SPEC = str(FOLDER / "interface.py") + ":interface"
 ROWS = {
@@ -46,7 +48,6 @@ def test_each_row_of_the_readme(assignment: str, violated: str | None) -> None:
     assert row.startswith(f"VIOLATED `{violated}`" if violated else "HOLDS")
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("assignment", ROWS)
 def test_the_interpreter_agrees(assignment: str) -> None:
     golden, found = explore_slowly(machine(assignment)), verdict(assignment)

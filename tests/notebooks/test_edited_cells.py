@@ -16,6 +16,8 @@ from gangproof import Outcome, UserError
 from tests.helpers.notebooks.shell import IMPORTS, kernel
 from tests.helpers.samples import example_count
 
+pytestmark = pytest.mark.extended
+
 TYPES = """
 class Job(Sort):
     pass
@@ -188,7 +190,6 @@ def edit_guard(notebook):
     notebook.run("first change", 'new.add_guard("take", lambda: used() < 3)')
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "call",
     [
@@ -364,7 +365,6 @@ def test_colab_tells_an_edited_cell():
         assert "creates new" in notebook.run("check", CHECKS[0]).what_to_run
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("front_end", ["terminal", "console"])
 def test_without_cell_ids_the_view_lists_the_changes_in_force(front_end):
     with kernel(front_end) as notebook:

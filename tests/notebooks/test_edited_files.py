@@ -8,6 +8,8 @@ import pytest
 from gangproof import Outcome, UserError
 from tests.helpers.notebooks.shell import IMPORTS, kernel
 
+pytestmark = pytest.mark.extended
+
 DESIGN = """
 from model.language import Machine, require
 from lab.limits import LIMIT

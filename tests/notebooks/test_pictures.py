@@ -24,7 +24,7 @@ from tests.helpers.paths import ROOT
 
 TOWARD_A_RAY_JOB = ("submit_job", "launch_instance", "start_ray", "place_job")
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
 class Job(Sort):
@@ -130,7 +130,6 @@ def test_a_picture_has_two_parameters():
         slots().picture(lambda s: None)
 
 
-@pytest.mark.extended
 def test_a_long_run_of_a_large_cluster_is_a_short_strip():
     run = gangproof.run(slots(most=80, jobs=40))
     for step in range(80):
@@ -139,7 +138,6 @@ def test_a_long_run_of_a_large_cluster_is_a_short_strip():
     assert {"job40", "80 of 3"} <= set(texts(run.counterexample.svg()))
 
 
-@pytest.mark.extended
 def test_the_loop_is_drawn_from_its_start_to_its_end():
     verdict = gangproof.check("volcano", edition="current", namespaces=1, size=2, capacity=3)
     trace = verdict["every_submitted_job_ends"].trace
@@ -180,7 +178,6 @@ def scene_where(spec, state, **parameters):
     return gangproof.explain(spec, state=state, **parameters).reached.trace.illustration.scenes[-1]
 
 
-@pytest.mark.extended
 def test_a_simulated_preemption_does_not_overfill_a_node():
     state = "candidate[podgroup1] and proposed[podgroup2, node1] == 1"
     scene = scene_where("kubernetes", state, pods=2, nodes=2, misfits=0, failures=0)
@@ -261,7 +258,6 @@ def test_a_bundled_picture_agrees_with_its_spec(words, usage):
     assert seen
 
 
-@pytest.mark.extended
 def test_the_picture_in_the_readme_is_current():
     trace = gangproof.check("yunikorn", queues="two_leaves")["no_starving_gangs"].trace
     assert (ROOT / "docs/designers/two-leaves.svg").read_text(encoding="utf-8") == trace.svg()

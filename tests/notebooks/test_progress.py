@@ -6,6 +6,8 @@ from jupyter_client import BlockingKernelClient
 import gangproof
 from tests.helpers.notebooks.executed import kernel
 
+pytestmark = pytest.mark.extended
+
 SETUP = "import gangproof, gangproof._progress as bar; bar._QUIET_SECONDS = bar._REFRESH_SECONDS = 0.02"
 CHECK = "gangproof.check('gang', apps=9, size=4, nodes=5, capacity=6, quota=20, {})"
 
@@ -65,14 +67,12 @@ def test_an_interrupt_raises_and_removes_the_bar(running):
     assert (reply["ename"], shown[-1]) == ("KeyboardInterrupt", {})
 
 
-@pytest.mark.extended
 def test_a_script_stays_silent(monkeypatch, capfd):
     monkeypatch.setattr("gangproof._progress._QUIET_SECONDS", 0)
     gangproof.check("gang")
     assert capfd.readouterr() == ("", "")
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("then", ["pass", "while True: pass"])
 def test_an_interrupt_in_a_callback_of_the_garbage_collector_stops_the_call(running, then):
     code = f"""

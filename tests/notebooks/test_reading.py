@@ -14,6 +14,8 @@ from model.language.storage.digest import digest
 from tests.helpers.notebooks.shell import kernel
 from tests.helpers.paths import ROOT
 
+pytestmark = pytest.mark.extended
+
 START = """
 import gangproof
 from model.language import *
@@ -119,7 +121,6 @@ def test_a_counterexample_has_its_sentence_then_its_picture_then_its_formula(unl
     assert len(re.findall("violates|is violated", html)) == 1
 
 
-@pytest.mark.extended
 def test_printed_results_have_short_lines_and_the_steps(unlimited):
     verdict = gangproof.check(unlimited)["quota_never_exceeded"]
     proof = gangproof.prove(unlimited, properties=["quota_never_exceeded"])
@@ -130,7 +131,6 @@ def test_printed_results_have_short_lines_and_the_steps(unlimited):
     assert len(repr([verdict])) < 300
 
 
-@pytest.mark.extended
 def test_the_view_of_a_proof_for_any_size_says_what_is_open_and_what_is_fixed():
     proof = gangproof.prove("gang", any_size=True, properties=["quota_never_exceeded"], quota=2)
     html = proof._repr_html_()
@@ -170,7 +170,6 @@ def test_a_known_violation_is_shown_last_and_keeps_its_verdict():
         counter().known_violation("tick")
 
 
-@pytest.mark.extended
 def test_an_edit_of_rays_design_is_not_hidden_by_its_known_violation(tmp_path):
     source = Path(specs.ray.design.__file__).read_text(encoding="utf-8")
     edited = source.replace("ray_stopped, drain_rejected, install_failed", "ray_stopped, install_failed")

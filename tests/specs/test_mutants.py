@@ -395,7 +395,8 @@ def test_a_mutant_of_a_mutant_has_both_faults() -> None:
 
 
 def test_the_released_edits_still_match_expanded_text() -> None:
-    from model.language.mutation import with_guard, without_guard
+    with pytest.deprecated_call():
+        from model.language.mutation import with_guard, without_guard
 
     expected = size_of(mutated(gang, drop_guard("allocate", "quota")))
     assert size_of(mutated(gang, without_guard("allocate", "< 3"))) == expected != size_of(gang())

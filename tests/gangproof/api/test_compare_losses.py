@@ -16,6 +16,8 @@ from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import InputError
 from reference.validate import validate
 
+pytestmark = pytest.mark.extended
+
 GPU = "nvidia.com/gpu"
 HOST = "kubernetes.io/hostname"
 SCHEDULERS = ["yunikorn", "yunikorn-current", "volcano", "kubernetes", "kueue"]
@@ -159,7 +161,6 @@ def test_a_policy_that_does_nothing_has_a_loss_of_unknown_cause():
     assert (row["packing_loss"]["value"], row["order_assumed"], row["unknown_reasons"]) == (2000, True, ["only"])
 
 
-@pytest.mark.extended
 def test_the_smallest_case_blames_no_plugin_that_blocks_nothing_in_the_input():
     gangs = [gang("wide", 6, 8), *(gang(f"small{number}", 1, 4) for number in range(2))]
     cluster = cluster_of(6, *(replace(app, min_resources=app.placeholder_ask.without_pods()) for app in gangs))

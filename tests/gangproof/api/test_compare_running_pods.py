@@ -18,6 +18,8 @@ from reference.manifests import to_native
 from reference.manifests.core.constraints import on_node
 from reference.validate import validate
 
+pytestmark = pytest.mark.extended
+
 GPU = "nvidia.com/gpu"
 SCHEDULERS = ["yunikorn", "yunikorn-current", "volcano", "kubernetes", "kueue"]
 
@@ -101,7 +103,6 @@ def fewest_moves(layout, pods, size):
     return min(counts, default=None)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("is_large", [False, True])
 def test_the_moves_agree_with_enumeration(is_large, monkeypatch):
     if is_large:

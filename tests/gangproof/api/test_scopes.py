@@ -15,6 +15,8 @@ from model.explore.packing import pack
 from model.language import Machine, Sort, SpecError, checked_parameters, count_, implies, require, when
 from specs.predicate_cache import Constraint, Workload
 
+pytestmark = pytest.mark.extended
+
 
 class Job(Sort):
     pass
@@ -75,7 +77,6 @@ def test_an_action_a_block_and_a_premise_need_only_one_scope():
     assert result.warnings == ()
 
 
-@pytest.mark.extended
 def test_a_variation_is_violated_in_an_inherited_scope(tmp_path):
     assert gangproof.check(without_quota)["quota_never_exceeded"].outcome is Outcome.HOLDS
     result = gangproof.check(without_quota, scopes=True, html=tmp_path / "page.html")
@@ -237,7 +238,6 @@ def test_a_report_has_the_command_that_repeats_the_answer_of_a_scope(limits):
     assert case.message.endswith("gangproof check mine.py order=fair capacity=4 quota=3")
 
 
-@pytest.mark.extended
 def test_a_variation_that_lists_the_parameters_of_an_earlier_release_keeps_its_scopes():
     def listed(
         workload=Workload.TRAINING, constraint=Constraint.SELECTOR, jobs=1, workers=1, room=1, spare_nodes=0

@@ -10,6 +10,8 @@ from gangproof.views.comparison import comparison
 from reference.errors import InputError
 from reference.manifests import to_native
 
+pytestmark = pytest.mark.extended
+
 
 def thing(version, kind, name, **fields):
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name}, **fields}

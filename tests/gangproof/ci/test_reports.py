@@ -23,6 +23,8 @@ from gangproof.ci.options import Reports
 from gangproof.cli import run
 from tests.helpers.gangproof.command_line import EXAMPLE, TOY
 
+pytestmark = pytest.mark.extended
+
 SCHEMAS = os.environ.get("GANGPROOF_REPORT_SCHEMAS")
 MUTANTS = """
 from specs.mutant import Mutant
@@ -130,7 +132,6 @@ def test_a_proof_states_its_assumptions(line: str, stated: list[str], absent: li
     assert [each for each in [*stated, *absent] if each in text] == stated
 
 
-@pytest.mark.extended
 @pytest.mark.no_cover
 def test_the_regressions_of_a_change() -> None:
     before, after = "examples/volcano-weights/before", "examples/volcano-weights/after"
@@ -143,7 +144,6 @@ def test_the_regressions_of_a_change() -> None:
     assert told[0]["locations"][0]["physicalLocation"]["region"] == {"startLine": 11}
 
 
-@pytest.mark.extended
 def test_a_tighter_limit_of_a_group_is_a_regression() -> None:
     queues = shutil.copytree("examples/user-limits", Path("looser")) / "queues.yaml"
     queues.write_text(queues.read_text().replace("vcore: 4", "vcore: 40"))

@@ -9,6 +9,8 @@ import pytest
 from gangproof.cli import run
 from tests.helpers.gangproof.command_line import answer
 
+pytestmark = pytest.mark.extended
+
 
 def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy: str, tmp_path: Path) -> None:
     file = str(tmp_path / "toy.smt2")

@@ -20,6 +20,8 @@ from reference.framework import register, registry
 from reference.manifests.native.write import to_native
 from tests.helpers.paths import ROOT
 
+pytestmark = pytest.mark.extended
+
 EXAMPLE = ROOT / "examples" / "own-scheduler"
 COMMANDS = ["schedule", "compare", "review", "explain-pending", "simulate"]
 PODS = (TaskGroup("w", 3, Resources(vcore=1000)),)

@@ -83,6 +83,7 @@ def test_a_crash_and_a_missing_adapter_are_user_errors(tmp_path):
         simulate(tmp_path, replace(binding_to([]), simulator="no_such_module:Adapter"), GROUP)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", ["yunikorn", "yunikorn-current", "volcano", "kubernetes", "first-fit"])
 def test_a_correct_adapter_gives_the_same_run_as_a_users_policy(tmp_path, name):
     runs = (simulate(tmp_path, policy, GROUP, GROUP).run for policy in (name, get_policy(name)))

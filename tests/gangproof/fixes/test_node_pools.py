@@ -30,6 +30,8 @@ from tests.helpers.gangproof.fix_objects import (
     yunikorn_job,
 )
 
+pytestmark = pytest.mark.extended
+
 ML, TAINT = {"pool": "ml"}, {"key": "dedicated", "value": "ml", "effect": "NoSchedule"}
 TYPE, CATEGORY = "node.kubernetes.io/instance-type", "karpenter.k8s.aws/instance-category"
 CORE = node(4, "core", {"pool": "core"})
@@ -159,7 +161,6 @@ def test_the_outlook_names_the_pool_or_what_stops_it(objects, outlook, words, tm
     assert [each.outlook for each in diagnoses(tmp_path, anonymize({"all": kept})["all"])] == [found.outlook]
 
 
-@pytest.mark.extended
 def test_a_label_is_possible_exactly_if_some_value_meets_both_sides():
     rules = [
         Requirement("k", each, values) for each in (Operator.IN, Operator.NOT_IN) for values in (("1",), ("2", "3"))

@@ -20,6 +20,8 @@ from tests.gangproof.fixes.test_operator_rules import (
 )
 from tests.helpers.gangproof.fix_objects import job, node, obj, saved, volcano_conf, volcano_job, volcano_queue
 
+pytestmark = pytest.mark.extended
+
 
 def fragile(name="w", restart="Never", **policy):
     owner = master_and_worker(restart, restart, runPolicy=policy or {"cleanPodPolicy": "All"})

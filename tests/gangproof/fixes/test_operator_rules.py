@@ -34,6 +34,8 @@ from tests.helpers.gangproof.fix_objects import (
 from tests.helpers.gangproof.public_reports import rolling_update
 from tests.helpers.samples import example_count
 
+pytestmark = pytest.mark.extended
+
 QUEUE, SET = "scheduling.volcano.sh/queue-name", "leaderworkerset.sigs.k8s.io/"
 K8S, NOON = "scheduling.k8s.io/v1beta1", "2026-03-02T12:00:00Z"
 STOCK = [volcano_queue("default"), volcano_conf("enqueue, allocate", "priority", "gang", "predicates", "proportion")]
@@ -292,7 +294,6 @@ def test_a_submitter_does_not_help_to_reach_the_minimum(tmp_path, cpu, admitted)
     assert gangproof.schedule(path).placement.admitted == admitted
 
 
-@pytest.mark.extended
 def test_the_pod_group_of_a_finished_ray_job_is_enqueued_again_and_keeps_its_quota(tmp_path):
     done, old = (
         stored(ray_job(status={"jobDeploymentStatus": "Complete"})),
@@ -338,7 +339,6 @@ def gang_job(name, pods, **scheduling):
     return found
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("mode", "verdict"), [({}, "violated"), ({"disruptionMode": {"all": {}}}, "holds")])
 def test_a_job_passes_its_disruption_mode_on(tmp_path, mode, verdict):
     path = saved(tmp_path, [node(2), gang_job("low", 2, **mode), gang_job("high", 1, priority=9)])
@@ -346,7 +346,6 @@ def test_a_job_passes_its_disruption_mode_on(tmp_path, mode, verdict):
     assert checks["gangs_keep_minimum"] == verdict
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("priority", "may_be_lost"), [(0, ()), (9, ("default/young",))])
 def test_a_gang_may_overtake_another_after_a_change_and_be_evicted_by_it(tmp_path, priority, may_be_lost):
     old = stored(job("old", 2, schedulerName="default-scheduler", priority=9))
@@ -402,7 +401,6 @@ def test_a_minimum_is_patched_in_place(tmp_path):
     assert fix.steps[0].words[:3] == ("kubectl", "patch", "podgroup.scheduling.k8s.io/g")
 
 
-@pytest.mark.extended
 @settings(max_examples=example_count(12), deadline=None)
 @given(st.integers(0, 10**6))
 def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
@@ -414,7 +412,6 @@ def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
     assert outlook(result) == outlooks(saved(folder, [*objects, new], "after.json")).get("default/new", "starts")
 
 
-@pytest.mark.extended
 @settings(max_examples=example_count(8), deadline=None)
 @given(st.integers(0, 10**6))
 def test_what_if_agrees_with_a_review_of_the_patched_and_grown_cluster(tmp_path_factory, seed):
@@ -451,7 +448,6 @@ def without_owner(group):
     return group | {"metadata": group["metadata"] | {"ownerReferences": []}}
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("phase", ["Pending", "Running"])
 @pytest.mark.parametrize("owner", ["suspended", "not in the input", "none"])
 def test_a_pod_group_that_gets_no_pods_is_enqueued_again(tmp_path, owner, phase):
@@ -463,7 +459,6 @@ def test_a_pod_group_that_gets_no_pods_is_enqueued_again(tmp_path, owner, phase)
         assert "delete PodGroup default/ray-w-pg" in find_fixes(path).problems[0].fixes[0].changes[0]
 
 
-@pytest.mark.extended
 def test_the_pod_group_of_a_cluster_that_a_patch_suspends_takes_its_quota_back(tmp_path):
     objects = [node(8), *STOCK, *ray_cluster(), *running_job(4), volcano_job("next", 8)]
     patch = obj("ray.io/v1", "RayCluster", "w", spec={"suspend": True})
@@ -661,7 +656,6 @@ def test_a_caveat_names_the_rollout_of_a_waiting_pod(tmp_path, unavailable, more
     assert caveat.gang == "default/new"
 
 
-@pytest.mark.extended
 def test_no_remedy_lets_a_refused_suspension_take_effect(tmp_path):
     objects = [node(2), *STOCK, *running_ray_job(["n1", "n1"], suspend=True, **NO_SHUTDOWN), volcano_job("next", 2)]
     fixes = [fix for each in find_fixes(saved(tmp_path, objects), gangs=["next"]).problems for fix in each.fixes]

@@ -25,6 +25,8 @@ from reference.cluster.reasons import CaveatCode
 from tests.helpers.gangproof.fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volcano_queue
 from tests.helpers.paths import ROOT
 
+pytestmark = pytest.mark.extended
+
 STUCK = ROOT / "examples" / "stuck-gangs"
 
 
@@ -46,7 +48,6 @@ def test_waiting_in_turn_is_nothing_to_act_on(tmp_path):
     assert (len(found.waiting), list(actions(found))) == (1, [])
 
 
-@pytest.mark.extended
 def test_the_report_of_many_gangs_fits_one_screen(tmp_path):
     jobs = [volcano_job(f"job-with-a-long-name-{i}", 2 + 3 * (i % 2), cpu=1 + i % 3) for i in range(24)]
     lines = review_text(review(saved(tmp_path, [node(4), volcano_queue("default"), *jobs]))).splitlines()
@@ -60,7 +61,6 @@ def test_a_long_problem_is_wrapped_and_not_cut(tmp_path):
     assert first.evidence[0] in " ".join(review_text(found).split())
 
 
-@pytest.mark.extended
 def test_a_deadlock_is_one_problem_with_one_fix():
     found = with_fixes(review(STUCK), quick=True)
     (problem,) = problems(found)
@@ -74,7 +74,6 @@ def test_a_deadlock_is_one_problem_with_one_fix():
     assert review_text(found, verbose=True).startswith(review_text(found))
 
 
-@pytest.mark.extended
 def test_the_first_example_fits_30_lines(tmp_path, capsys, monkeypatch):
     monkeypatch.chdir(tmp_path)
     with pytest.raises(SystemExit):
@@ -139,7 +138,6 @@ def test_caveats_that_differ_only_in_the_name_share_a_line():
     assert (first.startswith("caveat for a, b:"), second.startswith("caveat for c:")) == (True, True)
 
 
-@pytest.mark.extended
 def test_a_caution_of_both_sides_is_given_once():
     changed = gangproof.what_if(STUCK, drain=["gpu-2"]).comparison
     before, after = replace(changed.before, cautions=("old",)), replace(changed.after, cautions=("old", "new"))

@@ -40,6 +40,8 @@ from tests.helpers.gangproof.fix_objects import (
 )
 from tests.helpers.gangproof.public_reports import hosts, tas_queues
 
+pytestmark = pytest.mark.extended
+
 
 def more_nodes(source, count):
     scope = Scope(source, None, {})

@@ -22,6 +22,8 @@ from tests.helpers.gangproof.review_objects import (
     yunikorn_pod,
 )
 
+pytestmark = pytest.mark.extended
+
 SYSTEMS = {
     "kubernetes": [pod("p")],
     "volcano": [volcano_conf("enqueue, allocate"), queue("a"), *volcano_group("p", 2, 2)],

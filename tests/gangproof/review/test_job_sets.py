@@ -14,6 +14,8 @@ from tests.gangproof.review.test_controllers_and_time import CLASSES, YUNIKORN, 
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
 
+pytestmark = pytest.mark.extended
+
 QUEUED = {"labels": {"kueue.x-k8s.io/queue-name": "a"}}
 OWN_GROUPS = ("kubernetes gangs", "volcano gangs", "yunikorn gangs")
 SETUPS = ("kubernetes", "volcano", "yunikorn", "kueue", "kueue trainer", *OWN_GROUPS)
@@ -110,7 +112,6 @@ def test_a_job_behind_a_gated_one_is_unknown(answers):
     assert answers(cluster("kubernetes gangs", *steps)) == ("UNKNOWN", {"d": "external", "w": "unknown"})
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("setup", SETUPS)
 @pytest.mark.parametrize("is_live", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_stages_need_room_only_one_at_a_time(tmp_path, setup, is_live):
@@ -152,7 +153,6 @@ def test_kueue_reserves_quota_for_all_stages(answers):
     )
 
 
-@pytest.mark.extended
 def test_kueue_admits_a_job_set_again_that_it_preempts_between_stages(tmp_path):
     objects = cluster("kueue", step("init", 1, 2), step("w", 2, 2, "init"), quota=6, is_live=True)
     objects[2]["spec"]["preemption"] = {"withinClusterQueue": "LowerPriority"}

@@ -19,6 +19,8 @@ from tests.helpers.gangproof.review_objects import (
     yunikorn_pod,
 )
 
+pytestmark = pytest.mark.extended
+
 HOLDS, UNKNOWN = (Verdict.HOLDS, Outlook.WAIT), (Verdict.UNKNOWN, Outlook.UNKNOWN)
 UNREACHABLE = "node.kubernetes.io/unreachable"
 FOR_A_WHILE = {"tolerations": [{"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}]}

@@ -18,6 +18,8 @@ from tests.helpers.gangproof.review_objects import (
     written,
 )
 
+pytestmark = pytest.mark.extended
+
 
 def outlooks(path):
     return {each.gang.removeprefix("default/"): each for each in explain_pending(path).pending}

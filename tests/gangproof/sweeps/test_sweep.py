@@ -112,6 +112,7 @@ def test_a_neighbour_in_a_folder_without_init_is_sent(tmp_path: Path) -> None:
     assert sorted(source_of(f"{tmp_path}/mine.py:f").files) == ["mine.py", "parts/a.py", "parts/b.py"]
 
 
+@pytest.mark.extended
 def test_a_worker_that_dies_is_reported(toy: str, tmp_path: Path, capsys: Capture) -> None:
     (tmp_path / "my_spec.py").write_text(TOY.replace('"Jobs take slots."', "import os; os._exit(9)"))
     assert run(["sweep", toy, "jobs=1,2", "--workers=2"]) == 2

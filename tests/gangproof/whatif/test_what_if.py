@@ -25,6 +25,8 @@ from tests.helpers.gangproof.fix_objects import (
 )
 from tests.helpers.paths import ROOT
 
+pytestmark = pytest.mark.extended
+
 NOON = "2026-03-02T12:00:00Z"
 MIN_MEMBER = "scheduling.volcano.sh/group-min-member"
 
@@ -116,7 +118,6 @@ def test_the_function_takes_the_options_that_decide_the_status(tmp_path):
     assert answers == [False, True]
 
 
-@pytest.mark.extended
 def test_a_stuck_gang_that_can_no_longer_start_alone_is_a_regression():
     example = ROOT / "examples" / "volcano-weights" / "after"
     found = gangproof.what_if(example, drain=["gpu-1", "gpu-2"])
@@ -149,7 +150,6 @@ def test_the_services_of_another_scheduler_move_when_their_node_is_drained(ask, 
     assert (found, answer["requeued"], answer["lost"]) == (status, ["default/web-0"], [])
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("scheduler", ["yunikorn", "default-scheduler"])
 def test_the_replacements_of_a_drain_come_before_a_submitted_gang(ask, scheduler):
     owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]}
@@ -294,7 +294,6 @@ def test_no_answer_rests_on_one_order_of_the_replacements(ask, scheduler, sizes,
     assert gang["starts"] or gang["pending"]["outlook"] == "unknown"
 
 
-@pytest.mark.extended
 def test_a_drained_gang_may_return_before_an_urgent_gang_is_submitted(ask):
     urgent = obj("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=10)
     new = volcano_job("x", 2, job_spec={"priorityClassName": "urgent"})

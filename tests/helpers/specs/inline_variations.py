@@ -4,12 +4,15 @@ Run with that version in tests/specs/data/v0.2, this module wrote the checkpoint
 """
 
 import sys
+import warnings
 
 import gangproof
 from model.language import all_, each, require, weak
 from specs.kubernetes import PodGroup
 from specs.kubernetes.former import State
-from specs.yunikorn.seed import App
+
+with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+    from specs.yunikorn.seed import App
 
 
 def guards_in_a_loop(limit=1):

@@ -9,6 +9,8 @@ from model.explain.scenes import illustrated
 from model.headline import reason_of
 from model.language import Machine, after, all_, among, implies, max_, min_, require
 
+pytestmark = pytest.mark.extended
+
 
 def counter():
     m = Machine("counter")
@@ -70,7 +72,6 @@ def test_an_inherited_violation_comes_after_the_variations_own():
     assert verdict.first_violation.name == "grows_only_below_two"
 
 
-@pytest.mark.extended
 def test_a_known_violation_of_rays_design_comes_after_the_variations_own():
     design = import_module("specs.ray.design")
     new = gangproof.vary(design.design, instances=2, jobs=2)

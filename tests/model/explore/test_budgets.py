@@ -21,7 +21,7 @@ from specs.registry import SHIPPED
 from tests.helpers.model.checkpointing import assert_same
 
 # Coverage tracing is slow here, and other tests cover the same lines.
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 SMALL = {"apps": 2, "size": 3, "nodes": 2, "capacity": 2, "quota": 4}
 
@@ -68,7 +68,6 @@ def line(end: int, violated_at: int = -1) -> Machine:
     return m
 
 
-@pytest.mark.extended
 def test_a_state_budget_is_exact(golden: semantics.Explored) -> None:
     total = len(golden.distance)
     levels = [sum(d <= k for d in golden.distance.values()) for k in range(golden.depth + 1)]
@@ -116,7 +115,6 @@ def test_decided_properties_survive_an_exhausted_budget() -> None:
     assert verdict.outcome is Outcome.UNKNOWN
 
 
-@pytest.mark.extended
 def test_a_memory_budget() -> None:
     machine = gang(apps=5, size=3, nodes=2, capacity=4, quota=8)
     whole = Exploration(machine).search
@@ -143,7 +141,6 @@ def test_no_memory_at_all() -> None:
     assert verdict.outcome is Outcome.UNKNOWN
 
 
-@pytest.mark.extended
 def test_possible_needs_memory_too() -> None:
     machine = line(10_000)
     whole = Exploration(machine, max_memory=1 << 26)  # with more, tables grow early
@@ -185,7 +182,6 @@ def test_a_time_limit() -> None:
     assert explore(gang(), time_limit=1000).coverage.complete
 
 
-@pytest.mark.extended
 def test_stop_at_the_first_violation() -> None:
     stopped = explore(line(10_000, violated_at=100), stop_at_first=True)
     assert (stopped["below"].outcome, len(stopped["below"].trace or ())) == (Outcome.VIOLATED, 100)
@@ -203,7 +199,6 @@ def test_stop_at_first_without_a_violation() -> None:
     assert explore(gang(), stop_at_first=True).outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended
 def test_progress_is_reported() -> None:
     seen: list[Progress] = []
     verdict = explore(gang(apps=5, size=3, nodes=2, capacity=4, quota=8), progress=seen.append)
@@ -234,7 +229,6 @@ def test_budgets_are_not_negative() -> None:
         explore(gang(), max_states=-1)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("budget", [{}, {"max_states": 3000}, {"stop_at_first": True}])
 def test_the_number_of_threads_changes_nothing(budget: dict[str, int]) -> None:
     machine = gang(apps=4, size=3, nodes=2, capacity=4, quota=7)

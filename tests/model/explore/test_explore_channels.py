@@ -27,7 +27,7 @@ from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcom
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
 def sequences(contents: int, capacity: int) -> int:
@@ -110,7 +110,6 @@ def test_several_sends_and_a_receive_in_one_step(order: Order, conditional: bool
     assert verdict["one_write_per_cell"].outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("order", Order)
 @pytest.mark.parametrize("to_all", [False, True])
 def test_a_channel_for_each_node(order: Order, to_all: bool) -> None:
@@ -284,7 +283,6 @@ def test_sending_in_a_for_statement_fills_a_bag() -> None:
 FIELDS = {"kind": Kind, "app": App, "node": Node, "units": range(-1, 1), "urgent": bool}
 
 
-@pytest.mark.extended
 @settings(max_examples=example_count(12))
 @given(data=st.data())
 def test_any_channel_has_as_many_states_as_contents(data: st.DataObject) -> None:

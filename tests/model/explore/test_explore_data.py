@@ -25,7 +25,7 @@ from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
 
 # Coverage tracing is slow here, and other tests cover the same lines.
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 # ---- sets and elements
 
@@ -192,7 +192,6 @@ def alarm(most: int, apps: int, *, urgent: bool = True, unless: bool = False) ->
     return m
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("most", "apps"), [(1, 1), (2, 2), (3, 2), (2, 3)])
 def test_a_timer_is_off_or_counts_down_or_has_expired(most: int, apps: int) -> None:
     """Lazy timers reach every combination of values, and urgent ones at most as many."""

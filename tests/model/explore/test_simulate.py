@@ -18,6 +18,8 @@ from model.verdict import Outcome
 from specs._support.loading import SpecLoadError, load_spec
 from specs.gang import gang
 
+pytestmark = pytest.mark.extended
+
 
 class Job(Sort):
     """A job."""
@@ -64,7 +66,6 @@ def far(length: int = 60, jobs: int = 3) -> Machine:
     return m
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("threads", [2, 3, 7])
 def test_results_depend_on_the_seed_but_not_on_threads(threads: int) -> None:
     machine = gang(apps=3, size=3, nodes=2, capacity=4, quota=7)
@@ -74,7 +75,6 @@ def test_results_depend_on_the_seed_but_not_on_threads(threads: int) -> None:
     assert other.seen.actions != alone.seen.actions
 
 
-@pytest.mark.extended
 def test_walks_stop_independently_of_threads() -> None:
     machine = far()
     alone = without_times(simulate(machine, walks=5_000, steps=200, seed=4, threads=1))
@@ -84,7 +84,6 @@ def test_walks_stop_independently_of_threads() -> None:
     assert without_times(simulate(machine, walks=5_000, steps=200, seed=4, threads=4)) == alone
 
 
-@pytest.mark.extended
 def test_a_trace_is_shortened() -> None:
     machine = far()
     answer = simulate(machine, walks=2_000, steps=400, seed=1)
@@ -146,7 +145,6 @@ def test_steps_and_starts_are_chosen_uniformly() -> None:
     assert seen.distinct_states == 2 + 4 + 2
 
 
-@pytest.mark.extended
 def test_properties_of_the_whole_graph_stay_unknown() -> None:
     answer = simulate(load_spec("yunikorn", ["edition=seed"]), walks=50)
     assert answer.outcome is Outcome.UNKNOWN

@@ -18,6 +18,8 @@ from model.explore.search.shard import Shard
 from model.language import Machine
 from tests.helpers.samples import example_count
 
+pytestmark = pytest.mark.extended
+
 ROOM = 64
 
 
@@ -80,7 +82,6 @@ class Table:
         return [tuple(row) for row in self.shard.states.tolist()]
 
 
-@pytest.mark.extended
 @given(st.integers(1, 6), st.booleans(), st.data())
 @settings(max_examples=example_count(60))
 def test_the_table_is_an_ordered_set(words: int, collide: bool, data: st.DataObject) -> None:

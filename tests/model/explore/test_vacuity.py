@@ -22,6 +22,8 @@ from model.verdict import Outcome, Verdict
 from specs._support.loading import spec_builder
 from specs.gang import gang
 
+pytestmark = pytest.mark.extended
+
 
 class Job(Sort):
     """A job."""
@@ -81,7 +83,6 @@ def checked() -> tuple[Verdict, Verdict, Vacuity]:
     return plain, verdict, verdict.vacuity
 
 
-@pytest.mark.extended
 def test_a_property_that_no_mutant_breaks_is_vacuous() -> None:
     plain, verdict, found = checked()
     assert plain.outcome is Outcome.HOLDS
@@ -121,7 +122,6 @@ def test_mutants_without_effect_are_reported() -> None:
     assert not any("take without the guard held[j] < 2" in what for what in found.unchanged)
 
 
-@pytest.mark.extended
 def test_deadlock_is_skipped_if_every_state_is_terminal() -> None:
     def build() -> Machine:
         return jobs(ends=True)
@@ -137,7 +137,6 @@ def test_it_stops_once_all_are_broken() -> None:
     assert found.tried < found.mutants // 4
 
 
-@pytest.mark.extended
 def test_the_same_answer_each_time() -> None:
     _, _, first = checked()
     second = vacuity(jobs, explore(jobs()), threads=2)
@@ -181,7 +180,6 @@ def far(size: int = 300_000) -> Machine:
     return m
 
 
-@pytest.mark.extended
 def test_a_violation_beyond_a_mutants_budget_is_undecided() -> None:
     plain = explore(far())
     verdict = check_vacuity(far, plain, threads=1)
@@ -255,7 +253,6 @@ def test_a_doubly_guarded_property_is_not_vacuous() -> None:
     assert small.trace_length == 5
 
 
-@pytest.mark.extended
 def test_violated_properties_are_skipped() -> None:
     def build() -> Machine:
         m = jobs()

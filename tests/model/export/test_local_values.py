@@ -18,6 +18,8 @@ from model.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS
 
+pytestmark = pytest.mark.extended
+
 TEMPLATE = """
 import types
 from model.language import *
@@ -252,7 +254,6 @@ def test_a_variable_may_be_written_through_another_name(spec, body):
     assert gangproof.run(machine).do("cycle").state["charged"] == 2
 
 
-@pytest.mark.extended
 def test_a_quota_that_is_charged_after_a_loop_is_not_proved(spec):
     claim = "@m.always\ndef quota():\n  return charged <= 1"
     for value, outcome in (("let(free)", Outcome.VIOLATED), ("free", Outcome.UNKNOWN)):
@@ -261,7 +262,6 @@ def test_a_quota_that_is_charged_after_a_loop_is_not_proved(spec):
         assert gangproof.prove(machine, properties=["quota"])["quota"].verdict.outcome is outcome
 
 
-@pytest.mark.extended
 def test_a_guard_after_a_loop_is_part_of_enabled(spec):
     machine = spec(GANG, CLAIMS)()
     assert explore(machine).outcome is Outcome.HOLDS
@@ -278,7 +278,6 @@ def test_a_false_guard_does_not_hide_a_fault_before_it(spec):
     assert found["one_write_per_cell"].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended
 def test_a_guard_after_a_loop_follows_a_variation(spec):
     base = spec(GANG, CLAIMS)()
     free = base.variables[0]
@@ -320,7 +319,6 @@ def test_the_digest_sees_every_change(spec):
     assert digest(spec(nested.format("  then()"))()) != digest(spec(nested.format("for _ in in_order(range(2)):"))())
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("body", [FAIR_SHARE, CHAIN])
 def test_a_named_value_is_written_once(spec, body):
     machine = spec(body)(4)

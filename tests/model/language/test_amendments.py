@@ -34,6 +34,8 @@ from model.language.released.former import keep_former
 from model.language.storage.digest import digest
 from model.verdict import Outcome
 
+pytestmark = pytest.mark.extended
+
 
 class Job(Sort):
     pass
@@ -116,7 +118,6 @@ def outcomes(machine):
     return {claim.name: claim.outcome for claim in gangproof.check(machine).properties}
 
 
-@pytest.mark.extended
 def test_a_replaced_helper_gives_the_machine_of_the_edited_source():
     base = pool()
     before = digest(base)
@@ -152,7 +153,6 @@ def counts_one_more(base):
     return Variation(base).replace_helper("used", lambda old: old() + 1)
 
 
-@pytest.mark.extended
 def test_a_replaced_helper_applies_to_other_variations_in_either_order():
     one, other = adds_a_restart(counts_one_more(pool())), counts_one_more(adds_a_restart(pool()))
     assert digest(one) == digest(other) == digest(combine(pool(), adds_a_restart, counts_one_more))
@@ -174,7 +174,6 @@ def test_an_action_keeps_the_guard_of_the_action_that_it_replaced():
     assert digest(counts_one_more(restated(pool()))) == digest(restated(counts_one_more(pool())))
 
 
-@pytest.mark.extended
 def test_diff_reports_a_property_that_a_helper_redefines():
     new = Variation(pool()).replace_helper("has_room", lambda old, units: old(units - 1))
     changed = {claim.name: claim for claim in gangproof.diff(pool(), new).properties}
@@ -258,7 +257,6 @@ def fails(base):
     return new
 
 
-@pytest.mark.extended
 def test_an_enum_gains_members():
     new = combine(pool(), pauses, fails)
     assert [member.name for member in new.state.Phase] == ["WAITING", "RUNNING", "DONE", "PAUSED", "FAILED"]
@@ -279,7 +277,6 @@ def test_a_write_is_replaced_by_its_variable_cell_or_line():
         new.replace_write("stop", "phase", lambda: 1)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("first", "second", "subject"),
     [
@@ -313,7 +310,6 @@ def test_edits_of_different_parts_of_one_action_combine():
     assert "stop(job1)" in gangproof.run(new).enabled()
 
 
-@pytest.mark.extended
 def test_excuses_are_given_kept_and_taken_back():
     base = pool(may_stop=False).excuse("stop", "drain", "is_full").excuse("start", unless=True)
     assert "is_full" not in outcomes(base)
@@ -328,7 +324,6 @@ def test_excuses_are_given_kept_and_taken_back():
     assert outcomes(idle.excuse("runs_end"))["runs_end"] is Outcome.HOLDS
 
 
-@pytest.mark.extended
 def test_a_property_gains_fairness():
     new = Variation(pool())
     assert outcomes(new)["runs_end"] is Outcome.VIOLATED
@@ -338,7 +333,6 @@ def test_a_property_gains_fairness():
         new.add_fairness("within_limit", weak(new.state.stop))
 
 
-@pytest.mark.extended
 def test_a_weakened_property_holds_only_with_its_exception():
     def weakened(name, unless):
         new = Variation(pool())
@@ -467,7 +461,6 @@ def test_two_threads_read_bodies_at_the_same_time():
         assert list(threads.map(build, (1, 2))) == [build(1, int), build(2, int)]
 
 
-@pytest.mark.extended
 def test_variations_of_one_machine_are_built_and_checked_in_several_threads():
     base = pool()
 

@@ -19,6 +19,8 @@ from model.language.storage.digest import digest
 from model.language.terms.types import BOOL, INT
 from tests.helpers.model.python_styles import AGREES, RARER_ENUM_USES, RARER_HELPER_USES, REFUSED
 
+pytestmark = pytest.mark.extended
+
 _numbers = itertools.count()
 
 
@@ -260,7 +262,6 @@ def test_a_rarer_use_of_an_enum(load, use, place):
     assert small(load, place, code, guard, WIDENED, {"# more members": "LOST = 2"}) == expected
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "code",
     [
@@ -471,7 +472,6 @@ def groups_of_helpers():
             yield pytest.param(name, group, marks=mark, id="-".join([name, *(helper for _, helper in group)]))
 
 
-@pytest.mark.extended
 @pytest.mark.subset(12)
 @pytest.mark.parametrize(("name", "group"), list(groups_of_helpers()))
 def test_the_helpers_of_a_design(load, name, group):

@@ -12,6 +12,8 @@ from model.language import SpecError
 from model.language.storage.digest import digest
 from tests.helpers.notebooks.shell import IMPORTS, kernel
 
+pytestmark = pytest.mark.extended
+
 PHASE = """
 import enum
 
@@ -141,7 +143,6 @@ def test_a_notebook_may_vary_such_a_file_but_its_own_cells_never_run_again(write
         assert "outside any action or property" in str(notebook.run("vary", "pausing()"))
 
 
-@pytest.mark.extended
 def test_it_can_be_proved_for_any_size(write):
     file = write(top=LISTS[0], later="new.remove('is_known')")
     proof = gangproof.prove(f"{file}:pausing", any_size=True)

@@ -6,6 +6,8 @@ from model.language import SpecError
 from model.language.storage.digest import digest
 from tests.helpers.notebooks.shell import IMPORTS, kernel
 
+pytestmark = pytest.mark.extended
+
 TYPES = """
 class Job(Sort):
     pass

@@ -9,6 +9,8 @@ from gangproof import Outcome
 from model.language import Machine, Sort, SpecError, all_, any_, choose, each, implies, require, sum_, weak
 from model.language.printing.describe import describe
 
+pytestmark = pytest.mark.extended
+
 
 class Job(Sort):
     pass

@@ -81,6 +81,7 @@ def test_a_signal_at_the_end_of_a_query_reaches_python_and_an_event_loop(receive
             signal.set_wakeup_fd(before)
 
 
+@pytest.mark.extended
 def test_work_that_z3_does_not_count_ends_only_that_query(monkeypatch):
     monkeypatch.setattr("model.prove.solving._SPARE_SECONDS", 0.05)
     monkeypatch.setattr("model.prove.solving._SLOWEST_WORK_PER_SECOND", 10**15)

@@ -30,7 +30,7 @@ from tests.helpers.model.certificates import checked, lights
 from tests.helpers.model.few_examples import a_few
 from tests.helpers.samples import example_count
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 RANDOM = a_few(4)
 
@@ -67,7 +67,6 @@ def test_an_invariant_is_found_shown_and_certified(tmp_path: Path) -> None:
     assert checked(written.text, lights(), tmp_path).answer is Answer.VERIFIED
 
 
-@pytest.mark.extended
 def test_a_violation_has_its_shortest_trace_however_long() -> None:
     proof = prove(far(30), method=Method.SPACER, time_limit=60, length=2)
     verdict = proof["below"].verdict
@@ -100,7 +99,6 @@ def test_premises_are_looked_for_in_runs_though_no_claim_needed_any() -> None:
     assert "premise not seen to be true in runs of up to 2 steps: " in proof["late"].verdict.how
 
 
-@pytest.mark.extended
 @RANDOM
 @given(machine=machines(100))
 def test_answers_are_those_of_the_semantics(machine: Machine) -> None:
@@ -195,7 +193,6 @@ def test_stop_ends_a_running_query(in_thread: bool) -> None:
         pool.submit(ask, solver, deadline).result() if in_thread else ask(solver, deadline)
 
 
-@pytest.mark.extended
 def test_work_that_runs_out_is_unknown_and_no_interrupt(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("model.prove.horn.clauses._FIRST_WORK", 100)
     proof = prove(load_spec("gang", []), properties=["no_partial_gang_runs"], method=Method.SPACER, length=1)

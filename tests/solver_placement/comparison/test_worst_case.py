@@ -18,10 +18,11 @@ from reference.validate import validate
 from tests.helpers.paths import ROOT
 from tests.solver_placement.comparison.test_regrets import cluster_of, gangs
 
+pytestmark = pytest.mark.extended
+
 SMALL = cluster_of((6, 6, 6), gangs(2, 4))
 
 
-@pytest.mark.extended
 def test_the_same_seed_finds_the_same_true_worst_case():
     first, second = (gp.worst_case(SMALL, "first-fit", steps=300, seed=5) for _ in range(2))
     assert first.cluster == second.cluster
@@ -55,7 +56,6 @@ def test_compare_confirms_the_loss_on_the_file(example, tmp_path, capsys):
     assert comparison.policies[0].objective.weight == found["weight"] - found["loss"]
 
 
-@pytest.mark.extended
 def test_the_planted_placement_keeps_every_rule_that_is_accepted():
     usable = [*(each for each in Aspect if each is not Aspect.PARTLY_PLACED), Feature.TOPOLOGY]
     searched = 0

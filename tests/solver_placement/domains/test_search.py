@@ -36,6 +36,8 @@ from solver_placement.effort import Effort
 from solver_placement.solve import SUPPORTED_FEATURES
 from tests.helpers.samples import example_count
 
+pytestmark = pytest.mark.extended
+
 QUEUES = QueueTree(Queue("root", children=(Queue("root.a"),)))
 RACK = (TopologyConstraint(("rack",)),)
 
@@ -136,14 +138,12 @@ def check(cluster: Cluster) -> str:
     return "optimal" if weight.value == best.weight else "short"
 
 
-@pytest.mark.extended
 def test_placements_are_valid_and_bounds_hold() -> None:
     seeds = range(example_count(40, full=600))
     outcomes = Counter(check(tangled(seed)) for seed in seeds)
     assert outcomes["optimal"] > max(3 * outcomes["short"], len(seeds) / 20)
 
 
-@pytest.mark.extended
 @settings(max_examples=example_count(30), deadline=None)
 @given(rich_clusters(SUPPORTED_FEATURES))
 def test_placements_are_valid_with_every_rule(cluster: Cluster) -> None:
@@ -152,7 +152,6 @@ def test_placements_are_valid_with_every_rule(cluster: Cluster) -> None:
     check(replace(cluster, nodes=nodes, applications=apps))
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("rules", ["rack", "apart", "affinity"])
 def test_a_planted_optimum_is_nearly_reached_and_repeated(rules: str) -> None:
     cluster, best = planted(8, rules)

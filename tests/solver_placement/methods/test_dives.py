@@ -39,7 +39,7 @@ from solver_placement.methods.phase import Phase
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 FILE = ROOT / "bench" / "placement_inputs.py"
 
@@ -95,7 +95,6 @@ def test_a_dive_keeps_what_is_fixed_and_leaves_no_bound_behind() -> None:
     assert master.value == pytest.approx(before)
 
 
-@pytest.mark.extended
 def test_whole_gangs_prove_what_prices_cannot() -> None:
     """HiGHS proves 2614 too, on pod classes and single nodes."""
     problem = reduce_cluster(inputs().mixed(1000, 200, 25)(Path(), 3))
@@ -141,7 +140,6 @@ def awkward(seed: int) -> Cluster:
     return Cluster(nodes, queues, apps, running=running)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "seeds", [range(8), pytest.param(range(8, example_count(40, full=300)), marks=pytest.mark.slow)], ids=str
 )
@@ -167,7 +165,6 @@ def test_presolve_keeps_the_optimum_with_memory_to_the_byte(seed: int, weight: i
     assert answer.objective.weight == answer.bound == weight
 
 
-@pytest.mark.extended
 def test_the_same_seed_takes_the_same_steps_on_a_slower_clock(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = inputs().mixed(400, 80, 20)(Path(), 4)
 
@@ -203,7 +200,6 @@ def test_a_stopped_search_returns_its_last_reported_result(reports: int) -> None
     assert (answer.objective.weight, answer.bound) == reported[reports - 1]
 
 
-@pytest.mark.extended
 def test_a_small_input_loads_no_compiler() -> None:
     script = (
         "import runpy, sys, solver_placement\n"

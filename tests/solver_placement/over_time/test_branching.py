@@ -13,6 +13,8 @@ from solver_placement.over_time.problem import Solution
 from tests.helpers.samples import example_count
 from tests.solver_placement.over_time.test_optimum import instance, queues, runnable
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture
 def branching():
@@ -72,7 +74,6 @@ def test_on_several_nodes_it_gives_a_bound(branching, seed):
     assert branching.least_pooled_wait(problem, first.starts, math.inf)[0] <= least_wait(problem)
 
 
-@pytest.mark.extended
 def test_twenty_jobs_in_one_pool_are_proved():
     best = best_schedule(*one_pool(random.Random(1), 20, 100_000), Settings(), 600)
     assert best.mean_bound == best.mean_completion

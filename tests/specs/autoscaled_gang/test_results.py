@@ -25,7 +25,7 @@ from tests.helpers.specs.autoscaled_gang_by_hand import World
 from tests.helpers.specs.tables import assert_same_counts
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
 # What may follow each state in Ray 2.48.
@@ -133,7 +133,6 @@ def test_it_holds_in_other_scopes(parameters: dict[str, Any]) -> None:
     assert verdict.outcome is Outcome.HOLDS, [p for p in verdict.properties if p.outcome is not Outcome.HOLDS]
 
 
-@pytest.mark.extended
 def test_fair_sorting_lets_gangs_overtake_and_block_each_other() -> None:
     verdict = explore(autoscaled_gang(policy=Policy.FAIR))
     assert violated(verdict) == ORDER | STUCK | {"deadlock_free"}
@@ -148,7 +147,6 @@ def test_fair_sorting_lets_gangs_overtake_and_block_each_other() -> None:
     assert held == {"app1": 2, "app2": 2}
 
 
-@pytest.mark.extended
 def test_fifo_is_not_enough_where_instances_vanish() -> None:
     machine = autoscaled_gang(vanish=True)
     verdict = explore(machine)
@@ -163,7 +161,6 @@ def test_fifo_is_not_enough_where_instances_vanish() -> None:
     assert Semantics(machine).replay(trace) is None
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "parameters", [{"size": 2, "instances": 1, "capacity": 1}, {"apps": 1, "instances": 1}], ids=str
 )
@@ -221,7 +218,6 @@ def test_every_allowed_transition_is_taken(vanish: bool) -> None:
     assert taken == {(s.name, t.name) for s in TRANSITIONS for t in successors(s, **options)}  # type: ignore[arg-type]
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("parameters", "missing"),
     [
@@ -309,7 +305,6 @@ def test_an_invalid_parameter_of_the_benchmark_is_named(parameters: dict[str, An
         gang(**parameters)
 
 
-@pytest.mark.extended
 def test_the_largest_sizes_can_be_explored() -> None:
     assert explore(gang(apps=10, size=100, nodes=10), max_states=10).coverage.distinct_states
     largest = autoscaled_gang(apps=10, size=100, instances=9, retries=9)

@@ -16,6 +16,8 @@ from specs.predicate_cache.conformance.binding import SpecReplayer, subject_for
 from specs.predicate_cache.mutants import MUTANTS
 from tests.specs.predicate_cache.test_binding import SCOPES, Parameters, machine_for, scope
 
+pytestmark = pytest.mark.extended
+
 DEPTH = 8
 DEEP = 28
 
@@ -62,7 +64,6 @@ def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(fault: str, monke
         replayed(given, 40)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("name", "given"),
     [

@@ -16,6 +16,8 @@ from specs._support.walking import Divergence
 from specs.yunikorn.parameters import Gate, Queues
 from tests.helpers.specs.yunikorn_walk import Parameters, parameters, walk
 
+pytestmark = pytest.mark.extended
+
 ONE = parameters(apps=1, size=2, nodes=1, capacity=2, quota=2)
 TWO = parameters(apps=2, size=(1, 2), nodes=1, capacity=3, quota=2)
 LEAVES = parameters(apps=2, size=1, nodes=1, capacity=2, quota=1, queues=Queues.TWO_LEAVES, gate=Gate.NONE)
@@ -168,7 +170,6 @@ def test_the_fault_is_found(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     assert type(found.value) is fault.complaint
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("given", [ONE, TWO, LEAVES], ids=["one", "two", "leaves"])
 def test_the_unmodified_code_does_not_diverge(given: Parameters) -> None:
     walk(given)

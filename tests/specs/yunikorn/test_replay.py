@@ -30,7 +30,7 @@ from tests.specs.yunikorn.test_faults import (
 )
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 ALL = 1_000
 """Deeper than any run without a loop is long."""
@@ -163,7 +163,6 @@ def test_an_action_that_the_core_lacks_is_refused(mutant: Mutant) -> None:
         faulty(mutant, 10)
 
 
-@pytest.mark.extended
 def test_other_faults_are_left_to_the_other_direction() -> None:
     left_out = [m for m in of_the_seed() if m.name in NOT_SEEN]
     assert {m.name for m in left_out} == set(NOT_SEEN)

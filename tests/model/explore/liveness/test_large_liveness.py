@@ -24,6 +24,8 @@ from model.semantics import Semantics
 from model.semantics.liveness import refutes
 from model.verdict import Outcome, PropertyVerdict
 
+pytestmark = pytest.mark.extended
+
 
 class Cell(Sort):
     """A wheel."""
@@ -80,7 +82,6 @@ def test_fair_wheels_in_many_batches() -> None:
     assert checked_verdict(wheels(5, 10), "leaves").outcome is Outcome.HOLDS
 
 
-@pytest.mark.extended
 def test_wheels_that_never_agree() -> None:
     """The wheels need never be at 1 together. On a fair loop, each makes ten steps."""
     answer = checked_verdict(wheels(5, 10, exit_on_all=True), "leaves")
@@ -187,14 +188,12 @@ def chain(length: int) -> Machine:
     return m
 
 
-@pytest.mark.extended
 def test_a_long_stem_and_a_long_loop() -> None:
     answer = checked_verdict(chain(1_000), "half_leads_to_top")
     assert answer.trace is not None
     assert (answer.trace.loop_start, len(answer.trace)) == (500, 1_500)
 
 
-@pytest.mark.extended
 def test_the_same_answer_with_any_number_of_threads() -> None:
     """The lasso is also the same."""
     for machine in (wheels(4, 8, exit_on_all=True), pairs(5), chain(300)):
@@ -292,7 +291,6 @@ def graph_of(offsets: list[int], targets: list[int]) -> Graph:
     return Graph(spans, np.array(targets, np.int32), np.zeros(len(targets), np.uint8), ranges)
 
 
-@pytest.mark.extended
 @given(graphs())
 @settings(deadline=None)
 def test_components(case: tuple[list[list[int]], list[int]]) -> None:

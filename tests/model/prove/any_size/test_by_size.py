@@ -21,7 +21,7 @@ from model.verdict import Outcome
 from specs.yunikorn.design import design
 from tests.model.prove.any_size.test_family_uses import Job, Slot, family, spec
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 SIZES = {"jobs": 2, "slots": 2}
 
@@ -85,7 +85,6 @@ def test_an_error_inside_does_not_hide_larger_sizes() -> None:
         family(most)
 
 
-@pytest.mark.extended
 def test_constants_and_ranges_that_change_only_at_large_sizes_are_not_trusted() -> None:
     def build(jobs: int, slots: int) -> Machine:
         m = spec(jobs, slots)
@@ -129,7 +128,6 @@ def test_a_range_that_is_read_past_its_property_ends_the_proof() -> None:
         family_of(build, SIZES)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("options", [{"any_size": True}, {"any_values": ["slots"]}])
 def test_a_branch_on_the_end_of_a_range_is_not_proved(options) -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
@@ -240,7 +238,6 @@ def has_goal(machine: Machine) -> bool:
     return any(claim.name == "rises" for claim in machine.properties)
 
 
-@pytest.mark.extended
 def test_a_helper_that_misses_an_excused_goal_ends_the_proof() -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
         new = Variation(spec(jobs, slots))
@@ -262,7 +259,6 @@ def keeps_goal(machine: Machine, is_expected: bool) -> bool:
     return any(claim.name == "rises" for claim in machine.properties)
 
 
-@pytest.mark.extended
 def test_a_helper_that_excuses_a_goal_may_not_report_it_either() -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
         new = Variation(spec(jobs, slots))

@@ -24,7 +24,7 @@ from specs.volcano.slice import volcano_slice
 from specs.yunikorn.slice import yunikorn_slice
 from tests.helpers.model.families import at_size
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 
 class Job(Sort):
@@ -74,7 +74,6 @@ def family(most: Callable[[Any], int], given: int = 2) -> Family:
     return family_of(build, {"jobs": given, "slots": 2})
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("odd", [4, 6, 7, 40, 99])
 def test_a_spec_that_is_another_one_at_a_size_it_compares_with_is_refused(odd: int) -> None:
     """It is one machine at all sizes that are tried without looking, and another at ``odd`` jobs."""
@@ -88,7 +87,6 @@ def test_a_spec_that_is_another_one_at_a_size_it_compares_with_is_refused(odd: i
     assert proof["low"].verdict.outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     "compare", [operator.lt, operator.le, operator.gt, operator.ge, operator.eq, operator.ne], ids=lambda f: f.__name__
 )
@@ -265,7 +263,6 @@ def test_an_error_at_one_size_does_not_hide_the_rest_of_its_region() -> None:
         family_of(build, {"jobs": 2, "slots": 2})
 
 
-@pytest.mark.extended
 def test_an_error_on_a_path_that_other_sizes_complete_hides_nothing() -> None:
     def build(jobs: int = 2, slots: int = 2) -> Machine:
         if jobs > 80 or slots > 80:

@@ -26,7 +26,7 @@ from model.verdict import Outcome
 from specs._support.families import load_family, widest_family
 from specs._support.loading import Instance
 
-pytestmark = pytest.mark.no_cover
+pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 TEMPLATE = """
 import collections, contextlib, dataclasses, enum, functools, inspect, logging, math, numbers, operator, types, typing
@@ -161,7 +161,6 @@ CHECKS = {
 }
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("name", CHECKS)
 def test_the_proof_assumes_just_what_python_accepts(write: Write, name: str) -> None:
     python, parts = CHECKS[name]
@@ -204,24 +203,20 @@ def test_a_loop_that_one_item_cannot_stand_for_is_refused(write: Write, name: st
         family(write(READS[name]))
 
 
-@pytest.mark.extended
 def test_tuples_of_two_sorts_are_not_zipped(write: Write) -> None:
     with pytest.raises(Unreadable, match="same sort"):
         family(write(CHECKS["zip"][0], **NODES))
 
 
-@pytest.mark.extended
 def test_a_length_that_changes_the_spec_is_part_of_the_claim(write: Write) -> None:
     extent = family(write(**COUNTED, taken="need[j] + (1 if len(sizes) > 50 else 0)")).extent()
     assert (extent.sorts, extent.conditions) == ({"Job": ()}, ("len(sizes) == 2",))
 
 
-@pytest.mark.extended
 def test_a_length_is_the_size_of_its_sort_on_every_path(write: Write) -> None:
     assert "jobs" in family(write(reject("len(sizes) > quota"), jobs="min(jobs, 50)")).fixed_sizes
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("python", "parts", "units", "length"),
     [
@@ -253,7 +248,6 @@ def test_the_module_gets_its_builtins_back(write: Write) -> None:
     assert "len" not in loaded.instance.written.__globals__
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("python", "parts", "claim"),
     [
@@ -271,7 +265,6 @@ def test_both_solvers_use_what_the_spec_checks(
     assert gangproof.verify_certificate(tmp_path / "proof.smt2", spec).answer is Answer.VERIFIED
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("parts", [{}, COUNTED])
 def test_a_fault_that_needs_a_longer_tuple_is_found(write: Write, parts: Any) -> None:
     fits = f"({PARTS['fits']}) | (count_(started[k] for k in Job) >= 3) & (need[j] <= quota)"
@@ -280,7 +273,6 @@ def test_a_fault_that_needs_a_longer_tuple_is_found(write: Write, parts: Any) ->
     assert gangproof.check(spec, **claimed.found_by.parameters)["within_quota"].outcome is Outcome.VIOLATED
 
 
-@pytest.mark.extended
 def test_a_tuple_is_searched_although_its_largest_item_alone_is_rejected(write: Write) -> None:
     proof = gangproof.prove(write(reject("min(sizes) > quota")), any_values="sizes,quota", only="deadlock_free")
     assert proof.outcome is Outcome.VIOLATED
@@ -291,7 +283,6 @@ def test_a_tuple_is_searched_although_its_largest_item_alone_is_rejected(write: 
 LARGEST = "by_size(lambda: range(max(sizes) + 1))"
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(
     ("parts", "has_caveat"),
     [
@@ -311,7 +302,6 @@ def test_liveness_has_a_caveat_unless_the_end_is_proved(
     assert (checked.answer, checked.has_unknown_ends) == (Answer.VERIFIED, has_caveat)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("domain", [LARGEST, "by_size(lambda: range(sorted(sizes)[-1] + 1))"])
 def test_a_run_beyond_an_end_is_found(write: Write, domain: str) -> None:
     spec = write(reject("max(sizes) > quota"), domain=domain, taken="need[j] + need[j] // 9")
@@ -320,7 +310,6 @@ def test_a_run_beyond_an_end_is_found(write: Write, domain: str) -> None:
     assert proof["every_gang_starts"].verdict.outcome is not Outcome.HOLDS
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize(("end", "holds"), [("max(sizes)", True), ("min(sizes)", False), ("max(sizes) + jobs", False)])
 def test_an_end_is_proved_only_if_it_fits_a_number_and_a_tuple(write: Write, end: str, holds: bool) -> None:
     spec = write(domain=f"by_size(lambda: range(({end} if isinstance(sizes, tuple) else sizes) + 1))", **EITHER)
@@ -561,7 +550,6 @@ def derived(write: Write, tmp_path: Path) -> Path:
     return file
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("function", ["inner", "outer"])
 def test_a_default_that_follows_an_open_parameter_is_not_called_fixed(derived: Path, function: str) -> None:
     extent = family(f"{derived}:{function}", "sizes").extent()
@@ -571,7 +559,6 @@ def test_a_default_that_follows_an_open_parameter_is_not_called_fixed(derived: P
     assert (widest.any_values, widest.why_fixed) == (("sizes",), {})
 
 
-@pytest.mark.extended
 def test_a_derived_default_can_be_open_by_itself(derived: Path) -> None:
     extent = family(f"{derived}:inner").extent()
     assert (extent.derived, extent.open_parameters) == ({}, {"jobs", "sizes", "quota"})
@@ -580,7 +567,6 @@ def test_a_derived_default_can_be_open_by_itself(derived: Path) -> None:
 # ---- advice
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("domain", ["range(quota + 1)", "range(0, max(sizes) + 1)"])
 def test_the_corrected_line_opens_a_range(write: Write, domain: str) -> None:
     file = Path(write(domain=domain))

@@ -233,6 +233,7 @@ def test_transitions_match_the_upstream_table() -> None:
             assert {action for row in told for action in row} == actions, (name, pair)
 
 
+@pytest.mark.extended
 def test_every_published_transition_is_shown_or_left_out_for_a_reason() -> None:
     for row in published():
         made_by = shown().get(row["machine"], {}).get((row["from"], row["to"]), set())

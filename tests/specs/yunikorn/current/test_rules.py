@@ -39,6 +39,7 @@ def test_no_rule_is_lost() -> None:
     RULES.assert_none_is_lost(30)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("rule", RULES.rows)
 def test_a_rule_is_followed_or_left_out_with_a_reason(rule: str) -> None:
     RULES.assert_followed_or_left_out(rule)
