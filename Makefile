@@ -196,7 +196,7 @@ RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)$(if $(WHAT_IF),-what-if)
 
 .PHONY: test-live
 test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)
-	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see docs/reference/live-tests.md" >&2; exit 2; }
+	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see bench/live/README.md" >&2; exit 2; }
 	@mkdir -p $(dir $(RECORDING))
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m bench.live record $(SYSTEM) $(RECORDING) \
 		--programs $(PROGRAMS) --first $(SEED) --count $(SITUATIONS) --workers $(WORKERS) $(if $(FIXES),--fixes) $(if $(WHAT_IF),--what-if)

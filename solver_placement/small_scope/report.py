@@ -13,14 +13,15 @@ RESULTS = Path(__file__).with_name("results.json")
 
 _HEAD = """# All small clusters
 
-This page shows where each policy misses a gang that could be placed. Every cluster and workload up to a small size is
+This page shows where Kubernetes misses a gang that could be placed. Every cluster and workload up to a small size is
 enumerated, up to renaming, and [solved exhaustively](../../solver_placement/small_scope/truth.py). Policies break ties
 by name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
 fits are counted.
 
 `python -m solver_placement.small_scope` regenerates this page and
 [its data](../../solver_placement/small_scope/results.json), which has the
-sizes of each scope and the smallest missed case of every policy. Most scopes have up to 4 nodes and 4 pods.
+sizes of each scope, the counts for the other policies, and the smallest case that each misses.
+Most scopes have up to 4 nodes and 4 pods.
 
 ## What Kubernetes promises
 
@@ -31,17 +32,12 @@ _CONCLUSION = """
 The promise holds, also within one topology domain, with anti-affinity or a spread between the equal pods, and for
 composites of equal groups. It does not extend to affinity (the first pod may pick a domain that is too small), unequal
 pods, selectors, rules between roles, or composites of unequal groups.
-
-## All policies
-
-The tables count the cases that a policy misses in some orders, and in every order.
-
 """
 
 
 def page(rows: Sequence[Mapping[str, Any]]) -> str:
     """Return docs/designers/small-scope.md for the rows of ``results.json``."""
-    return "".join([_HEAD, *_promise(rows), _CONCLUSION, *(line for row in rows for line in _row(row))]).rstrip() + "\n"
+    return "".join([_HEAD, *_promise(rows), _CONCLUSION])
 
 
 def _promise(rows: Sequence[Mapping[str, Any]]) -> Iterator[str]:
@@ -66,21 +62,6 @@ def _verdict(counts: Mapping[str, int] | None) -> str:
         return f"found in all {everything:,}"
     never = f", {counts['never']:,} in every order" if counts["never"] else ""
     return f"missed in {missed:,} of {everything:,}{never}"
-
-
-def _row(row: Mapping[str, Any]) -> Iterator[str]:
-    missed: dict[tuple[int, int], list[str]] = {}
-    for name, counts in row["policies"].items():
-        missed.setdefault((counts["sometimes"], counts["never"]), []).append(name)
-    if len(row["policies"]) <= 2:  # the first table has the counts
-        return
-    yield f"**{row['name'][0].upper()}{row['name'][1:]}.** {row['about'][0].upper()}{row['about'][1:]}."
-    if missed.keys() == {(0, 0)}:
-        yield f" No policy misses any of the {row['feasible']:,} cases.\n\n"
-        return
-    yield f"\n\n| of {row['feasible']:,} cases | some orders | every order |\n|---|---|---|\n"
-    yield from (f"| {'; '.join(names)} | {some:,} | {every:,} |\n" for (some, every), names in sorted(missed.items()))
-    yield "\n"
 
 
 def words(world: World) -> str:

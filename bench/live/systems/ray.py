@@ -67,7 +67,7 @@ class RayCluster:
         (home / "site" / "sitecustomize.py").write_text(_SITE_CUSTOMIZE)
         for folder in programs.glob("ray/lib/*/site-packages/ray/autoscaler/_private/fake_multi_node"):
             if not (folder / "example.yaml").exists():
-                sys.exit(f"Ray's wheel lacks {folder / 'example.yaml'}: see docs/reference/live-tests.md")
+                sys.exit(f"Ray's wheel lacks {folder / 'example.yaml'}: see bench/live/README.md")
         options = f"--head --num-cpus=0 --object-store-memory={_STORE} --include-dashboard=false --disable-usage-stats"
         head = os.environ | {"RAY_CLOUD_INSTANCE_ID": _HEAD, "RAY_OVERRIDE_NODE_ID_FOR_TESTING": _HEAD}
         command = ["ray", "start", *options.split(), f"--autoscaling-config={self._file}"]
