@@ -26,12 +26,13 @@ def steps() -> dict[str, list[Command | File]]:
 
 # The text around the outputs relies on these, so updated outputs must keep them.
 PROMISED = {
-    "gangproof check my_design.py": "VIOLATED: no_partial_gang_runs, shortest trace 12 steps",
-    "gangproof prove my_design.py --any": "HOLDS: 5 properties for any number",
+    "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs, shortest trace 12 steps",
+    "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
     "gangproof prove pool.py --any": "any size >= 0 for each Job",
-    "gangproof check yunikorn quota=3": "HOLDS: every property",
+    "gangproof check lenient.py |": "HOLDS",
+    "gangproof check lenient.py --draws": "but not at the default sizes",
+    "gangproof diff reservation": "no property broke",
     "gangproof check yunikorn queues=two_leaves --html": "VIOLATED: no_starving_gangs, shortest trace 6 steps",
-    "gangproof check yunikorn queues=two_leaves gate=reserves capacity=3": "HOLDS: every property",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",
     "gangproof check mine.py size=2 queues=two_leaves": "VIOLATED: one_gang_reserves",
     "gangproof compare cluster --placements": "tune went to gpu-1 x 2, gpu-2 and gpu-3",
@@ -40,7 +41,6 @@ PROMISED = {
     "gangproof compare cluster late.yaml": "train was passed over",
     "gangproof compare stranded-gpus": "Cordon gpu-2 and gpu-3",
     "gangproof fuzz --policy mine.py": "VIOLATED",
-    "python -m pytest": "1 passed",
     "python review.py": "today: HOLDS proposal: VIOLATED",
     "gangproof check my_spec.py:toy slots=2": "HOLDS: every property",
     "gangproof prove my_spec.py:fitting --any --only deadlock_free": "HOLDS: deadlock_free",
