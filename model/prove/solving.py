@@ -59,6 +59,11 @@ class Deadline:
         if self.left == 0:
             raise OutOfTime(f"time limit of {self.seconds:g} s ran out")
 
+    def charge(self, checks: int) -> None:
+        """Like `check`, after work that counts as this many further calls of it."""
+        self.checks += checks
+        self.check()
+
 
 @contextlib.contextmanager
 def limited(context: z3.Context, deadline: Deadline) -> Iterator[None]:

@@ -1,10 +1,10 @@
-"""One budget of work for all that fails in a run.
+"""One budget of work for the guessing of lemmas, and for all that fails in a run.
 
-A *try* is the search for one proof of one property, with one set of lemmas. A try that succeeds is free. One that fails
-is charged all its work, and is given up once its failed goals have used its share of what is left. So no try starves
+A *try* is the search for one proof of one property, with one set of lemmas. A try that succeeds is free. All other work
+is charged. A try is given up once its failed goals have used its share of what is left. So no try starves
 the others, and no new lemmas are guessed once the budget is spent.
 
-Work does not depend on the clock, so the same input gives the same answer. Its unit is z3's resource unit.
+Work does not depend on the clock, so the same input gives the same answer. A second is about two million units.
 """
 
 from __future__ import annotations
@@ -24,11 +24,17 @@ from model.prove.solving import Deadline, work_ceiling, work_done
 T = TypeVar("T")
 
 _WORK: Final = 100_000_000
-"""About 40 seconds. Exploring, guessing and explaining take the rest of a minute."""
+"""About 50 seconds. Building the spec and exploring it take the rest of a minute."""
 _USUAL_SIZE: Final = 300
 """The subexpressions of a spec of 100 lines. A larger one has more lemmas that fail, so its budget is in proportion."""
 _WORK_PER_CHECK: Final = 300
 """Writing a query often takes longer than solving it. That code checks the deadline once for each subformula."""
+_WORK_PER_SOLVER_UNIT: Final = 2
+"""On the large queries that fail, z3 does only about a million of its resource units a second."""
+# Guessing evaluates formulas in thousands of states. These take about as long as writing so many subformulas.
+CHECKS_PER_GUESS: Final = 50
+CHECKS_PER_TEMPLATE: Final = 10
+CHECKS_PER_RANDOM_STEP: Final = 3
 _LEAST_SHARE: Final = 0.05
 """Of the whole budget. A try gets this much even at the end, so that the order of the properties matters little."""
 
@@ -51,7 +57,7 @@ class Budget:
         claims = [claim for claim in words.machine.properties if claim.kind.is_universal]
         size = size_of(words.machine) + sum(1 for claim in claims for _ in walk(claim.condition))
         self._whole: Final = effort * _WORK * max(size, _USUAL_SIZE) // _USUAL_SIZE
-        self._left = self._whole
+        self._end = self._work() + self._whole
         self._allowed: int | None = None
         """In a try, what its goals may still lose."""
 
@@ -60,8 +66,12 @@ class Budget:
         """Whether nothing is left."""
         return self._left <= 0
 
+    @property
+    def _left(self) -> int:
+        return self._end - self._work()
+
     def _work(self) -> int:
-        return work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks
+        return _WORK_PER_SOLVER_UNIT * work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks
 
     @contextlib.contextmanager
     def trying(self, has_succeeded: Callable[[], bool], share: float) -> Iterator[None]:
@@ -72,8 +82,8 @@ class Budget:
             yield
         finally:
             self._allowed = None
-            if not has_succeeded():
-                self._left -= self._work() - start
+            if has_succeeded():
+                self._end += self._work() - start
 
     def spend_on(self, ask: Callable[[Deadline], T | None]) -> T | None:
         """Call ``ask``, which asks the solver about one goal, and returns None if that was in vain."""
@@ -82,7 +92,7 @@ class Budget:
         if self._allowed <= 0:
             raise Exhausted
         end = self._work() + self._allowed
-        with work_ceiling(self._allowed):
+        with work_ceiling(self._allowed // _WORK_PER_SOLVER_UNIT + 1):
             answer = ask(_Share(self._deadline, lambda: self._work() >= end))
         if answer is None:
             self._allowed = end - self._work()

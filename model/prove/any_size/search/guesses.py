@@ -15,6 +15,8 @@ from model.prove.any_size.logic.abstraction import witnesses
 from model.prove.any_size.logic.effects import parts_of
 from model.prove.any_size.logic.terms import Candidate, both, either, op_of, same, variables_in
 from model.prove.any_size.logic.translation import Translation
+from model.prove.any_size.search.admission import admission_lemmas
+from model.prove.any_size.search.budget import CHECKS_PER_GUESS
 from model.prove.any_size.search.candidates import Samples, Scope
 from model.prove.any_size.search.clauses import clauses
 from model.prove.any_size.search.entries import entry_guards
@@ -52,6 +54,7 @@ class Guesses:
             yield from self._cheap(self._checked(scope, [body]))
         for scope, relations in self._relations.items():
             yield from self._checked(scope, relations.limits())
+            yield from self._checked(scope, admission_lemmas(self._phrases, self._rows(scope)))
             yield from self._checked(scope, relations.inequalities(with_cases=False))
             yield from self._checked(scope, relations.equations())
             yield from self._clauses(scope, length=2)
@@ -98,6 +101,7 @@ class Guesses:
         equal = [same(a, b) for a, b in itertools.combinations(scope, 2) if type(a) is type(b)]
         relevant = (body for body in bodies if len(uids(body)) == len(scope) and variables_in(body))
         for body in itertools.islice(relevant, _MAX_GUESSES):
+            self._read.words.deadline.charge(CHECKS_PER_GUESS)
             if self.is_plausible(Candidate(scope, body)):
                 yield self._candidate(scope, functools.reduce(either, [*equal, body]))
 

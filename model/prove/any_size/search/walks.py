@@ -24,6 +24,7 @@ from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.termwise import size_facts
+from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP
 from model.prove.any_size.search.candidates import Samples, Scope
 from model.prove.any_size.search.weights import large_numbers
 
@@ -182,7 +183,7 @@ class Walker:
         visited = [states]
         stride = min(1 + max(large_numbers(self._words.machine), default=0) // _MAX_VALUE, _MAX_STRIDE)
         for taken in range(_STEPS * stride):
-            self._words.deadline.check()
+            self._words.deadline.charge(CHECKS_PER_RANDOM_STEP * len(self._steps))
             states = states.only(np.arange(states.count))
             offers = [self.offer(step, states) for step in self._steps]
             scores = np.stack([is_enabled for is_enabled, _ in offers]) * favour
