@@ -24,11 +24,12 @@ _IS_SHOWING: Final = contextvars.ContextVar("a call shows its progress", default
 
 
 class Status(NamedTuple):
-    """How far a call has come. ``total`` is None if it is not known."""
+    """How far a call has come. ``total`` is None if it is not known. A text that ``stays`` gets its own line."""
 
     text: str
     done: int = 0
     total: int | None = None
+    stays: bool = False
 
 
 def states(progress: Any) -> Status:
@@ -85,13 +86,17 @@ class _Bar:
     def __init__(self, name: str) -> None:
         self._name = name
         self._status = Status("")
+        self._kept: list[str] = []
         self._started = time.monotonic()
         self._finished = threading.Event()
         self._output: Any = sys.modules["IPython"].display.DisplayHandle()
         self._is_visible = False
 
     def update(self, status: Status) -> None:
-        self._status = status
+        if status.stays:
+            self._kept.append(status.text)
+        else:
+            self._status = status
 
     @contextlib.contextmanager
     def shown(self) -> Iterator[None]:
@@ -117,6 +122,7 @@ class _Bar:
     def _bundle(self) -> dict[str, str]:
         status = self._status
         text = f"{self._name}: {time.monotonic() - self._started:,.0f} s  {status.text}".rstrip()
+        text = "\n".join([text, *self._kept])
         amount = f' value="{status.done}" max="{status.total}"' if status.total else ""
         label = f'<samp style="white-space:pre">{html.escape(text)}</samp>'
         return {"text/plain": text, "text/html": f"<progress{amount}></progress> {label}"}

@@ -67,6 +67,8 @@ class Lemma:
     atoms: int
     clauses: tuple[tuple[Node, ...], ...] = field(default=(), repr=False, compare=False)
     schema: Schema | None = field(default=None, repr=False, compare=False)
+    source: str = field(default="", repr=False, compare=False)
+    """For any size, the lemma in the spec language."""
 
 
 @dataclass(frozen=True, slots=True)

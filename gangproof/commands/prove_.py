@@ -14,7 +14,7 @@ import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.ci.suites import of_proof
 from gangproof.commands.options import Count, Seconds, list_option
-from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
+from gangproof.commands.terminal import Interrupts, print_answer, warn
 from model.limits import LENGTH, LONGEST_K, MAX_K, SAMPLES
 
 _BARE = "*"
@@ -112,22 +112,14 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown, 4 vacuous.
     """
     from gangproof.api.specs import Instance
+    from gangproof.commands.proof_progress import ProofProgress
     from gangproof.render.proved import proved_text
-    from model.proof import Notice
 
     arguments, options["any_values"] = _split_any([] if spec is None else [spec, *parameters], options["any_values"])
     instance = Instance.parse(arguments[0], arguments[1:])
     # SIGTERM ends the process as usual, because the solver only reacts to Ctrl-C.
-    with Bar() as bar, Interrupts(signal.SIGINT) as interrupts:
-
-        def show(line: str) -> None:
-            if isinstance(line, Notice):
-                bar.erase()
-                warn([line])
-            else:
-                bar.show(line)
-
-        proof = gangproof.prove(instance, **options, progress=show, stop=interrupts.stop)
+    with ProofProgress().shown() as progress, Interrupts(signal.SIGINT) as interrupts:
+        proof = gangproof.prove(instance, **options, progress=progress.tell, stop=interrupts.stop)
     family = proof.family
     machine, words = family.machine if family else instance.machine, instance.words
     if family:

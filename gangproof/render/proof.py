@@ -90,7 +90,7 @@ def _holding(proof: Proof) -> str:
 
 def lemmas_text(proof: Proof) -> Iterator[str]:
     """Yield the first lemmas of all proofs."""
-    found = list(dict.fromkeys(lemma.text for c in proof.claimed for lemma in c.lemmas))
+    found = list(dict.fromkeys(lemma.source or lemma.text for c in proof.claimed for lemma in c.lemmas))
     if not found:
         return
     yield ""

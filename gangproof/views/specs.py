@@ -51,7 +51,7 @@ def proof(result: Proved) -> Iterator[Block]:
     yield from _preformatted(slice_text(family, result.refinement) if family else ())
     yield from _preformatted(blocked_text(result, in_python=True))
     yield from _properties([claim for claim in result.properties if claim.outcome in (Outcome.HOLDS, Outcome.VIOLATED)])
-    if lemmas := dict.fromkeys(lemma.text for claimed in result.claimed for lemma in claimed.lemmas):
+    if lemmas := dict.fromkeys(lemma.source or lemma.text for claimed in result.claimed for lemma in claimed.lemmas):
         table = Table(("lemma",), [(text,) for text in lemmas], limit=None)
         yield Details(counted(len(lemmas), "lemma"), [table]) if len(lemmas) > _MAX_UNFOLDED else table
     if family and (searched := list(_preformatted([*effort_text(family, result), *searches_text(result)]))):

@@ -59,6 +59,7 @@ class View:
     is_queue: bool = False
     store: Store | None = None
     """The channels that the variables represent."""
+    is_timer: bool = False
 
 
 class ReadOnly:

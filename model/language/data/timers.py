@@ -72,7 +72,7 @@ class Timer(Derived, Generic[I]):
         if is_open(most):
             domain = OpenRange(most._name, domain, most._record, (OFF, most))
         self.variable = variable_over(machine, name, self.sorts, domain, OFF)
-        machine.views.append(View((self.variable,), self.show))
+        machine.views.append(View((self.variable,), self.show, is_timer=True))
         machine.timers_without_clock[name] = self.at
 
     def _indices(self, elements: tuple[I, ...], use: str) -> Indices:

@@ -14,14 +14,14 @@ from typing import Final
 
 import z3
 
-from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort
+from model.language import Const, Expr, Quantified, Sort
 from model.language.terms.types import BOOL, EnumType
-from model.language.terms.variables import Parameter
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.ground import Env, Ground
 from model.prove.any_size.logic.invariant import Candidate, Keeping
 from model.prove.any_size.logic.terms import replaced
 from model.prove.any_size.printing import ElementNames, state_of
+from model.prove.any_size.spec_source import SpecSource, indexed
 from model.prove.arithmetic import Formula
 from model.prove.solving import Deadline
 from model.trace import NamedState
@@ -120,6 +120,7 @@ class _State:
         self._model: Final = model
         self._ground: Final = ground
         self._names: Final = ElementNames(model, ground)
+        self._source: Final = SpecSource(ground.words.machine)
 
     def call(self, step: Step, arguments: Env) -> str:
         """Such as ``allocate(app1, node2)``."""
@@ -151,10 +152,10 @@ class _State:
         if expr.type == BOOL:
             return str(z3.is_true(self._model.eval(term, model_completion=True)))
         raw = _number(self._model, term)
-        return _source(Const(expr.type.members[raw])) if isinstance(expr.type, EnumType) else str(raw)
+        return self._source.expression(Const(expr.type.members[raw])) if isinstance(expr.type, EnumType) else str(raw)
 
     def _cell(self, name: str, term: Formula) -> str:
-        return _indexed(name, [self._names.of(element) for element in term.children()])
+        return indexed(name, [self._names.of(element) for element in term.children()])
 
     def _sum(self, counter: Quantified, env: Env) -> str:
         sorts = {sort.__name__: sort for sort in self._ground.elements}
@@ -162,42 +163,4 @@ class _State:
         named: dict[int, Expr] = {
             uid: sorts[term.sort().name()](self._names.of(term)) for uid, term in elements.items()
         }
-        return _source(replaced(counter, named))
-
-
-def _source(expr: Expr) -> str:
-    match expr:
-        case Const() if isinstance(expr.type, EnumType):
-            return f"{expr.type.cls.__name__}.{expr.type.members[expr.raw].name}"
-        case Read(variable=variable, indices=indices):
-            return _indexed(variable.label, list(map(_source, indices)))
-        case Lookup(table=table, indices=indices):
-            return _indexed(table.label if isinstance(table, Parameter) else table.name, list(map(_source, indices)))
-        case Op(op="=>", args=(premise, conclusion)):
-            return f"implies({_source(premise)}, {_source(conclusion)})"
-        case Op(op="~", args=(operand,)):
-            return f"~{_operand(operand)}"
-        case Op(op=op, args=(left, right)):
-            return f"{_operand(left)} {op} {_operand(right)}"
-        case Ite(condition=condition, then=then, otherwise=otherwise):
-            return f"ite({_source(condition)}, {_source(then)}, {_source(otherwise)})"
-        case Quantified(kind="sum", body=Ite(condition=condition, then=Const(raw=1), otherwise=Const(raw=0))):
-            return f"count_({_source(condition)} {_loops(expr)})"
-        case Quantified(kind=kind, body=body):
-            return f"{kind}_({_source(body)} {_loops(expr)})"
-    return str(expr.value) if isinstance(expr, Const) else repr(expr)
-
-
-def _operand(expr: Expr) -> str:
-    is_infix = isinstance(expr, Op) and expr.op not in ("~", "=>")
-    return f"({_source(expr)})" if is_infix else _source(expr)
-
-
-def _loops(expr: Quantified) -> str:
-    return " ".join(
-        f"for {symbol.name} in {getattr(symbol.domain, '__name__', symbol.domain)}" for symbol in expr.symbols
-    )
-
-
-def _indexed(name: str, indices: Sequence[str]) -> str:
-    return f"{name}[{', '.join(indices)}]" if indices else name
+        return self._source.expression(replaced(counter, named))

@@ -20,6 +20,11 @@ from model.prove.any_size.printing import claim_text
 from model.prove.any_size.search.candidates import Samples
 
 EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
+SIMPLIFY_IT: Final = (
+    "A query was too large even without lemmas, so neither more effort nor a further invariant makes it smaller. "
+    "Nest fewer quantifiers in the guards and the property; an argmin, a queue and a map each add some. "
+    "Or use `check` at the sizes that matter."
+)
 
 
 class Part(enum.Enum):

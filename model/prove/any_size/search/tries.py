@@ -25,6 +25,8 @@ class Tries:
 
     def __init__(self, budget: Budget, is_open: Callable[[str], bool]) -> None:
         self.budget: Final = budget
+        self.dropped: Final[dict[str, set[bool]]] = {}
+        """What the tries of each property have added to `Support.dropped`."""
         self._is_open: Final = is_open
         self._given_up: Final[list[_Try]] = []
 
@@ -35,11 +37,14 @@ class Tries:
     def _run(self, tried: _Try, share: float) -> None:
         if not self._is_open(tried.name):
             return
+        earlier = len(tried.support.dropped)
         try:
             with self.budget.trying(lambda: not self._is_open(tried.name), share):
                 tried.prove(tried.support)
         except Exhausted:
             self._given_up.append(tried)
+        finally:
+            self.dropped.setdefault(tried.name, set()).update(tried.support.dropped[earlier:])
 
     def resume(self) -> None:
         """Give the rest of the budget to the tries that were given up. The steps remember what those have decided."""

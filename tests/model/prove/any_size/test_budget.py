@@ -7,10 +7,14 @@ from gangproof.errors import UsageError
 from gangproof.render.proof import blocked_text
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.proof import Blocked, Claimed, Proof
-from model.prove.any_size.search import budget, tries
+from model.prove.any_size.logic import ground
+from model.prove.any_size.search import budget, guesses, tries, walks
 from model.prove.any_size.search.counterexamples import Finder
+from model.prove.any_size.search.obstacles import SIMPLIFY_IT
+from model.prove.any_size.search.support import Support
 from model.prove.solving import INTERRUPTED
 from model.verdict import Outcome, PropertyVerdict
+from tests.helpers.model import admission
 
 pytestmark = pytest.mark.extended
 
@@ -101,6 +105,32 @@ def test_an_interrupt_keeps_proofs_and_reasons():
         assert cause in proof[name].verdict.how
         assert INTERRUPTED in proof[name].verdict.how
         assert "@m.auxiliary" in proof[name].advice
+
+
+def test_guessing_uses_up_the_budget(monkeypatch):
+    monkeypatch.setattr(guesses, "CHECKS_PER_GUESS", 1_000_000)
+    failed = gangproof.prove(pool, any_size=True, only="only_early_jobs_run")["only_early_jobs_run"]
+    assert "--effort" in failed.verdict.how
+
+
+def test_a_state_is_shown_although_no_query_can_explain_the_failure(monkeypatch):
+    monkeypatch.setattr(Support, "failure", lambda *_: None)
+    monkeypatch.setattr(guesses.Guesses, "likely", lambda _: ())
+    monkeypatch.setattr(walks, "CHECKS_PER_RANDOM_STEP", 1_000_000)
+    blocked = gangproof.prove(admission.design, any_size=True, only="within_quota")["within_quota"].blocked
+    assert blocked.is_real
+    assert blocked.instance.startswith("reserve(")
+    assert sum(value for name, value in blocked.state.items() if not name.startswith("admitted")) == 4
+
+
+def test_more_effort_is_not_advised_for_a_query_that_is_too_large(monkeypatch):
+    monkeypatch.setattr(ground, "_MAX_FORMULAS", 1)
+    monkeypatch.setattr(guesses, "CHECKS_PER_GUESS", 1_000_000)
+    failed = gangproof.prove(pool, any_size=True, only="within_limit")["within_limit"]
+    assert failed.verdict.outcome is Outcome.UNKNOWN
+    assert "too large" in failed.verdict.how
+    assert "--effort" not in failed.verdict.how
+    assert failed.advice == SIMPLIFY_IT
 
 
 def test_a_possible_deadlock_is_shown_as_a_whole_state():

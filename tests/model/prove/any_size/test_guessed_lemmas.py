@@ -16,6 +16,7 @@ from model.prove.any_size.search.support import Support
 from model.prove.any_size.search.weights import Weights
 from model.prove.solving import Deadline
 from model.verdict import Outcome
+from tests.helpers.model import admission
 from tests.helpers.model.protocols import PROTOCOLS, Node, with_nodes
 from tests.helpers.model.quota_designs import QUOTA_DESIGNS, assume_and_bind, slots
 
@@ -53,6 +54,16 @@ def test_a_proof_with_several_comparisons_needs_no_lucky_models(seed: int) -> No
 def test_fixed_amounts_may_be_large(size: int, quota: int) -> None:
     proof = prove_any_size(slots, defaults(slots) | {"size": size, "quota": quota}, properties=["safe"])
     assert proof.outcome is Outcome.HOLDS
+
+
+@pytest.mark.parametrize("swaps_early", [False, True])
+def test_the_lemma_of_admission_is_among_the_first_guesses(swaps_early: bool) -> None:
+    deadline = Deadline(None)
+    parameters = defaults(admission.design) | {"swaps_early": swaps_early}
+    family = open_family(admission.design, parameters, ["size", "quota"], deadline)
+    read = Translation(Words(family.machine, deadline, family.open, family.known), ["within_quota"], Weights)
+    support = Support(read.keeping_with_all_guards, [*read.candidates, *Guesses(read, []).likely()], deadline)
+    assert read.proves("within_quota", support.of("within_quota", read.candidates))
 
 
 @pytest.mark.parametrize(("spare", "outcome"), [(0, Outcome.HOLDS), (1, Outcome.VIOLATED)])
