@@ -9,9 +9,10 @@ import pytest
 import gangproof
 import model.language
 from gangproof.render.proof import lemmas_text
+from model.explore import Exploration
 from model.language import Machine, Quantified, Read, Sort, require
 from model.prove.any_size.spec_source import SpecSource
-from model.semantics import Semantics, explore
+from model.semantics import Semantics
 from model.verdict import Outcome
 from tests.helpers.model import admission
 
@@ -67,7 +68,7 @@ def test_each_construct_is_written_with_its_own_words():
     for variable in machine.variables:
         symbols = tuple(sort(f"x{place}") for place, sort in enumerate(variable.sorts))
         formulas.append((symbols, Read(variable, symbols)))
-    states = explore(machine).states
+    states = list(map(tuple, Exploration(machine).states.tolist()))
     for symbols, formula in formulas:
         scope = vars(model.language) | globals() | names | {symbol.name: symbol for symbol in symbols}
         pasted = eval(source.expression(formula), scope)  # noqa: S307
