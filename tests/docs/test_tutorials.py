@@ -28,7 +28,8 @@ def steps() -> dict[str, list[Command | File]]:
 PROMISED = {
     "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs, shortest trace 12 steps",
     "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
-    "gangproof prove pool.py --any": "any size >= 0 for each Job",
+    "gangproof prove pool.py --any |": "any size >= 0 for each Job",
+    "gangproof verify-certificate pool.smt2": "VERIFIED",
     "gangproof check lenient.py |": "HOLDS",
     "gangproof check lenient.py --draws": "but not at the default sizes",
     "gangproof diff reservation": "no property broke",
