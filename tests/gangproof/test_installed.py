@@ -93,6 +93,9 @@ def test_the_commands_of_the_readme_run_after_an_installation(tmp_path: Path, re
         Command("gangproof review spark-gangs -o report.html", ""),
     ):
         program, *arguments = command.line.partition("|")[0].split()
+        if program != "gangproof":  # it edits a copied file
+            subprocess.run(["bash", "-c", command.line], cwd=empty, check=True)
+            continue
         done = python(empty, str(site / "bin" / program), *arguments, packages=site)
         is_violated = arguments[0] == "check" and "VIOLATED" in command.printed
         assert done.returncode == (1 if is_violated else 0), done.stderr
