@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._version import __version__
+from gangproof.render.verdict import instance_text
 from gangproof.views import bundle
 from model.display import environment
 from model.display.strips import frames
@@ -48,7 +49,11 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
     for result in sorted(violated, key=lambda result: result is not verdict.leading_violation):
         if result.trace is not None:
             part = verdict.scope_of(result)
-            title = f"A run that violates {result.name}" + (f", in the scope {part.scope.name}" if part else "")
+            title = f"A run that violates {result.name}"
+            if part is not None and verdict.draws is None:
+                title += f", in the scope {part.scope.name}"
+            elif part is not None and part.verdict.changed_parameters:
+                title += instance_text(", at", part.verdict.changed_parameters)
             runs.append(_Run(title, result.trace, part.machine if part else machine, result.name, result.note or ""))
     reason = finding_text(verdict)
     return _page("check.html.j2", runs, it=verdict, title=verdict.spec, reason=reason)

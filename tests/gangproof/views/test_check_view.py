@@ -1,0 +1,26 @@
+"""The view and the page of `check` give each verdict once, and say how to repeat a drawn fault."""
+
+import html
+import re
+
+import pytest
+
+import gangproof
+from tests.helpers.gangproof.launcher import launcher
+
+pytestmark = pytest.mark.extended
+
+
+def test_one_table_has_the_main_properties_and_the_others_that_do_not_hold():
+    view = gangproof.check(launcher, gate="closed")._repr_html_()
+    assert view.count("<table") == 1
+    assert re.findall(r"<tr><td>(\w+)", view) == ["within_quota", "deadlock_free", "every_gang_ends", "whole_gangs"]
+
+
+def test_a_drawn_fault_has_one_row_and_its_command(tmp_path):
+    page = tmp_path / "run.html"
+    result = gangproof.check(launcher, gate="none", draws=20, html=page)
+    command = result.scope_of(result["within_quota"]).command
+    for text in (result._repr_html_(), page.read_text()):
+        assert command in html.unescape(text)
+        assert len(re.findall(r"within_quota(?:</a>)?</td>", text)) == 1
