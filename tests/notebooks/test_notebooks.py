@@ -23,9 +23,9 @@ PROMISED = {
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "review_a_proposal": [
-        "deadlock_free: VIOLATED.*healed: deadlock_free.*1 +4 +VIOLATED.*3 +2 +VIOLATED.*3 +3 +HOLDS",
-        r"VIOLATED.*allocate.*PASSED.*2, 2, 4, 5 \| 3 \| 3 \| 3 .*4, 5, 2, 2 \| 1 \| 3 \| 3 ",
-        "HOLDS repair [^.]*any.{1,2}number.{1,2}of[^.]*one_gang_reserves +HOLDS",
+        "proposal: HOLDS.*quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
+        "HOLDS repair [^.]*any.{1,2}number.{1,2}of[^.<]*every.{1,2}quota.*one_large_gang_reserves +HOLDS",
+        r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
         "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
