@@ -128,7 +128,7 @@ def difference(
     )
     is_a_change = bool(edits) or (old.name, old.parameters) != (new.name, new.parameters)
     if mapping is None and is_a_change and _has_same_properties(found) and runs.are_the_same():
-        return replace(found, has_no_effect=True, warnings=(NO_EFFECT, *found.warnings))
+        return replace(found, has_no_effect=True, warnings=(*found.warnings, NO_EFFECT))
     return found
 
 

@@ -63,7 +63,7 @@ def test_a_fault_in_a_scope_is_named_with_a_command_that_fails(words, capsys):
     (scope,) = found["broken_scopes"]
     assert (status, scope["name"], scope["properties"]) == (0, "tight_quota", ["within_quota"])
     assert "within_quota" in found["reason"]
-    assert scope["command"] in found["warnings"][0]
+    assert scope["command"] in found["warnings"][-1]
     assert answer(capsys, *shlex.split(scope["command"])[1:])[0] == 1
 
 
