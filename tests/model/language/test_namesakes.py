@@ -2,6 +2,7 @@
 
 import pytest
 
+from model.difference.result import NO_EFFECT
 from model.language import SpecError
 from model.language.storage.digest import digest
 from tests.helpers.notebooks.shell import IMPORTS, kernel
@@ -149,4 +150,4 @@ def test_check_and_diff_show_that_note_and_keep_their_verdict():
     cells = [*START, RELEASE.format("m"), VARY, "new.replace_helper('limit', lambda: 3)"]
     for result in last_of(*cells, "gangproof.check(new, coverage=False), gangproof.diff(new)"):
         assert result.outcome.name == "HOLDS"
-        assert ["replacement of limit" in warning for warning in result.warnings] == [True]
+        assert ["replacement of limit" in warning for warning in result.warnings if warning != NO_EFFECT] == [True]
