@@ -17,7 +17,8 @@ def have_same_graph(old: Side, new: Side, check: Callable[[int], None]) -> bool:
     """
     if old.steps.count != new.steps.count:
         return False
-    if not np.array_equal(*(np.sort(side.classes(side.steps.at_depth(0))) for side in (old, new))):
+    old_starts, new_starts = (np.sort(side.classes(side.steps.at_depth(0))) for side in (old, new))
+    if not np.array_equal(old_starts, new_starts):
         return False
     if _hides_a_change(old, check) or _hides_a_change(new, check):
         return False
