@@ -54,7 +54,7 @@ class SpecSource:
             case Symbol():
                 return bound[expr.uid]
             case Read():
-                return self._read(expr, [self._text(index, bound) for index in expr.indices])
+                return self.cell(expr, [self._text(index, bound) for index in expr.indices])
             case Op(op="==", args=(Lookup(table=MappingTable() | BooleanTable()) as entry, Const(raw=1))):
                 return self._entry(entry, bound)
             case Lookup(table=MappingTable() | BooleanTable()):
@@ -99,7 +99,7 @@ class SpecSource:
         name = self._names.get(table.name, table.name)
         return f"{name}[{indices[0]}] == {indices[1]}" if isinstance(table, MappingTable) else indexed(name, indices)
 
-    def _read(self, read: Read, indices: Sequence[str]) -> str:
+    def cell(self, read: Read, indices: Sequence[str]) -> str:
         """A cell that encodes an element, a queue, a set or a timer is written with the words of that construct."""
         declared, dot, field = read.variable.label.partition(".")
         name = self._names.get(declared, declared) + dot + field

@@ -133,10 +133,10 @@ class _State:
         """The values of the parameters, and of the cells and sums whose keys are ``own``."""
         ground = self._ground
         for term, name in ground.parameters.values():
-            yield f"{self._cell(name, term)} == {_number(self._model, term)}"
+            yield f"{indexed(name, self._indices(term))} == {_number(self._model, term)}"
         for key, (term, read) in ground.reads.items():
             if key in own:
-                yield self._condition(self._cell(read.variable.label, term), read, term)
+                yield self._condition(self._source.cell(read, self._indices(term)), read, term)
         for key, (term, counter, env) in ground.counters.items():
             if key in own:
                 yield self._condition(self._sum(counter, env), counter, term)
@@ -154,8 +154,8 @@ class _State:
         raw = _number(self._model, term)
         return self._source.expression(Const(expr.type.members[raw])) if isinstance(expr.type, EnumType) else str(raw)
 
-    def _cell(self, name: str, term: Formula) -> str:
-        return indexed(name, [self._names.of(element) for element in term.children()])
+    def _indices(self, term: Formula) -> list[str]:
+        return [self._names.of(element) for element in term.children()]
 
     def _sum(self, counter: Quantified, env: Env) -> str:
         sorts = {sort.__name__: sort for sort in self._ground.elements}
