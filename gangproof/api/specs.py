@@ -22,6 +22,7 @@ from specs._support.editions import EDITION, editions
 from specs._support.loading import Instance as Instance
 from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
 from specs._support.parameters import Parameter, parameters_of
+from specs._support.reloading import note_scripts
 from specs.registry import SHIPPED, mutants
 
 P = ParamSpec("P")
@@ -84,6 +85,7 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
 
     @functools.wraps(function)
     def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+        note_scripts()
         given: list[Any] = list(arguments)
         if given and not isinstance(spec := given[0], Machine | Instance):
             check_spec(spec)

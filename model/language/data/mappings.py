@@ -12,7 +12,7 @@ from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr, Lookup, Symbol
 from model.language.terms.indexing import ComputedElement, Selection
 from model.language.terms.sized import revealed
-from model.language.terms.sizes import Opaque
+from model.language.terms.sizes import Opaque, Size
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import closed
 from model.language.terms.variables import Table
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", bound=Sort)
 I = TypeVar("I")  # noqa: E741
+IN_BY_SIZE = "compute the whole list inside by_size, as in by_size(lambda: [j % teams for j in range(jobs)])"
 
 
 class MappingTable(Table[Any]):
@@ -45,6 +46,8 @@ class FixedMapping(Derived, Generic[I, S]):
         values = revealed(given)
         if not isinstance(values, list | tuple) or len(values) != count:
             raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
+        if any(isinstance(target, Size | Opaque) for target in values):
+            raise SpecError(f"{name}: for a proof, {IN_BY_SIZE}", where())
         targets = [_position(name, each, names) for each in values]
         pairs: dict[tuple[int, ...], Any] = {
             (i, j): int(j == target) for i, target in enumerate(targets) for j in range(len(names))

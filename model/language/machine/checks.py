@@ -17,7 +17,7 @@ from model.language.python.errors import Location, SpecError, definition, user_f
 from model.language.terms.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol, lift
 from model.language.terms.open_values import Open, OpenItems, is_open
 from model.language.terms.properties import BUILT_IN
-from model.language.terms.sizes import Size, names_of, within
+from model.language.terms.sizes import Opaque, Size, names_of, within
 from model.language.terms.sorts import Sort, is_sort
 from model.language.terms.tracing import Update, closed
 from model.language.terms.types import BOOL, INT, LARGEST, SortType, describe_domain, domain_type
@@ -32,6 +32,10 @@ MAX_CELLS = 10_000
 MAX_INSTANCES = 1_000_000
 MAX_INITIAL = 10_000_000
 MAX_LEVELS = 200
+_OPEN_START = (
+    "a proof must know the initial value, so it cannot come from by_size. Write the formula itself, as in "
+    "init=quota // 2, and prove with --any. Or put the value in an m.constant, and count from 0"
+)
 _COUNTED = re.compile(r" x\d+$")
 
 
@@ -283,6 +287,8 @@ def check_initial(machine: Machine, variable: VariableBase) -> None:
     """Every initial value is of the variable's domain."""
     for _, choice in machine.initial_choices(variable):
         for value in choice.values:
+            if type(typing.cast(object, value)) is Opaque:
+                raise SpecError(f"{variable.name}: {_OPEN_START}", where())
             if not _is_in_domain(value, variable):
                 domain = describe_domain(variable.domain)
                 raise SpecError(f"{variable.name}: initial value {value!r} is not in {domain}", where())

@@ -5,6 +5,7 @@ Local variables, nested loops and guards that follow writes are printed in full,
 
 from __future__ import annotations
 
+import copy
 import enum
 import itertools
 import keyword
@@ -46,6 +47,30 @@ def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
     return "\n".join(_Writer(machine, docs).module()) + "\n"
 
 
+def describe_parts(machine: Machine) -> list[str]:
+    """The source of each enum of the state, each action and each property. None depends on another action."""
+    bare = copy.copy(machine)
+    fields = ("actions", "properties", "terminals", "initial_constraints")
+    for field in fields:
+        setattr(bare, field, [])
+    state = _Writer(bare)
+    parts = list(map(_members, state.enums))
+    for field in fields:
+        for part in getattr(machine, field):
+            alone = copy.copy(bare)
+            setattr(alone, field, [part])
+            writer = _Writer(alone)
+            writer.all_actions = machine.actions
+            lines = [*writer.steps(), *writer.claims(), *writer.functions]
+            lines += map(_members, writer.enums[len(state.enums) :])
+            parts.append("\n".join(lines).strip())
+    return parts
+
+
+def _members(kind: type[enum.Enum]) -> str:
+    return f"{kind.__name__}: {', '.join(member.name for member in kind)}"
+
+
 def describe_expression(machine: Machine, expr: Expr) -> str:
     """``expr``, of ``machine``, as Python source."""
     return _Writer(machine).expression(expr, {s.uid: s.name for s in free_symbols(expr)})
@@ -54,6 +79,7 @@ def describe_expression(machine: Machine, expr: Expr) -> str:
 class _Writer:
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
         self.machine, self.docs = machine, docs
+        self.all_actions = machine.actions
         self.words = (*_WORDS, "in_order") if any(each.is_staged for each in machine.actions) else _WORDS
         expressions = list(self._expressions())
         parts = list(walk(*expressions)) if expressions else []
@@ -258,7 +284,7 @@ class _Writer:
         """A liveness property's fairness, as source."""
         if not fairness.progress:
             return str(fairness)
-        others = [a.name for a in self.machine.actions if not any(a is b for b in fairness.actions)]
+        others = [a.name for a in self.all_actions if not any(a is b for b in fairness.actions)]
         return f"m.progress(but=[{', '.join(others)}])" if others else "m.progress()"
 
     # ---- expressions

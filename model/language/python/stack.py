@@ -8,7 +8,7 @@ a header, the variables, and then the stack. The height of the stack at each ins
       LOAD_GLOBAL QUICK  1
       IS_OP              2    so its operands are the two words after the variables
 
-Nothing is written. tests/model/language/test_stack.py compares the heights with the compiler's.
+Only `replace_callee` writes. tests/model/language/test_stack.py compares the heights with the compiler's.
 """
 
 from __future__ import annotations
@@ -20,12 +20,15 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from types import CodeType, FrameType
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from model.language.python.bytecode import per_code
 
+T = TypeVar("T")
+
 _WORD: Final = ctypes.sizeof(ctypes.c_void_p)
 _MAX_HEADER_WORDS: Final = 16
+CALLS: Final = ("CALL", "CALL_KW", "CALL_FUNCTION_EX")
 _TAGS: Final = 0b11  # since 3.14, the lowest bits of a reference say whether it is counted
 _NEVER_FALL_THROUGH: Final = ("RETURN_VALUE", "RETURN_CONST", "RAISE_VARARGS", "RERAISE", "JUMP_FORWARD", "JUMP_BACK")
 
@@ -45,8 +48,22 @@ def can_read_stacks() -> bool:
     return sys.implementation.name == "cpython" and sys.version_info < (3, 15)
 
 
-def allow_instruction_events() -> None:
-    """Call this before ``sys.settrace``, which in 3.12 enables these events only if some frame has asked for them."""
+def call_traced(function: Callable[[], T], tracer: Callable[[FrameType, str, Any], Any]) -> T:
+    """Call ``function`` with ``tracer`` in place of the present trace function.
+
+    This is no context manager, because coverage.py loses its place if a frame begins and ends under different tracers.
+    """
+    earlier = sys.gettrace()
+    _allow_instruction_events()
+    sys.settrace(tracer)
+    try:
+        return function()
+    finally:
+        sys.settrace(earlier)
+
+
+def _allow_instruction_events() -> None:
+    """In 3.12, ``sys.settrace`` enables these events only if some frame has asked for them."""
     sys._getframe().f_trace_opcodes = True
 
 
@@ -58,12 +75,35 @@ def trace_instructions(frame: FrameType, tracer: Callable[[FrameType, str, Any],
 
 def operands(frame: FrameType, count: int) -> list[Any]:
     """Return the top ``count`` entries of the stack, without empty ones. Call this only for the event "opcode"."""
+    words = _words(frame)
+    return [ctypes.cast(words[place] & ~_TAGS, ctypes.py_object).value for place in _places(frame, count)]
+
+
+def call_operands(frame: FrameType, call: Step) -> list[Any]:
+    """Return the callee and the arguments of ``call``, which ``frame`` is about to make."""
+    values = operands(frame, 1 - call.effect)  # they all make way for one result
+    if call.opname != "CALL_FUNCTION_EX":
+        return values
+    callee, positional, *keywords = values
+    named = [value for table in keywords for value in table.values()]
+    if type(positional) in (tuple, list):
+        return [callee, *positional, *named]
+    return [map, callee, positional, *named]  # reading an iterator would use it up, so it is judged as `map` is
+
+
+def replace_callee(frame: FrameType, function: Callable[..., object]) -> None:
+    """Have ``frame`` call ``function`` instead of the built-in that it is about to call. That one is never freed."""
+    place, *_ = _places(frame, 1 - steps(frame.f_code)[frame.f_lasti].effect)
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(function))  # the call gives this reference up
+    _words(frame)[place] = id(function)
+
+
+def _places(frame: FrameType, count: int) -> list[int]:
     code = frame.f_code
     height = steps(code)[frame.f_lasti].height
     assert count <= height <= code.co_stacksize
     top = _header_words() + _variable_count(code) + height
-    addresses = (word & ~_TAGS for word in _words(frame)[top - count : top])
-    return [ctypes.cast(address, ctypes.py_object).value for address in addresses if address]
+    return [place for place, word in enumerate(_words(frame)[top - count : top], top - count) if word & ~_TAGS]
 
 
 @per_code

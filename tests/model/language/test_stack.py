@@ -60,11 +60,27 @@ def test_the_operands_are_read(name):
     for _ in range(3):
         for _ in range(100):  # the interpreter specializes code that runs often
             names["function"](*pair)
-        earlier = sys.gettrace()
-        stack.allow_instruction_events()
-        sys.settrace(tracer)
-        try:
-            names["function"](*pair)
-        finally:
-            sys.settrace(earlier)
+        stack.call_traced(lambda: names["function"](*pair), tracer)
     assert seen.count(pair) == 3
+
+
+@pytest.mark.parametrize("call", ["type(value)", "kind(value)", "type(*[value])", "[type(x) for x in [value]][0]"])
+def test_a_callee_is_replaced_for_one_call(call):
+    function = eval(f"lambda value=7, kind=type: {call}")  # noqa: S307
+
+    def doubled(value):
+        return 2 * value
+
+    def tracer(frame, event, _):
+        if event == "call":
+            stack.trace_instructions(frame, tracer)
+        elif event == "opcode" and (step := stack.steps(frame.f_code)[frame.f_lasti]).opname in stack.CALLS:
+            if stack.call_operands(frame, step)[0] is type:
+                stack.replace_callee(frame, doubled)
+        return tracer
+
+    references = sys.getrefcount(doubled)
+    for _ in range(3):
+        assert {function() for _ in range(100)} == {int}
+        assert stack.call_traced(lambda: {function() for _ in range(100)}, tracer) == {14}
+    assert sys.getrefcount(doubled) == references

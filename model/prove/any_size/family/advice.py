@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import ast
 import linecache
+from collections.abc import Iterator
 from typing import Final
 
+from model.language.data.mappings import IN_BY_SIZE
 from model.language.python.errors import Location, nodes_at
 from model.language.python.marks import is_bundled
 from model.language.terms.sizes import READ, Use
@@ -23,6 +25,9 @@ _TUPLES: Final = (
 )
 _RESULTS: Final = "It can only be a range, the values of a constant, or the condition of an excuse"
 _PROBES: Final = "Compare numbers with ==, and tell a number from a tuple with isinstance(size, tuple)"
+_VARIABLES: Final = (
+    "Compute a range inside by_size. Write an initial value without by_size, as in init=jobs // 2, and prove with --any"
+)
 _DECLARATIONS: Final = ("variable", "scalar", "change_variable")
 
 
@@ -39,6 +44,13 @@ def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     return _TUPLES if use.what == READ else otherwise
 
 
+def advice_on_difference(line: str) -> str:
+    """A further sentence, if ``line`` is a declaration that differs between sizes."""
+    if line.strip("'\"").startswith("mapping "):
+        return f". For a proof, {IN_BY_SIZE}"
+    return f". {_VARIABLES}" if " from [" in line else ""
+
+
 def brief_reason(use: Use) -> str:
     """Why a parameter stays fixed, with advice only if that is specific."""
     advice = "" if is_bundled(use.at) else advice_on(use, otherwise="")
@@ -46,13 +58,21 @@ def brief_reason(use: Use) -> str:
 
 
 def correction(use: Use) -> str | None:
-    """If ``use`` is in a range of the user's that lacks `by_size`, then a sentence with the corrected line."""
+    """If ``use`` is in a range or mapping that lacks `by_size`, then a sentence with the corrected line."""
     line = linecache.getline(use.at.file, use.at.line).encode()  # columns count bytes
-    ranges = [] if is_bundled(use.at) else _domains(use.at)
+    ranges = [] if is_bundled(use.at) else [*_domains(use.at), *_mapped_lists(use.at)]
     for call in sorted(ranges, key=lambda call: -call.col_offset):
         start, stop = call.col_offset, call.end_col_offset
         line = b"%bby_size(lambda: %b)%b" % (line[:start], line[start:stop], line[stop:])
     return f"Import by_size from model.language, and write `{line.decode().strip()}`" if ranges else None
+
+
+def _mapped_lists(at: Location) -> Iterator[ast.expr]:
+    for node in nodes_at(at):
+        match node:
+            case ast.Call(func=ast.Attribute(attr="mapping"), args=[_, _, _, values]):
+                if values.lineno == values.end_lineno == at.line and "by_size" not in ast.unparse(values):
+                    yield values
 
 
 def _domains(at: Location) -> list[ast.Call]:

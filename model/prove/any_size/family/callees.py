@@ -1,8 +1,7 @@
 """Which code a spec's function may give a stand-in to.
 
-`probes` watches the spec's own code, and the language knows its stand-ins. All other code is *foreign*. It could test a
-stand-in's type or identity unseen, as ``operator.is_`` does, so it gets none unless it is listed here. A name that is
-missing from the lists costs an UNKNOWN.
+`probes` watches Python code, and the language knows its stand-ins. Compiled code could test a stand-in's type or
+identity unseen, as ``operator.is_`` does, so it gets none unless it is listed here. Listed Python code is not watched.
 """
 
 from __future__ import annotations
@@ -12,7 +11,7 @@ import gc
 import operator
 from collections.abc import Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
-from types import CodeType, FrameType, FunctionType, MethodType, ModuleType
+from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, MethodType, ModuleType, WrapperDescriptorType
 from typing import Any, Final
 
 from model.language.python.marks import BUNDLED
@@ -72,13 +71,13 @@ def is_transparent(module: str, name: str) -> bool:
 
 def unlisted_code(callee: Any, arguments: Sequence[Any]) -> str | None:
     """The name of compiled code that this call runs, and that may get no stand-in. No tracer is told of such code."""
-    name = _compiled_name(callee)
+    name = compiled_name(callee)
     if name is None:
         return None
     names = [name]
     if _is_in(_HIGHER_ORDER, *name):
         functions = with_contents(filter(callable, [callee, *arguments]))
-        names = [found for found in map(_compiled_name, functions) if found and not _is_in(_HIGHER_ORDER, *found)]
+        names = [found for found in map(compiled_name, functions) if found and not _is_in(_HIGHER_ORDER, *found)]
     return next((".".join(found).lstrip("_") for found in names if not is_transparent(*found)), None)
 
 
@@ -99,10 +98,10 @@ def _is_in(table: Mapping[str, str], module: str, name: str) -> bool:
     return any(fnmatchcase(name, pattern) for pattern in table.get(module.lstrip("_"), "").split())
 
 
-def _compiled_name(value: Any) -> tuple[str, str] | None:
+def compiled_name(value: Any) -> tuple[str, str] | None:
     """The module and name of the compiled code that a call of ``value`` runs, or None if nothing runs unseen."""
     if type(value) in (MethodType, staticmethod):
-        return _compiled_name(value.__func__)
+        return compiled_name(value.__func__)
     if not callable(value) or type(value) is FunctionType or _gets_public_fields(value):
         return None
     is_class = issubclass(type(value), type)
@@ -111,8 +110,15 @@ def _compiled_name(value: Any) -> tuple[str, str] | None:
         owner = getattr(value, "__objclass__", None) or getattr(value, "__self__", None)
         owner = owner if isinstance(owner, type) else type(owner)
         return getattr(value, "__module__", None) or owner.__module__, getattr(value, "__qualname__", kind.__name__)
-    base = next(base for base in kind.__mro__ if base.__flags__ & _IMMUTABLE_TYPE)
+    base = next(filter(_is_compiled, kind.__mro__))
     return base.__module__, base.__qualname__
+
+
+def _is_compiled(kind: type) -> bool:
+    """Some compiled classes are mutable, as is the encoder of `json`."""
+    methods = (vars(kind).get(name) for name in ("__new__", "__init__", "__call__"))
+    has_compiled_method = any(type(method) in (BuiltinFunctionType, WrapperDescriptorType) for method in methods)
+    return has_compiled_method or bool(kind.__flags__ & _IMMUTABLE_TYPE)
 
 
 def _gets_public_fields(value: Any) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import sys
+import threading
 from collections.abc import Iterable, Iterator
 from types import FrameType
 from typing import Any, Final, NamedTuple
@@ -15,6 +16,8 @@ from model.language.terms.components import Action
 from model.language.terms.properties import Property
 from model.prove.any_size.family.callees import is_foreign, is_users
 
+PATCHING: Final = threading.RLock()
+"""Held while a proof has changed classes or modules, which all threads share."""
 _FIELDS: Final = {"must_fire": Action, "must_apply": Property, "omitted_goals": Machine, "properties": Machine}
 _COPIERS: Final = ("replace", "_replace", "_dataclass_getstate")
 """These functions of `dataclasses` read a field only to store it in a copy."""
@@ -32,7 +35,7 @@ class Reading(NamedTuple):
 def watched_excuses() -> Iterator[list[Reading]]:
     """Collect the user's reads in the block. The fields note them, so ``getattr`` and ``repr`` count too."""
     readings: list[Reading] = []
-    with contextlib.ExitStack() as undo:
+    with PATCHING, contextlib.ExitStack() as undo:
         for field, owner in _FIELDS.items():
             slot = vars(owner).get(field)
             setattr(owner, field, _noting_field(field, slot, readings))
@@ -50,11 +53,12 @@ def telling(readings: Iterable[Reading]) -> list[Reading]:
 
 def _noting_field(field: str, slot: Any, readings: list[Reading]) -> property:
     """Stands for ``slot``, or else for an entry in the dictionary of each object."""
+    thread = threading.get_ident()
 
     def read(part: Any) -> Any:
         frame = _reader(sys._getframe(1))
         # The bundled specs read excuses only to make others. An excused goal leaves `properties`.
-        if is_users(frame) and (field != "properties" or _has_goals(part)):
+        if threading.get_ident() == thread and is_users(frame) and (field != "properties" or _has_goals(part)):
             readings.append(Reading(frame.f_code.co_name, field, Location(frame.f_code.co_filename, frame.f_lineno)))
         return vars(part)[field] if slot is None else slot.__get__(part)
 

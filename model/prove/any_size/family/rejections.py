@@ -12,11 +12,12 @@ from gangproof.errors import UserError
 from model.language import SpecError
 from model.language.python.errors import Location, is_language, nodes_at
 from model.language.terms.environments import is_library
-from model.language.terms.sizes import Record, Use
+from model.language.terms.sizes import Record, Size, Use
+from model.prove.any_size.family.callees import is_foreign
 
 
 def is_crash(error: BaseException) -> bool:
-    """Whether ``error`` comes from neither a ``raise`` or ``assert`` of the spec, nor a check of the language."""
+    """Whether ``error`` comes from neither a ``raise`` or ``assert`` of the spec, nor a check of its values."""
     error = _original(error)
     if isinstance(error, SpecError):
         return error.__cause__ is not None and is_crash(error.__cause__)
@@ -28,7 +29,10 @@ def is_crash(error: BaseException) -> bool:
         return True
     if is_language(code):
         return not isinstance(error, ValueError | ZeroDivisionError)
-    return is_library(place.tb_frame.f_globals.get("__name__"))
+    module = place.tb_frame.f_globals.get("__name__")
+    has_parameter = any(issubclass(type(value), Size) for value in place.tb_frame.f_locals.values())
+    is_validator = is_foreign(module) and has_parameter and not isinstance(error, LookupError | ArithmeticError)
+    return is_library(module) and not is_validator
 
 
 def is_rejection(error: BaseException, record: Record) -> bool:

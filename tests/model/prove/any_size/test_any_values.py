@@ -82,11 +82,14 @@ def test_a_use_that_could_change_the_spec_is_refused_with_its_line(leak: str) ->
 
 
 @pytest.mark.parametrize(
-    "limit", [lambda quota: 4 if type(quota) is int else quota, lambda quota: rejecting(type(quota) is not int)]
+    ("limit", "expected"),
+    [
+        (lambda quota: 4 if type(quota) is int else quota, Outcome.VIOLATED),
+        (lambda quota: rejecting(type(quota) is not int), Outcome.HOLDS),
+    ],
 )
-def test_a_test_of_the_type_is_noticed(limit: Callable[[Any], Any]) -> None:
-    with pytest.raises(Unreadable, match="quota is tested with `type`"):
-        family(with_limit(limit))
+def test_a_test_of_the_type_gets_its_true_answer(limit: Callable[[Any], Any], expected: Outcome) -> None:
+    assert outcome(with_limit(limit), "quota", "within_quota", samples=200) is expected
 
 
 @pytest.mark.extended(cases=1)

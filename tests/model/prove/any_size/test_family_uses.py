@@ -219,16 +219,13 @@ def test_an_integer_too_large_to_be_tried_is_unknown() -> None:
         family(lambda jobs: 2 if jobs == 700 else 1)
 
 
-def test_a_spec_that_takes_only_integers_is_unknown() -> None:
-    """It refuses a size that records its use: what it does with others is not known."""
-
+def test_a_spec_that_takes_only_integers_is_a_family() -> None:
     def most(jobs: int) -> int:
         if not isinstance(jobs, int):
             raise ValueError("jobs is an integer")
         return 1
 
-    with pytest.raises(Unreadable, match="jobs is tested with `isinstance`"):
-        family(most)
+    assert "jobs" in family(most).sizes
 
 
 def test_a_share_is_not_simplified_for_the_values_of_by_size() -> None:

@@ -108,6 +108,11 @@ def family(spec: str, names: str = "sizes,units,quota", **options: bool) -> Fami
     return open_family(loaded.build, loaded.parameters, opened, Deadline(None), **options)
 
 
+def family_of_sizes(spec: str) -> Family:
+    loaded = load_family(spec)
+    return family_of(loaded.build, loaded.parameters)
+
+
 def reject(test: str) -> str:
     return f"if {test}:\n    raise ValueError(f'found {{sizes}}')"
 
@@ -421,6 +426,14 @@ PROBES = {
     "symmetry in a copy": SORT + "quick = dataclasses.asdict(dataclasses.replace(declared, at=None))['symmetric']",
     "symmetry as text": SORT + "quick = 'symmetric=True' in repr(declared)",
     "type": "quick = type(jobs) is int and jobs > 16",
+    "missing entry": "quick = by_size(lambda: {0: [1]}.get(jobs // 5000)) is None",
+    "compiled class": (
+        "import json\nquick = False\nwith contextlib.suppress(TypeError):\n    quick = len(json.dumps([jobs])) > 6"
+    ),
+    "kept by a library": (
+        "import queue\nkept = queue.Queue()\nkept.put(by_size(lambda: None if jobs > 5000 else 1))\n"
+        "quick = kept.get() is None"
+    ),
     "identity": "many = 17\nquick = jobs is many",
     "caught": "quick = False\ntry:\n    by_size(lambda: range(17)[jobs])\nexcept IndexError:\n    quick = True",
 }
@@ -495,9 +508,9 @@ def test_a_true_division_is_refused_with_its_correction(write: Write, division: 
         family(write(f"share = {division}", **NUMBER))
 
 
-def test_a_size_is_not_tested_for_any_class_of_numbers(write: Write) -> None:
+def test_a_comparison_behind_a_test_of_the_class_is_found(write: Write) -> None:
     loaded = load_family(write("quick = isinstance(jobs, numbers.Integral) and jobs > 16", **QUICK))
-    with pytest.raises(Unreadable, match="tested with `isinstance`"):
+    with pytest.raises(Unreadable, match=r"differs at jobs=17.*jobs is compared with 16 at \S*design\.py"):
         family_of(loaded.build, loaded.parameters)
 
 
@@ -531,6 +544,48 @@ def test_a_size_is_not_tested_for_any_class_of_numbers(write: Write) -> None:
 )
 def test_other_tests_of_identity_and_type_keep_their_proofs(write: Write, python: str) -> None:
     assert family(write(python, **QUICK)).extent().open_parameters == {"jobs", "sizes", "quota"}
+
+
+SAME_FOR_ALL = {
+    "library": "import numpy\nassert numpy.isscalar(jobs) and numpy.isscalar(quota)",
+    "type": "assert type(jobs) is int and type(quota) is not bool and isinstance(jobs, int | float)",
+    "default": "weights = by_size(lambda: [j + 1 for j in range(jobs)])\nassert weights is not None",
+    "class of a result": "assert isinstance(by_size(lambda: sorted(range(jobs))), list)",
+    "heap": "import heapq\nassert sizes < quota\nquota, sizes = heapq.nlargest(2, [sizes, quota])",
+    "graph": "import networkx\ntree = networkx.Graph()\ntree.add_node(0, jobs=jobs)\njobs = tree.nodes[0]['jobs']",
+}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", SAME_FOR_ALL)
+def test_python_that_does_the_same_for_all_values_keeps_its_proof(write: Write, name: str) -> None:
+    spec = write(SAME_FOR_ALL[name], **NUMBER)
+    assert family(spec).extent().open_parameters == {"jobs", "sizes", "quota"}
+    assert "jobs" in family_of_sizes(spec).sizes
+
+
+@pytest.mark.extended
+def test_a_library_may_reject_values(write: Write) -> None:
+    found = family(write("import threading\nthreading.Semaphore(quota - 3)", **NUMBER))
+    assert found.known.bounds["quota"][0] == 3
+
+
+def test_a_use_in_a_library_has_the_line_of_the_spec(write: Write) -> None:
+    with pytest.raises(Unreadable, match=r"quota is looked up.* at \S*design\.py"):
+        family(write("import networkx\nnetworkx.Graph().add_node(quota)", **NUMBER))
+
+
+@pytest.mark.extended
+def test_an_optional_action_does_not_change_the_text_of_the_rest(write: Write) -> None:
+    declaration = (
+        "is_on = m.scalar('is_on', bool, init=False)\n"
+        "    def switch(held: Job):\n"
+        "        require(any_(need[k] > need[held] for k in Job), choose(Gate) == Gate.QUICK)\n"
+        "        is_on.next = True\n"
+        "    if jobs > 1:\n        m.action(switch)"
+    )
+    spec = write("from model.language import any_, choose", **NUMBER, declaration=declaration)
+    assert family_of_sizes(spec).fewer == ("jobs=1",)
 
 
 # ---- derived defaults
@@ -574,6 +629,22 @@ def test_the_corrected_line_opens_a_range(write: Write, domain: str) -> None:
     (corrected,) = re.findall("`(.*)`", reason)
     file.write_text(re.sub("held = .*", corrected, file.read_text()))
     assert family(str(file)).extent().open_parameters == {"jobs", "sizes", "quota"}
+
+
+@pytest.mark.parametrize(
+    ("declaration", "advice"),
+    [
+        ("m.scalar('spare', range(999), init=by_size(lambda: jobs // 2))", "as in init="),
+        ("m.sort(Node, jobs); m.mapping('home', Job, Node, [j for j in range(jobs)])", r"by_size\(lambda: \[j "),
+        ("m.sort(Node, 2); m.mapping('home', Node, Job, [0, jobs - 1])", r"by_size\(lambda: \["),
+    ],
+)
+def test_a_start_or_a_mapping_from_a_size_gets_advice(write: Write, declaration: str, advice: str) -> None:
+    spec = write(**NUMBER, declaration=declaration)
+    with pytest.raises(Unreadable, match=advice):
+        family(spec, "jobs")
+    with pytest.raises(Unreadable, match=advice):
+        family_of_sizes(spec)
 
 
 @pytest.mark.parametrize(("parts", "is_advised"), [(NUMBER, True), (EITHER, False)])
