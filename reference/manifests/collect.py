@@ -212,6 +212,7 @@ class Collection(Contents):
             return
         effects = Effect.NONE
         for resource in reasons:
+            self.hides_pod_groups |= resource in ("podgroups.scheduling.volcano.sh", "PodGroup.scheduling.volcano.sh")
             if resource.endswith(f".{karpenter.GROUP}"):
                 self.hides_node_pools = True
             elif resource in _ONLY_FOR_CLAIMS:

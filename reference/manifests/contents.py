@@ -65,6 +65,8 @@ class Contents:
         """The kinds of those that a snapshot could not list."""
         self.hides_node_pools = False
         """Whether a snapshot could not list Karpenter's objects."""
+        self.hides_pod_groups = False
+        """Whether a snapshot could not list Volcano's PodGroups."""
         self.unlisted: list[str] = []
         """The resources that a snapshot could not list, and that matter only to pods with claims."""
         self.services: list[Object] = []

@@ -5,7 +5,7 @@ A cluster accepts a job whose request nothing enforces. Its pods then run beyond
     The job asks for          Its pods                             Found by
     any queue or gang         go to another scheduler              `_at_another_scheduler`
     any queue or gang         name no scheduler                    `_without_scheduler`
-    a PodGroup                do not inherit its name              `_beside_the_template`
+    any queue or gang         lack it where their scheduler looks  `_check_places`
     a queue with a limit      are charged to another queue         `_check_queue`
     any queue or gang         meet a rule of their own scheduler   its reader, which calls `Unenforced.add`
 """
@@ -25,6 +25,7 @@ from reference.manifests.assembly.queue_system import by_workload
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, SCHEDULER_NAMES, Pod
 from reference.manifests.kueue.management import QUEUE_NAME
+from reference.manifests.misplaced import misplaced_settings
 from reference.manifests.yunikorn import labels as yunikorn
 from reference.manifests.yunikorn.admission import AdmissionController
 from reference.parsing.document import Field
@@ -53,26 +54,18 @@ def _has_no_operator(pod: Pod) -> bool:
     return pod.workload is not None and pod.workload.source.group in ("apps", "batch")
 
 
-def _beside_the_template(pod: Pod, asked: Field) -> str:
-    key = asked.path[-1] if asked.path else ""
-    is_on_pod = key in pod.labels.raw or key in pod.annotations.raw
-    if key in (*volcano.GROUP_NAMES, *kubernetes.LABELS) and _has_no_operator(pod) and not is_on_pod:
-        return f"they do not inherit {key}, so put it on the pod template"
-    return ""
-
-
 def _volcano_queue(pod: Pod) -> Field | None:
     job = pod.workload
-    if job and job.gang and job.source.group == "batch.volcano.sh":
+    if job and job.gang and job.gang.queue and job.source.group == "batch.volcano.sh":
         return job.gang.queue
-    return pod.annotation(volcano.QUEUE_NAME) or pod.label(volcano.QUEUE_LABEL)
+    return next(pod.stated_anywhere({volcano.QUEUE_NAME, volcano.QUEUE_LABEL}), None)
 
 
 def _volcano_gang(pod: Pod) -> Field | None:
     job = pod.workload
     if job and job.gang and job.source.group == "batch.volcano.sh":
         return job.source.field if (job.gang.minimum or 0) > 1 else None
-    return pod.annotation(*volcano.GROUP_NAMES, volcano.MIN_MEMBER)
+    return pod.annotation(*volcano.GROUP_NAMES, volcano.MIN_MEMBER) or pod.owner_annotation(volcano.MIN_MEMBER)
 
 
 def _yunikorn_queue(pod: Pod) -> Field | None:
@@ -129,6 +122,8 @@ class _Check:
         """Check the active pods of one job. One pod of each role stands for the others."""
         samples = list({(pod.role, pod.scheduler): pod for pod in reversed(pods)}.values())
         may_have_peers = pod_count(pods) > 1 or not (pods[0].workload or pods[0].owners)
+        for pod in samples:
+            self._check_places(pod, may_have_peers=may_have_peers)
         for scheduler, pod in itertools.product(_SCHEDULERS, samples):
             queue = scheduler.asked(Request.QUEUE, pod)
             if queue and queue.value:
@@ -137,10 +132,25 @@ class _Check:
             if may_have_peers and (gang := scheduler.asked(Request.GANG, pod)):
                 cause = self._without_scheduler(scheduler, pod)
                 if not (cause or self._may_be_in_gang(pod)):
-                    cause = self._at_another_scheduler(scheduler, samples) or _beside_the_template(pod, gang)
+                    cause = self._at_another_scheduler(scheduler, samples)
                 self._builder.unenforced.add(Request.GANG, pod, gang, cause)
                 if cause:
                     self._builder.notices.caveats[_UNENFORCED_GANG] = None
+        if self._builder.unenforced.has(Request.GANG, pods[0]) and not all(map(self._may_be_in_gang, samples)):
+            self._builder.notices.caveats[_UNENFORCED_GANG] = None
+
+    def _check_places(self, pod: Pod, *, may_have_peers: bool) -> None:
+        """A misplaced setting does no harm if the job gets its gang or queue in another way."""
+        for system, request, stated, cause in misplaced_settings(pod):
+            scheduler = next(scheduler for scheduler in _SCHEDULERS if scheduler.system == system)
+            if self._at_another_scheduler(scheduler, [pod]):
+                continue
+            if request is Request.GANG:
+                if may_have_peers and not self._may_be_in_gang(pod):
+                    self._builder.unenforced.add(request, pod, stated, cause)
+            elif (actual := self._queue_of(pod)) != self._named_queue(scheduler, pod, stated, actual):
+                self._builder.unenforced.add(request, pod, stated, cause)
+                self._check_queue(scheduler, pod, stated, "")
 
     def _without_scheduler(self, scheduler: _Scheduler, pod: Pod) -> str:
         """Unlike YuniKorn, a stock Volcano or KAI takes no pod that does not name it."""
@@ -183,13 +193,15 @@ class _Check:
         gang = self._gangs.get(_identity(pod))
         return gang.definition.queue if gang else ""
 
+    def _named_queue(self, scheduler: _Scheduler, pod: Pod, asked: Field, actual: str) -> str | None:
+        if scheduler.system == "kueue":
+            return self._local_queues.get(f"{pod.namespace}/{asked.value}")
+        name = str(asked.value).lower()
+        return actual if actual.endswith(f".{name}") else self._leaves.get(name)
+
     def _escaped_queue(self, scheduler: _Scheduler, pod: Pod, asked: Field, actual: str) -> str:
         """Return a queue whose limit covers the queue that is ``asked`` for, and not the ``actual`` one."""
-        if scheduler.system == "kueue":
-            named = self._local_queues.get(f"{pod.namespace}/{asked.value}")
-        else:
-            name = str(asked.value).lower()
-            named = actual if actual.endswith(f".{name}") else self._leaves.get(name)
+        named = self._named_queue(scheduler, pod, asked, actual)
         if scheduler.system != self._cluster.system or not named or named not in self._leaves:
             return ""
         for queue in self._cluster.queues.path(named):

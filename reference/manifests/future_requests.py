@@ -14,7 +14,7 @@ from reference.manifests.core.objects import CORE, Object, is_stored, texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.notices import PlaceOf
-from reference.manifests.volcano import GROUP_NAMES
+from reference.manifests.volcano import GROUP_NAME
 from reference.manifests.workloads.base import Workload
 from reference.manifests.yunikorn.labels import is_placeholder
 
@@ -228,7 +228,7 @@ def _exists(pod: Pod) -> bool:
 
 
 def _lacks_group_name(pod: Pod) -> bool:
-    return not pod.annotations.first(*GROUP_NAMES) and not (pod.workload and _names_its_group(pod.workload))
+    return not pod.annotations.first(GROUP_NAME) and not (pod.workload and _names_its_group(pod.workload))
 
 
 def _names_its_group(workload: Workload) -> bool:

@@ -14,8 +14,8 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, texts, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, LASTING, TEMPLATE_HASH, Pod, PodState, template_pod
 from reference.manifests.core.templates import merged, patched, text_at
+from reference.manifests.volcano import MIN_MEMBER, QUEUE_NAME
 from reference.manifests.workloads import PodSet, Workload
-from reference.parsing.document import Field
 
 # Operators and admission controllers add these labels or annotations to all pods of a workload.
 _GROUP_KEYS: Final[tuple[str, ...]] = (
@@ -183,13 +183,17 @@ def _follow(pod: Pod, earlier: Sequence[Pod]) -> None:
 
 def _shares_group(workload: Workload, role: str, pod: Pod) -> bool:
     """Return whether a late pod set joins the scheduler and the group of a pod. A JobSet's may name its own."""
-    own = (each.template for each in workload.pod_sets if each.name in (role, pod.role))
+    own = (each for each in workload.pod_sets if each.name in (role, pod.role))
     return not workload.controller.depends_on or len({*map(_group_of, own)}) < 2
 
 
-def _group_of(template: Field) -> tuple[str, ...]:
+def _group_of(pod_set: PodSet) -> tuple[str, ...]:
+    if MIN_MEMBER in texts(pod_set.owner_metadata, "annotations"):
+        return (pod_set.name,)
+    template = pod_set.template
+    queue = text_at(template, "metadata", "annotations", QUEUE_NAME)
     marks = (text_at(template, "metadata", kind, key) for kind in ("labels", "annotations") for key in _GROUP_KEYS)
-    return text_at(template, "spec", "schedulerName") or DEFAULT_SCHEDULER, *marks
+    return text_at(template, "spec", "schedulerName") or DEFAULT_SCHEDULER, queue, *marks
 
 
 def _may_be_refused(workload: Workload, pod_set: PodSet, index: Index) -> bool:

@@ -64,10 +64,13 @@ class Groups:
                     return found
         return []
 
-    def sort(self, pods: Iterable[Pod], named: Callable[[Pod], str | None]) -> tuple[dict[str, list[Pod]], list[Pod]]:
+    def sort(
+        self, pods: Iterable[Pod], named: Callable[[Pod], str | None], *, adopts_pods: bool = True
+    ) -> tuple[dict[str, list[Pod]], list[Pod]]:
         """Return the pods of each group by ``namespace/name``, and the pods of none.
 
-        ``named`` gives the group that a pod names. That group may be missing from the input.
+        ``named`` gives the group that a pod names. That group may be missing from the input. With ``adopts_pods``,
+        a controller puts even an existing pod in the group of its owner.
         """
         members: dict[str, list[Pod]] = {name: [] for name in self.objects}
         rest: list[Pod] = []
@@ -75,7 +78,7 @@ class Groups:
             name = named(pod)
             key = f"{pod.namespace}/{name}" if name else None
             if key not in self.objects:
-                if len(owning := self.owning(pod)) == 1:
+                if (adopts_pods or not pod.is_live) and len(owning := self.owning(pod)) == 1:
                     key = owning[0]
                 elif pod.workload is not None and pod.workload.gang is not None:
                     key = None  # the workload says what its controller creates

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Iterator, Set
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
@@ -150,8 +151,12 @@ class Pod:
         """The ``nodeName`` in its template. Each new pod goes straight to that node's kubelet, past the scheduler."""
         if self.is_template and not self.has_predecessor:
             return text_at(self.spec, "nodeName")
-        own = (each for each in self.workload.pod_sets if each.name == self.role) if self.workload else ()
-        return next((text_at(each.template, "spec", "nodeName") for each in own), "")
+        return text_at(own.template, "spec", "nodeName") if (own := self.pod_set) else ""
+
+    @property
+    def pod_set(self) -> PodSet | None:
+        """Its pod set in ``workload``."""
+        return next((own for own in self.workload.pod_sets if own.name == self.role), None) if self.workload else None
 
     @property
     def is_bound(self) -> bool:
@@ -162,6 +167,11 @@ class Pod:
     def is_active(self) -> bool:
         """Whether it is waiting or bound."""
         return self.state is _BOUND or self.state is _WAITING
+
+    @property
+    def is_live(self) -> bool:
+        """Whether it is from an API server, and so has all that operators and webhooks add."""
+        return not self.is_template and is_stored(self.source)
 
     @property
     def is_daemon(self) -> bool:
@@ -277,6 +287,19 @@ class Pod:
         """Return the first of these annotations on the pod, or else on its workload."""
         own = self.annotations.first(*keys)
         return own or (self.workload.source.annotations().first(*keys) if self.workload else None)
+
+    def owner_annotation(self, key: str) -> Field | None:
+        """Return an annotation of the Job, ReplicaSet or StatefulSet that owns it directly."""
+        return texts(own.owner_metadata, "annotations").first(key) if (own := self.pod_set) else None
+
+    def stated_anywhere(self, keys: Set[str]) -> Iterator[Field]:
+        """Yield these annotations and labels of the pod and of each object above it, whether or not they act there."""
+        places = [self.annotations, self.labels]
+        if job := self.workload:
+            above = [own.owner_metadata] if (own := self.pod_set) and own.owner_metadata else []
+            above += [section(obj.field, "metadata") for obj in (*job.embedded, job.source, job.schedule) if obj]
+            places += [texts(metadata, kind) for metadata in above for kind in ("annotations", "labels")]
+        return (place[key] for place in places for key in place.raw if key in keys and key in place)
 
 
 def is_endless(spec: Field) -> bool:

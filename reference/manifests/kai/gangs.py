@@ -15,15 +15,17 @@ from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
+    Effect,
     Operator,
     Reason,
+    ReasonCode,
     Requirement,
     TopologyConstraint,
 )
 from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
 from reference.manifests.assembly.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
 from reference.manifests.assembly.queue_tree import NamedQueues
-from reference.manifests.core.objects import Object, Texts, whole_number
+from reference.manifests.core.objects import Object, Texts, texts, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import patched, text_at
@@ -34,6 +36,7 @@ SUB_GROUP: Final = "kai.scheduler/subgroup-name"
 NODE_POOL: Final = "kai.scheduler/node-pool"
 _OTHER_GPUS: Final = ("nvidia.com/mig-", "amd.com/gpu")
 DEFAULT: Final = "default-queue"
+_NO_QUEUE: Final = Reason("KAI reads the queue of a PodGroup only from spec.queue", ReasonCode.MISSING_QUEUE, queue="")
 MAX_LEVELS: Final = 20
 NOT_PREEMPTIBLE: Final = 100
 """Gangs of this priority or higher are not preemptible by default."""
@@ -42,12 +45,15 @@ NOT_PREEMPTIBLE: Final = 100
 def queue_name(source: Object | Pod) -> str:
     """Return the queue that a PodGroup, a pod or the pod's workload names."""
     if isinstance(source, Object):
-        stated = source.spec.get("queue") or source.labels().first(*QUEUE_LABELS)
-    else:
-        stated = source.label(*QUEUE_LABELS) or source.label("project")
-        if not stated and source.scheduler == "runai-scheduler" and source.namespace.startswith("runai-"):
-            return source.namespace.removeprefix("runai-")  # Run:ai gives each project such a namespace
-    return (stated.string() if stated else "") or DEFAULT
+        return text_at(source.spec, "queue")
+    if stated := source.label(*QUEUE_LABELS):
+        return stated.string()
+    if project := source.label("project"):
+        pool = source.labels.raw.get(NODE_POOL)
+        return f"{project.string()}-{pool}" if pool else project.string()
+    if source.scheduler == "runai-scheduler" and source.namespace.startswith("runai-"):
+        return source.namespace.removeprefix("runai-")  # Run:ai gives each project such a namespace
+    return DEFAULT
 
 
 @dataclass(slots=True)
@@ -88,7 +94,7 @@ class KaiGangs:
             gang.parts = split_by_shape(group.name, active, 0, self.builder.shapes)
         header = Application(
             group.full_name,
-            self.queues.resolve(queue_name(group)),
+            self.queues.resolve(queue) if (queue := queue_name(group)) else _NO_QUEUE,
             (),
             topology=self._near(spec.get("topologyConstraint")),
             composites=tuple(gang.composites),
@@ -124,12 +130,22 @@ class KaiGangs:
         )
         self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
         parts = self._in_pool(header, parts, first.source, first.label(NODE_POOL))
+        self._note_job_set_minimum(name, first, minimum)
         is_set_by_operator = workload is not None and workload.source.group == "ray.io"
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
             text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
             builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
         source = workload.source if workload else first
         builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
+
+    def _note_job_set_minimum(self, gang: str, pod: Pod, minimum: int) -> None:
+        job = pod.workload
+        for obj in (job.source, *job.embedded) if job and job.source.kind in ("JobSet", "TrainJob") else ():
+            stated = texts(obj.field.get("metadata"), "annotations").first(grouper.MIN_MEMBER)
+            if stated and stated.value != str(minimum):
+                text = f"{grouper.MIN_MEMBER} of a JobSet is not applied: it counts pods or replicated jobs, by release"
+                effects = Effect.BLOCKS | Effect.ADMITS | Effect.SPLITS_GANG
+                self.builder.notices.caveat(stated, Caveat(grouper.MIN_MEMBER, text, gang, effects=effects))
 
     def _in_pool(self, gang: Application, parts: list[Part], source: Field, pool: Field | None) -> list[Part]:
         """Keep a gang in its node pool. Each scheduler shard sees one pool, and the default one has no label."""

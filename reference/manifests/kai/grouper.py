@@ -8,22 +8,38 @@ from typing import Final
 from reference.cluster.controller import REPLICATED_JOB
 from reference.manifests.assembly.builder import replicas
 from reference.manifests.core.index import Index
+from reference.manifests.core.objects import texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import number
 from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import PodSet
+from reference.parsing.document import Field
 
 MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
 _GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
 _STOCK_PRIORITIES: Final = {"train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
 
 
+def stated_minimum(pod: Pod) -> Field | None:
+    """Return the minimum of the pod's Job, if that stands alone or is part of a JobSet."""
+    job = pod.workload
+    if job is None or any(kind == "CronJob" for kind, _ in pod.owners):
+        return None
+    return pod.owner_annotation(MIN_MEMBER) if job.source.group in ("batch", *_GANG_GROUPS) else None
+
+
+def _number(stated: Field) -> int:
+    if not stated.string().isdecimal() or len(stated.string()) > 9:
+        raise stated.error("a whole number")
+    return int(stated.string())
+
+
 def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
     """Return the PodGroups of one workload's pods, by name."""
-    if pods[0].workload is None or pods[0].annotation(MIN_MEMBER):
+    if pods[0].workload is None:
         return {name: pods}
     source = pods[0].workload.source
-    if (source.group, source.kind) in (("apps", "Deployment"), ("batch", "Job")):
+    if (source.group, source.kind) in (("apps", "Deployment"), ("batch", "Job")) and not stated_minimum(pods[0]):
         return {one.full_name: [one] for pod in pods for one in replicas(pod)}
     if not _starts_in_order(pods[0]):
         return {name: pods}
@@ -35,15 +51,13 @@ def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
 
 def minima(pods: Sequence[Pod]) -> tuple[int, Mapping[str, int]]:
     """Return how many pods of a PodGroup must run, in all and by role."""
-    if (stated := pods[0].annotation(MIN_MEMBER)) is not None:
-        if not stated.string().isdecimal() or len(stated.string()) > 9:
-            raise stated.error("a whole number")
-        return int(stated.string()), {}
     workload = pods[0].workload
     if workload is None or workload.source.group not in _GANG_GROUPS:
-        return 1, {}
+        return _number(stated) if (stated := stated_minimum(pods[0])) else 1, {}
 
     def least(pod_set: PodSet) -> int:
+        if per_job := texts(pod_set.owner_metadata, "annotations").first(MIN_MEMBER):
+            return _number(per_job) * pod_set.count // max(pod_set.job_size, 1)
         if pod_set.starts_late:
             return 0 if workload.source.kind == "MPIJob" else pod_set.required
         return pod_set.count if pod_set.elastic_minimum is None else pod_set.elastic_minimum

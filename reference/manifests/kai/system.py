@@ -51,7 +51,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     members, rest = groups.sort(within_quotas(builder, pods), lambda pod: pod.annotations.raw.get(POD_GROUP))
     ungrouped = [*rest, *(own[0] for name, own in members.items() if name not in groups.objects)]
     named = {queue_name(pod): pod.source for pod in ungrouped}
-    named |= {queue_name(each): each.field for each in groups.objects.values()}
+    named |= {queue_name(each): each.field for each in groups.objects.values() if queue_name(each)}
     gangs = KaiGangs(builder, read_kai_queues(index.of(GROUP, "Queue"), named, builder.notices))
     builder.queues = gangs.queues.tree
     for name, own in members.items():

@@ -37,8 +37,10 @@ from reference.manifests.assembly.gangs import (
     workload_parts,
 )
 from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import Object, by_name, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.core.templates import text_at
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.kubernetes.configuration import modelled_scheduler, read_profiles
 from reference.manifests.kubernetes.gang_plugins import GangPlugins
@@ -155,7 +157,7 @@ class PodGroups:
             if own:
                 self.groups.pop(name, None)
                 self._plugins.report(own)
-        members, rest = stored.sort(pods, self._group_of)
+        members, rest = stored.sort(pods, self._group_of, adopts_pods=False)
         for name, own in members.items():
             if not self._plugins.keeps_gang(name, own):
                 self.groups.pop(name, None)
@@ -188,6 +190,12 @@ class PodGroups:
         assert workload is not None
         request = workload.gang
         is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
+        if is_gang and pods[0].is_live and not any(map(self._group_of, pods)):
+            is_gang = False
+            cause = (
+                "its controller has put them in no PodGroup" if pod_count(p for p in pods if p.is_active) > 1 else ""
+            )
+            self.builder.unenforced.add(Request.GANG, pods[0], workload.source.field, cause)
         is_gang = is_gang and self._plugins.keeps_gang(workload.full_name, pods)
         parts, minimum = workload_parts(pods, self.builder.shapes, may_shrink=not is_gang)
         if request is None and self._gets_basic_group(pods):
@@ -283,6 +291,12 @@ class PodGroups:
                 key = self._replica(key, reference.get("podGroupReplicaKey"))
             return key.partition("/")[2]
         label = pod.labels.first(*LABELS)
+        if label and LABELS[0] not in pod.labels:  # the label was renamed together with the API group
+            named = self.builder.index.find(COSCHEDULING, "PodGroup", label.string(), pod.namespace)
+            if named and text_at(named.field, "apiVersion").startswith(COSCHEDULING):
+                cause = f"a PodGroup of {COSCHEDULING} takes only the pods with the label {LABELS[0]}"
+                self.builder.unenforced.add(Request.GANG, pod, label, cause if pod.is_active else "")
+                return None
         return label.string() if label else None
 
     def _replica(self, key: str, replica: Field | None) -> str:

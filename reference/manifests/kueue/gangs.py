@@ -30,6 +30,7 @@ from reference.cluster.status import Lifetime
 from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.assembly.gangs import Part, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.admission import admitted
 from reference.manifests.core.leftovers import Overdue, ended_at, true_since
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
@@ -390,7 +391,8 @@ class WorkloadReader:
         builder, first, workload = self.builder, pods[0], pods[0].workload
         gates = self.config.gates
         parts, minimum = self._implied_parts(pods, is_job)
-        label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
+        label_of = workload.labels.first if workload and is_job else first.label
+        label, named = label_of(QUEUE_NAME), label_of(PRIORITY_CLASS)
         priority = self._implied_priority(named, pods)
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self._implied_queue(local, first.namespace, is_labelled=label is not None)
@@ -410,13 +412,27 @@ class WorkloadReader:
         if not is_running and gates["AdmissionGatedBy"] and (gate := admission_gate(marks)):
             implied, hold = replace(implied, is_queued=False), hold or gate
         header = replace(header, is_gang=_needs_all_pods(pods))
-        if seconds := first.label(_MAX_EXEC_TIME):
+        if seconds := label_of(_MAX_EXEC_TIME):
             _add_deadline(pods, _count(seconds, 2**31 - 1, "seconds"))
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
         if workload and is_job and all(pod.is_template for pod in pods):
             self._note_min_parallelism(workload, first, status.name)
+            self._note_misplaced(workload, pods, local)
         return status.name
+
+    def _note_misplaced(self, job: Job, templates: Sequence[Pod], queue: str) -> None:
+        """Kueue takes its labels from the job, and the topology from the pod templates."""
+        for pod in templates:
+            if (stated := pod.labels.first(QUEUE_NAME)) and stated.value != queue:
+                cause = f"Kueue reads only the label of the {job.source.kind} itself"
+                self.builder.unenforced.add(Request.QUEUE, pod, stated, cause)
+            for key in (PRIORITY_CLASS, _MAX_EXEC_TIME):
+                if key in pod.labels and key not in job.labels:
+                    self.builder.notices.finding(pod.labels[key], f"Kueue reads {key} only as a label of the job")
+            for stated in pod.stated_anywhere(_TOPOLOGY_ANNOTATIONS.keys() - pod.annotations.keys()):
+                text = f"Kueue reads {stated.path[-1]} only as an annotation of the pod template"
+                self.builder.notices.finding(stated, text)
 
     def _note_min_parallelism(self, job: Job, template: Pod, gang: str) -> None:
         """Report an annotation that Kueue ignores, or one for which its webhook refuses a new Job."""
@@ -580,7 +596,7 @@ def _count(text: Field, most: int, what: str) -> int:
 
 def _topology_request(pod: Pod) -> Field | None:
     """Return the topologyRequest that Kueue derives from a pod's annotations."""
-    stated = {key: text for name, key in _TOPOLOGY_ANNOTATIONS.items() if (text := pod.annotation(name)) is not None}
+    stated = {key: text for name, key in _TOPOLOGY_ANNOTATIONS.items() if (text := pod.annotations.first(name))}
     values = {key: text.value for key, text in stated.items()}
     if "podSetSliceSize" in stated:
         values["podSetSliceSize"] = _count(stated["podSetSliceSize"], 2**31 - 1, "the pods of a slice")

@@ -169,7 +169,8 @@ def _check_partitions(policy: Field, pods: Sequence[Pod]) -> None:
 
 def _is_preemptable(pod: Pod) -> bool:
     stated = pod.annotations.raw.get(_PREEMPTABLE) or pod.labels.raw.get(_PREEMPTABLE)
-    if pod.is_template and (inherited := pod.annotation(_PREEMPTABLE) or pod.label(_PREEMPTABLE)):
+    inherits = pod.is_template and pod.workload is not None and pod.workload.source.group == "batch.volcano.sh"
+    if inherits and (inherited := pod.annotation(_PREEMPTABLE) or pod.label(_PREEMPTABLE)):
         stated = inherited.string()
     return not stated or bool(parse_bool(stated))
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -13,15 +14,20 @@ from reference.cluster import (
     ReasonCode,
     Resources,
 )
-from reference.manifests.assembly.builder import ClusterBuilder
+from reference.cluster.controller import REPLICATED_JOB
+from reference.manifests.assembly.builder import ClusterBuilder, replicas
 from reference.manifests.assembly.gangs import workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod, PodState
-from reference.manifests.volcano import GROUP, GROUP_NAMES, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME
+from reference.manifests.volcano import GROUP, GROUP_NAME, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME
+from reference.manifests.volcano import GROUP_NAMES as GROUP_NAMES
+from reference.manifests.volcano.deleted_groups import uncharged_pods
 from reference.manifests.volcano.queues import DEFAULT
+from reference.manifests.workloads import GangRequest
+from reference.manifests.workloads.jobset import JOB_INDEX
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
@@ -71,9 +77,8 @@ class PodGroup:
 def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
     """Sort pods into PodGroups."""
     groups = Groups(builder.index.of(GROUP, "PodGroup"))
-    members, rest = groups.sort(
-        pods, lambda pod: named.string() if (named := pod.annotations.first(*GROUP_NAMES)) else None
-    )
+    uncharged = set(uncharged_pods(builder, pods, groups.objects))
+    members, rest = groups.sort((pod for pod in pods if pod not in uncharged), _named_group)
     found: list[PodGroup] = []
     for name, own in members.items():
         if name in groups.objects:
@@ -84,8 +89,49 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
             found.append(replace(_implied(name, own, builder), hold=hold))
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
-            found.append(_implied(f"{namespace}/{name}", own, builder))
+            owned = _by_direct_owner(f"{namespace}/{name}", own)
+            found += [_implied(group, group_pods, builder) for group, group_pods in owned.items()]
     return found
+
+
+def _named_group(pod: Pod) -> str | None:
+    is_overwritten = not pod.is_scheduler_final and pod.workload and pod.workload.source.group == "batch.volcano.sh"
+    return None if is_overwritten else pod.annotations.raw.get(GROUP_NAME)
+
+
+def _request(pod: Pod) -> GangRequest | None:
+    """Return the PodGroup that the pod's operator creates for Volcano, if any."""
+    request = pod.workload.gang if pod.workload else None
+    return request if request and request.system in ("", "volcano") else None
+
+
+def annotated_minimum(pod: Pod) -> int:
+    """Return the minMember that Volcano's own controller gives the PodGroup of a pod."""
+    stated = own.string() if (own := pod.owner_annotation(MIN_MEMBER)) else ""
+    return int(stated) if stated.isdecimal() and len(stated) < 10 else 1
+
+
+def _by_direct_owner(name: str, pods: list[Pod]) -> dict[str, list[Pod]]:
+    """Volcano's own controller makes a PodGroup for each owner, such as each Job of a JobSet.
+
+    Groups in one queue that need one pod each are modelled as one.
+    """
+    job = pods[0].workload
+    queues = {pod.annotations.raw.get(QUEUE_NAME) or DEFAULT for pod in pods}
+    if job is None or _request(pods[0]) or (len(queues) == 1 and max(map(annotated_minimum, pods)) <= 1):
+        return {name: pods}
+    found: dict[str, list[Pod]] = {}
+    seen = Counter[str]()
+    for pod in pods:
+        own = pod.pod_set
+        if own is None or REPLICATED_JOB not in own.selector or own.count == own.job_size:
+            found.setdefault(f"{name}-{pod.role}", []).append(pod)
+            continue
+        for one in replicas(pod):
+            number = one.labels.raw.get(JOB_INDEX, seen[pod.role] // max(own.job_size, 1))
+            found.setdefault(f"{name}-{pod.role}-{number}", []).append(one)
+            seen[pod.role] += 1
+    return found if len(found) > 1 or len(job.pod_sets) > 1 else {name: pods}
 
 
 def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
@@ -153,27 +199,25 @@ def _min_resources(stated: Field) -> Resources:
 def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     """Return the PodGroup that the workload's controller creates, or else Volcano's own PodGroup controller."""
     first, workload = pods[0], pods[0].workload
-    request = workload.gang if workload else None
+    request = _request(first)
     group = PodGroup(workload.source if workload else first, name, pods, queue=_queue(first, builder))
     if workload is None or request is None:
-        if workload is not None and workload.source.group not in ("apps", "batch"):
+        group.minimum = annotated_minimum(first)
+        is_merged = workload is not None and name == workload.full_name and group.minimum <= 1
+        if workload and is_merged and workload.source.group not in ("apps", "batch"):
             text = (
                 f"this {workload.source.kind} creates no PodGroup: Volcano makes one for each owner of its pods, "
                 "and these are modelled as one"
             )
             builder.notices.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
-        stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
-        if not stated and (stray := first.annotations.first(MIN_MEMBER)):
-            cause = "Volcano ignores this annotation on a pod, so put it on the pod's owner"
-            builder.unenforced.add(Request.GANG, first, stray, cause)
-        group.minimum = int(stated) if stated.isdecimal() and len(stated) < 10 else 1
         group.priority = builder.priorities.value(first.spec)
         group.min_resources = builder.shapes.of(first).request * group.minimum
         group.topology = _annotated_topology(first)
         return group
     _, group.minimum = workload_parts(pods, builder.shapes)
     group.roles = [each.name for each in workload.pod_sets]
-    group.role_minima = {} if request.volcano else {each.name: each.required for each in workload.pod_sets}
+    if request.volcano is None or request.volcano.needs_driver:
+        group.role_minima = {each.name: each.required for each in workload.pod_sets}
     group.partitions = _partitions(pods)
     group.min_resources = min_resources(workload.pod_sets, group.minimum, builder.index)
     group.priority = builder.priorities.default
@@ -187,16 +231,19 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
 
 def _queue(pod: Pod, builder: ClusterBuilder) -> str:
     """Return the queue that the controller reads, and report one that is stated where it does not look."""
-    request = pod.workload.gang if pod.workload else None
-    read = stated = (request.queue if request else None) or pod.annotation(QUEUE_NAME) or pod.label(QUEUE_LABEL)
-    rule = ""
-    if request and request.volcano:
+    request = _request(pod)
+    if request is None:
+        read, rule = pod.annotations.first(QUEUE_NAME), f"Volcano reads only the pod's annotation {QUEUE_NAME}"
+        if pod.owners and pod.workload is None:  # an operator copies the queue of its PodGroup to this label
+            read = read or pod.labels.first(QUEUE_LABEL)
+    elif request.volcano:
         read, rule = request.volcano.queue, f"its operator reads only {request.volcano.source}"
-    elif request is None and (pod.is_template or not pod.owners) and QUEUE_NAME not in pod.annotations:
-        read, rule = None, f"Volcano reads only the pod's annotation {QUEUE_NAME}"
+    else:
+        read, rule = request.queue, "its controller reads only spec.queue"
     queue = (read and read.string()) or DEFAULT
-    if rule and stated is not None and stated.value and stated.value != queue:
-        builder.unenforced.add(Request.QUEUE, pod, stated, f"it is in queue {queue}, because {rule}")
+    for stated in pod.stated_anywhere({QUEUE_NAME, QUEUE_LABEL}):
+        if stated.value != queue:
+            builder.unenforced.add(Request.QUEUE, pod, stated, f"it is in queue {queue}, because {rule}")
     return queue
 
 

@@ -83,9 +83,12 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
 
 def _why_no_gang(group: PodGroup, pod: Pod, settings: VolcanoSettings) -> str:
     """If an operator makes no PodGroup, Volcano makes one with a minimum of 1."""
+    from reference.manifests.volcano.pod_groups import annotated_minimum
+
     if group.minimum <= 1:
         asked = pod.workload.gang.minimum if pod.workload and pod.workload.gang else None
-        return "the minMember of its PodGroup is not that of the job" if asked and asked > 1 else ""
+        asked = asked or annotated_minimum(pod)
+        return "the minMember of its PodGroup is not that of the job" if asked > 1 else ""
     if (plugin := settings.plugin("gang")) is None:
         return "Volcano's configuration lacks the gang plugin"
     return "enableJobReady of Volcano's gang plugin is off" if "enableJobReady" in plugin.disabled else ""

@@ -25,5 +25,5 @@ def replicated(obj: Object, index: Index) -> Iterator[Workload]:
     if obj.kind == "StatefulSet" and (claims := spec.list_of("volumeClaimTemplates")):
         first = first_ordinal(spec)
         template = with_claim_templates(template, claims, obj.name, range(first, first + count))
-    pods = PodSet("main", count, template, in_order=in_order)
+    pods = PodSet("main", count, template, in_order=in_order, owner_metadata=obj.metadata)
     yield Workload(obj, obj.name, (pods,), selector=labels, independent=obj.kind != "StatefulSet")

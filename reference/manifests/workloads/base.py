@@ -13,7 +13,7 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, Texts
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import text_at
-from reference.manifests.volcano import GROUP_NAMES
+from reference.manifests.volcano import GROUP_NAME
 from reference.parsing.document import Field
 
 MAX_GROUPS: Final = 100_000
@@ -55,11 +55,13 @@ class PodSet:
     """The labels by which the Service and the StatefulSet that its operator creates select these pods."""
     job_restart_policy: str = ""
     """If a Job of batch/v1 creates these pods, the ``restartPolicy`` that it states for them."""
+    owner_metadata: Field | None = None
+    """The metadata of the Job, ReplicaSet or StatefulSet that owns them. A ReplicaSet gets that of its Deployment."""
 
     @property
     def names_volcano_group(self) -> bool:
         """Whether the template puts its pods in a Volcano PodGroup that exists on its own."""
-        return any(text_at(self.template, "metadata", "annotations", key) for key in GROUP_NAMES)
+        return bool(text_at(self.template, "metadata", "annotations", GROUP_NAME))
 
     @property
     def required(self) -> int:
@@ -77,6 +79,8 @@ class VolcanoGroup:
     """Where that field is, in words."""
     awaits_enqueue: bool = False
     """Whether it creates the pods only once the PodGroup is enqueued."""
+    needs_driver: bool = False
+    """Whether its minimum of one pod can only be the driver, which creates the others."""
 
 
 @dataclass(slots=True, unsafe_hash=True)
@@ -94,7 +98,7 @@ class GangRequest:
     topology: Field | None = None
     """Volcano's networkTopology, or Kubernetes' schedulingConstraints."""
     volcano: VolcanoGroup | None = None
-    """None means that each role has its minimum, and that any queue annotation or label is read."""
+    """None means that each role has its minimum, and that only ``queue`` is read."""
     disruption_mode: Field | None = None
     """Kubernetes' disruptionMode."""
     default_for: str = ""
@@ -137,6 +141,8 @@ class Workload:
     """How many more pods it creates as the present ones succeed."""
     lingering_seconds: int = 0
     """How long its controller leaves the pods after it has finished, unless it ``keeps_pods``."""
+    schedule: Object | None = None
+    """The CronJob, or the like, of which it is a run."""
 
     @property
     def full_name(self) -> str:

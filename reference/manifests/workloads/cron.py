@@ -9,13 +9,12 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, texts
-from reference.manifests.core.templates import merged, patched, text_at
+from reference.manifests.core.templates import patched, text_at
 from reference.manifests.workloads.base import Adapter, Workload
 from reference.parsing.document import Field
 
 RUN_KINDS: Final = {"CronJob": "Job", "RayCronJob": "RayJob", "ScheduledSparkApplication": "SparkApplication"}
 """The kind of one run."""
-_QUEUE_LABELS: Final = ("kueue.x-k8s.io/queue-name", "kai.scheduler/queue")
 
 
 def scheduled(adapter: Adapter, key: str = "jobTemplate", *, copies_labels: bool = False) -> Adapter:
@@ -27,15 +26,12 @@ def scheduled(adapter: Adapter, key: str = "jobTemplate", *, copies_labels: bool
             return
         if cron.kind != "CronJob":  # the template is a bare spec
             template = replace(template, value={"spec": template.mapping()})
-        own = {part: texts(template.get("metadata"), part).raw for part in ("labels", "annotations")}
-        caveats = [
-            Caveat(label, f"the label {label} is applied, but a {cron.kind} does not pass its labels to its runs")
-            for label in _QUEUE_LABELS
-            if not copies_labels and label in cron.labels() and label not in own["labels"]
-        ]
-        run = replace(cron, field=patched(template, metadata=merged(cron.metadata, own).value))
-        for workload in adapter(run, index):
-            yield replace(workload, caveats=(*workload.caveats, *caveats, *_replaced_runs(cron)))
+        labels = cron.labels() if copies_labels else texts(template.get("metadata"), "labels")
+        annotations = {key: text for key, text in cron.annotations().raw.items() if key.startswith("gangproof.dev/")}
+        annotations |= texts(template.get("metadata"), "annotations").raw
+        metadata = patched(cron.metadata, labels=labels.raw, annotations=annotations)
+        for workload in adapter(replace(cron, field=patched(template, metadata=metadata.value)), index):
+            yield _as_run(workload, cron)
 
     return next_run
 
@@ -46,8 +42,12 @@ def with_schedule(run: Workload, index: Index) -> Workload:
     if source.metadata.peek("ownerReferences") is None:
         return run
     owners = (index.find(source.group, *each, source.namespace) for each in source.owners() if each[0] in RUN_KINDS)
-    caveats = [caveat for cron in filter(None, owners) for caveat in _replaced_runs(cron)]
-    return replace(run, caveats=(*run.caveats, *caveats)) if caveats else run
+    cron = next(filter(None, owners), None)
+    return _as_run(run, cron) if cron else run
+
+
+def _as_run(run: Workload, cron: Object) -> Workload:
+    return replace(run, caveats=(*run.caveats, *_replaced_runs(cron)), schedule=cron)
 
 
 def _replaced_runs(cron: Object) -> Iterator[Caveat]:

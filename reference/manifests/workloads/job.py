@@ -40,7 +40,9 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     succeeded = 0 if finished else whole_number(obj.status.get("succeeded"), 0)
     request, caveats = _pod_group(obj, spec)
     ended = succeeded + (0 if finished else _failed_indexes(obj.status))
-    pods = PodSet("main", parallel_pods(spec, ended), pod_template(spec, job_labels(obj.name)))
+    pods = PodSet(
+        "main", parallel_pods(spec, ended), pod_template(spec, job_labels(obj.name)), owner_metadata=obj.metadata
+    )
     pods = replace(pods, runs_in_waves=later_pods(spec) > 0, job_restart_policy=restart_policy(pods.template))
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}

@@ -30,6 +30,7 @@ from reference.manifests.workloads.job import (
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
+JOB_INDEX: Final = "jobset.sigs.k8s.io/job-index"
 _EXCLUSIVE: Final = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 _FAILURE_REASONS: Final = {FAIL_JOB: "PodFailurePolicy", MAX_FAILED_INDEXES: "MaxFailedIndexesExceeded"}
 
@@ -165,6 +166,7 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
             job_size=size,
             runs_in_waves=later_pods(job) > 0,
             job_restart_policy=restart_policy(template) if replicas else "",
+            owner_metadata=section(each, "template", "metadata"),
         )
         if has_service:
             pods = replace(pods, peer_labels=(NAME,))
@@ -176,6 +178,6 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
             own = exclusive(
                 template, key, "jobset.sigs.k8s.io/job-key", f"{obj.full_name}-{name}-{i}", all_namespaces=True
             )
-            selector = {**role, "jobset.sigs.k8s.io/job-index": str(i)}
+            selector = {**role, JOB_INDEX: str(i)}
             found.append((each, replace(pods, name=f"{name}-{i}", count=size, template=own, selector=selector)))
     return unique(found, "replicated job")

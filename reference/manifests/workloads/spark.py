@@ -23,7 +23,7 @@ from reference.manifests.core.templates import (
     with_labels,
 )
 from reference.manifests.quantity import QuantityError, kubernetes_amount
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload
+from reference.manifests.workloads.base import GangRequest, PodSet, VolcanoGroup, Workload
 from reference.parsing.document import Field
 from reference.parsing.pruning import REMOVED
 
@@ -57,9 +57,9 @@ def application(obj: Object, index: Index) -> Iterator[Workload]:
     )
     if is_dynamic and has_driver and not pod_sets[1].count:  # it asks for an executor with its first task
         pod_sets[1] = replace(pod_sets[1], count=1, minimum=0)
-    gang = (
-        GangRequest(system, None, options.get("queue"), options.get("priorityClassName"), resources) if system else None
-    )
+    volcano = VolcanoGroup(options.get("queue"), "batchSchedulerOptions.queue", needs_driver=True)
+    priority = options.get("priorityClassName")
+    gang = GangRequest(system, None, volcano.queue, priority, resources, volcano=volcano) if system else None
     suspended = spec.optional("suspend", Field.boolean, False)
     finished = text_at(obj.status, "applicationState", "state") in ("COMPLETED", "FAILED", "SUCCEEDING", "FAILING")
     caveats = tuple(

@@ -18,7 +18,7 @@ from reference.manifests.core.templates import (
     section,
     text_at,
 )
-from reference.manifests.workloads.base import GangRequest, Workload
+from reference.manifests.workloads.base import VOLCANO_QUEUE, GangRequest, VolcanoGroup, Workload
 from reference.manifests.workloads.jobset import NAME, with_job_set
 from reference.parsing.document import Field
 
@@ -56,10 +56,11 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         workload = _with_job_set(workload, patched(job_set, spec=patched(spec, replicatedJobs=jobs).value))
     gang = None
     if (volcano := at(runtime.spec, "podGroupPolicy", "volcano")) is not None:
-        queue = at(job_set, "metadata", "annotations", "scheduling.volcano.sh/queue-name")
+        queue = at(job_set, "metadata", "annotations", VOLCANO_QUEUE)
+        group = VolcanoGroup(queue, f"the annotation {VOLCANO_QUEUE} on the runtime's template, or in a patch of that")
         classes = (at(each.template, "spec", "priorityClassName") for each in workload.pod_sets)
         gang = GangRequest(
-            "volcano", None, queue, next(filter(None, classes), None), None, volcano.get("networkTopology")
+            "volcano", None, queue, next(filter(None, classes), None), None, volcano.get("networkTopology"), group
         )
     elif at(runtime.spec, "podGroupPolicy", "coscheduling") is not None:
         gang = GangRequest("coscheduling")

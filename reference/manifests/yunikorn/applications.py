@@ -160,8 +160,9 @@ class ApplicationReader:
             return None
         first, defining = pods[0], [pod for pod in pods if TASK_GROUPS in pod.annotations and self._groups(pod)]
         if not defining:
-            if first.is_active and TASK_GROUPS not in first.annotations and first.annotation(TASK_GROUPS):
-                self._note_no_gang(first, "YuniKorn ignores these task groups, so put them on the pod template")
+            if _gets_task_groups(first) and first.is_live and not any(map(task_group_name, pods)):
+                self._note_no_gang(first, "its operator has added no task groups" if first.is_active else "")
+                return None
             return first if _gets_task_groups(first) else None
         origin = defining[0]
         if _is_created_after(origin, first) and first.is_active and not any(map(is_placeholder, pods)):

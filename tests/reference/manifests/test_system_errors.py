@@ -161,7 +161,8 @@ def test_refused_with_place_and_reason(text: str, place: str, says: str, tmp_pat
 # the text after the node; why gangs are on hold; the number of findings
 UNTIDY = [
     (KQ + "spec: {parentQueue: p}\n", [], 1),
-    (KG + "spec: {minMember: 1}\n", ["SHORT_OF_PODS"], 0),
+    (KG + "spec: {minMember: 1, queue: q}\n", ["SHORT_OF_PODS"], 0),
+    (KG + "spec: {minMember: 1}\n", ["MISSING_QUEUE"], 1),
     (f"{KQ}---\n{KG}" + "spec: {queue: p}\n", ["MISSING_QUEUE"], 1),
     (f"{KG}spec: {{queue: q}}\n---\n{VQ}", [], 0),
     (VJ + "spec: {queue: x, tasks: [{replicas: 1, " + POD + "}]}\n---\n" + VQ, ["MISSING_QUEUE"], 1),

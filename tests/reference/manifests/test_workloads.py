@@ -79,12 +79,16 @@ def test_every_kind_is_read_under_every_queue_system(system, load_objects):
     assert kinds.keys() == ADAPTERS.keys()
     for (group, kind), spec in kinds.items():
         own = {**spec, "queue": "q"} if (group, kind) == ("batch.volcano.sh", "Job") else spec
+        if kind == "CronJob":
+            own = {"jobTemplate": {**spec["jobTemplate"], "metadata": {"labels": labels}}}
         cluster = load_objects(
             node(), *queues(system), runtime, obj(f"{group}/v1", kind, "w", own, labels=labels)
         ).cluster
         assert (requested(cluster)["pods"], requested(cluster)["vcore"]) == (3, 3000), kind
         is_ignored = system == "volcano" and group != "ray.io"  # only KubeRay reads this label
-        if group != "batch.volcano.sh":
+        if kind == "RayCronJob":  # its runs get no labels
+            assert "root.q" not in {each.definition.queue for each in cluster.gangs().values()}
+        elif group != "batch.volcano.sh":
             expected = "root.q" if labels and not is_ignored else "root.default"
             assert {each.definition.queue for each in cluster.gangs().values()} == {expected}, kind
 

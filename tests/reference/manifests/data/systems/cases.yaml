@@ -312,8 +312,8 @@
 - id: KAI gang that runs, and one with too few pods in a subgroup
   objects:
   - {apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: q}, spec: {}}
-  - {apiVersion: scheduling.run.ai/v2alpha2, kind: PodGroup, metadata: {name: g, namespace: ns, labels: {
-      kai.scheduler/queue: q}}, spec: {minMember: 1}}
+  - {apiVersion: scheduling.run.ai/v2alpha2, kind: PodGroup, metadata: {name: g, namespace: ns}, spec: {queue: q,
+      minMember: 1}}
   - {apiVersion: scheduling.run.ai/v2alpha2, kind: PodGroup, metadata: {name: h, namespace: ns}, spec: {queue: q,
       minMember: 2, subGroups: [{name: a, minMember: 2}]}}
   - {kind: Pod, metadata: {name: k0, namespace: ns, annotations: {pod-group-name: g}}, spec: {nodeName: n1,

@@ -1,0 +1,53 @@
+"""Finds the running pods whose PodGroup is gone. Volcano counts them against their nodes, and against no queue."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from reference.cluster import Caveat, Effect
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.unenforced import Request
+from reference.manifests.core.objects import is_stored
+from reference.manifests.core.pods import Pod
+from reference.manifests.volcano import GROUP, GROUP_NAME, QUEUE_LABEL, QUEUE_NAME
+
+
+def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collection[str]) -> Iterator[Pod]:
+    """Yield and report them. ``groups`` has the full names of the PodGroups in the input."""
+    contents = builder.collection
+    has_live_groups = any(is_stored(group.field) for group in builder.index.of(GROUP, "PodGroup"))
+    waiting_jobs = {id(pod.workload) for pod in pods if pod.is_waiting}
+    for pod in pods:
+        if not (pod.is_bound and GROUP_NAME in pod.annotations and pod.is_live):
+            continue
+        name = f"{pod.namespace}/{pod.annotations.raw[GROUP_NAME]}"
+        if name in groups or name in contents.unreadable:
+            continue
+        job = pod.workload
+        is_in_snapshot = pod.source.document in contents.snapshot_times
+        if contents.hides_pod_groups or not (has_live_groups or is_in_snapshot):
+            if job and job.finished:
+                _doubt(builder, pod, f"the input does not show whether PodGroup {name} has outlived its job")
+            continue
+        if job and job.gang and not (job.finished or job.suspended or pod.is_terminating):
+            _doubt(builder, pod, f"PodGroup {name} is gone, but its operator may create it again")
+            if id(job) in waiting_jobs:  # the other pods can start only in that case, and then need these
+                continue
+        if not pod.is_terminating:
+            _report(builder, pod, name)
+        yield pod
+
+
+def _doubt(builder: ClusterBuilder, pod: Pod, why: str) -> None:
+    text = f"{why}, so its pods may or may not count against their queue"
+    effects = Effect.BLOCKS | Effect.ADMITS | Effect.EXCEEDS_QUOTA
+    builder.notices.caveat(pod.source, Caveat("deleted PodGroup", text, effects=effects))
+
+
+def _report(builder: ClusterBuilder, pod: Pod, group: str) -> None:
+    cause = f"PodGroup {group} is gone, so its running pods count against no queue"
+    request = pod.workload.gang if pod.workload else None
+    if queue := (request.queue if request else None) or next(pod.stated_anywhere({QUEUE_NAME, QUEUE_LABEL}), None):
+        builder.unenforced.add(Request.QUEUE, pod, queue, cause)
+    else:
+        builder.notices.finding(pod.source, cause)
