@@ -89,6 +89,19 @@ class Trial:
     def cordon(self) -> None:
         self.cluster.client.request("PATCH", "/api/v1/nodes/gpu-0", {"spec": {"unschedulable": True}})
 
+    def add_pod(self, node: str = "gpu-0") -> None:
+        self.cluster.plane.pause("kube-scheduler", paused=True)
+        self._run(Work("eval", NAMESPACE, 1, 1, 8, 1, 0, "Job"), (node,))
+        self.cluster.plane.pause("kube-scheduler", paused=False)
+
+    def suspend_gang(self) -> None:
+        path = f"/apis/batch/v1/namespaces/{NAMESPACE}/jobs/train"
+        self.cluster.client.request("PATCH", path, {"spec": {"suspend": True}})
+
+    def scale_up(self) -> None:
+        path = f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments/web"
+        self.cluster.client.request("PATCH", path, {"spec": {"replicas": 4}})
+
     def replace_pod(self) -> None:
         self.cluster.client.request("DELETE", max(self.pods().values()))
 
@@ -126,6 +139,11 @@ DISTURBANCES = {
     "ctrl-c": Disturbance(after_first_eviction=Trial.press_ctrl_c),
     "ctrl-c in a loop": Disturbance(before_snapshot=Trial.fail_probe, after_first_eviction=Trial.press_ctrl_c),
     "replaced pod": Disturbance(before_paste=Trial.replace_pod, kind="StatefulSet", layout=("gpu-0", "gpu-0")),
+    "new pod": Disturbance(before_paste=Trial.add_pod),
+    "new pod on the target": Disturbance(before_paste=lambda trial: trial.add_pod("gpu-1")),
+    "suspended gang": Disturbance(before_paste=Trial.suspend_gang),
+    "more replicas": Disturbance(after_first_eviction=Trial.scale_up),
+    "same name": Disturbance(kind="StatefulSet", layout=("gpu-0", "gpu-0")),
     "new budget": Disturbance(before_paste=Trial.forbid_evictions),
     "new cordon": Disturbance(before_paste=Trial.cordon),
     "lost replica": Disturbance(before_paste=Trial.fail_probe),

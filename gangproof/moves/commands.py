@@ -17,8 +17,9 @@ from gangproof.editing.shell import KubectlLine, block
 from gangproof.moves.following import Evicted
 from gangproof.moves.pods import BoundPods
 from gangproof.moves.results import AdvisedPlan
+from gangproof.moves.staleness import CHECK, check_functions
 from gangproof.moves.waits import CHECK_SECONDS, Waits
-from reference.cluster import RunningPod
+from reference.cluster import GangStatus, RunningPod
 
 _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")
 """The API server accepts no other names. One could be taken for an option, or for a part of a URL."""
@@ -27,23 +28,43 @@ _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")
 def with_commands(plan: AdvisedPlan, evicted: Sequence[Evicted], bound: BoundPods, context: str) -> AdvisedPlan:
     """Add the commands and the script, if the input has real Pod objects. ``evicted`` has the effect of each batch."""
     pods = [pod for batch in evicted for pod in batch.pods]
+    needed = _needed_nodes(plan)
     nodes = sorted({*plan.cordoned, *(move.target for move in plan.moves if move.target)})
+    gang = bound.gangs.get(plan.gang)
     affected = [pod for batch in evicted for pod in (*batch.pods, *batch.returning, *batch.lost)]
-    names = (*nodes, *(name for pod in affected for name in _names(pod, bound)))
+    names = (*nodes, *needed, *_gang_names(gang), *(name for pod in affected for name in _names(pod, bound)))
     if not (pods and all(pod.origin for pod in pods) and all(map(_NAME.fullmatch, names)) and context.isprintable()):
         return plan
-    writer = _Writer(bound, KubectlLine(context))
+    kubectl = KubectlLine(context)
+    writer = _Writer(bound, kubectl)
     checks = list(writer.checks(nodes, pods))
-    commands = tuple(writer.changes(plan, evicted))
+    cordons = list(writer.cordons(sorted(plan.turns[0].cordoned)))
+    changes = list(writer.changes(plan, evicted))
     script = (
+        *check_functions(gang, needed, bound.by_name.values(), kubectl),
         "trap 'echo Nothing was changed. Take a new snapshot. >&2' EXIT",
+        CHECK,
         *checks,
         f"trap {shlex.quote(writer.clean_up(plan.cordoned))} EXIT",
-        *commands,
+        *cordons,
+        CHECK,  # a pod may have come just before the cordon
+        *changes,
         writer.none_is_cordoned(plan.cordoned),
         "trap - EXIT",
     )
-    return replace(plan, commands=commands, script=block(script))
+    return replace(plan, commands=(*cordons, *changes), script=block(script))
+
+
+def _needed_nodes(plan: AdvisedPlan) -> list[str]:
+    """Return the nodes to free, and those meant for the replacements and for the gangs that start."""
+    nodes = {node for move in plan.moves for node in (move.source, move.target) if node}
+    nodes.update(cell.node for cell in (plan.placement.assignments if plan.placement else ()))
+    return sorted(nodes)
+
+
+def _gang_names(gang: GangStatus | None) -> Iterator[str]:
+    if gang and gang.origin:
+        yield from filter(None, (gang.definition.namespace, gang.origin.resource, gang.origin.name, gang.origin.state))
 
 
 def _names(pod: RunningPod, bound: BoundPods) -> Iterator[str]:
@@ -77,13 +98,16 @@ class _Writer:
         uncordon = f'for node in {shlex.join(nodes)}; do {self._kubectl("uncordon")} "$node"; done'
         return f'set +e; trap "" HUP INT TERM; {uncordon}; echo The plan has stopped early. >&2'
 
+    def cordons(self, nodes: Sequence[str]) -> Iterator[str]:
+        if nodes:
+            yield self._kubectl("cordon", *nodes)
+            yield self._waits.until("jsonpath={.spec.unschedulable}=true", "node", *nodes, seconds=CHECK_SECONDS)
+
     def changes(self, plan: AdvisedPlan, evicted: Sequence[Evicted]) -> Iterator[str]:
-        """Yield the commands in order. The last one uncordons every node that any other has cordoned."""
-        cordoned = set[str]()
+        """Yield the commands that follow the first cordons. The last one lifts all cordons."""
+        cordoned = set(plan.turns[0].cordoned)
         for number, (batch, effect) in enumerate(zip(plan.turns, evicted, strict=True)):
-            if closing := sorted(set(batch.cordoned) - cordoned):
-                yield self._kubectl("cordon", *closing)
-                yield self._waits.until("jsonpath={.spec.unschedulable}=true", "node", *closing, seconds=CHECK_SECONDS)
+            yield from self.cordons(sorted(set(batch.cordoned) - cordoned))
             if opening := sorted(cordoned - set(batch.cordoned)):
                 yield self._kubectl("uncordon", *opening)
             cordoned = set(batch.cordoned)
@@ -100,7 +124,7 @@ class _Writer:
             work = self._bound.work_of(pod)
             command = self._eviction(pod)
             # After an earlier eviction, the controller may have deleted this pod already.
-            yield f"{command} || {self._waits.until_gone(pod)}" if work in ending else command
+            yield f"{command} || {self._waits.until_gone(pod)} || exit" if work in ending else command
             if pod in batch.lost or self._bound.restarts_others(pod):
                 ending.add(work)
 

@@ -41,7 +41,7 @@ class BoundPods:
         self._gang_sizes = Counter(pod.application for pod in cluster.running)
         self.of_other_schedulers = {pod.name for pod in cluster.foreign}
         self.of_other_schedulers -= {pod.name for pod in own_foreign_pods(cluster)}
-        self._gangs = cluster.gangs()
+        self.gangs = cluster.gangs()
         self._selectors = SelectorIndex(budget.selector for budget in cluster.disruption_budgets)
         self._budgets: dict[object, list[DisruptionBudget]] = {}
         for budget in cluster.disruption_budgets:
@@ -54,7 +54,7 @@ class BoundPods:
 
     def work_of(self, pod: RunningPod) -> str:
         """Return the name of the pod's gang, or else of its owner, or else its own."""
-        if pod.application in self._gangs:
+        if pod.application in self.gangs:
             return pod.application
         return f"{pod.namespace}/{pod.origin.name}" if pod.origin and pod.origin.name else pod.name
 
@@ -68,7 +68,7 @@ class BoundPods:
 
     def restarts_others(self, pod: RunningPod) -> bool:
         """Return whether its controller deletes other pods when it is evicted, and creates them again."""
-        return reaction_to_move(pod, self._gangs) in (PodLoss.RESTART, PodLoss.RESTART_GROUP)
+        return reaction_to_move(pod, self.gangs) in (PodLoss.RESTART, PodLoss.RESTART_GROUP)
 
     def why_it_stays(self, pod: RunningPod) -> str:
         """Return why no plan evicts a pod that the solver could move, or the empty string."""
@@ -105,14 +105,14 @@ class BoundPods:
         for pod in pods:
             work = self.work_of(pod)
             names = {pod.application, pod.name}
-            reaction = reaction_to_move(pod, self._gangs, counts[work])
+            reaction = reaction_to_move(pod, self.gangs, counts[work])
             if names & racing or reaction is PodLoss.UNKNOWN:
                 effect = "may_end"
             elif names.intersection(lost) or reaction is PodLoss.ABORT or self.harms[pod.name] is Harm.ENDS_WORK:
                 effect = "ends"
             elif self._interrupts_gang(pod) or reaction in (PodLoss.RESTART, PodLoss.RESTART_GROUP):
                 effect = "interrupts"
-            elif has_unknown_owner(pod, self._gangs):
+            elif has_unknown_owner(pod, self.gangs):
                 effect = "unknown_owners"
             elif loses_progress(pod):
                 effect = "loses_progress"
@@ -139,7 +139,7 @@ class BoundPods:
         )
 
     def _interrupts_gang(self, pod: RunningPod) -> bool:
-        return interrupts_gang(pod, self._gangs, self._gang_sizes)
+        return interrupts_gang(pod, self.gangs, self._gang_sizes)
 
     def beyond_retries(self, pods: Sequence[RunningPod]) -> set[str]:
         """Return the pods to keep in place, so that no Job loses more of ``pods`` than it has retries for."""
@@ -149,7 +149,7 @@ class BoundPods:
         for pod in pods:
             work = self.work_of(pod)
             counts[work] += 1
-            if reaction_to_move(pod, self._gangs, counts[work]) is reaction_to_move(pod, self._gangs):
+            if reaction_to_move(pod, self.gangs, counts[work]) is reaction_to_move(pod, self.gangs):
                 tolerated.add(pod.name)
             else:
                 failing.add(work)

@@ -64,10 +64,14 @@ class Waits:
         return self._kubectl("wait", *objects, f"--for={condition}", f"--timeout={seconds}s")
 
     def until_gone(self, pod: RunningPod) -> str:
-        """The replacement may have the same name, as in a StatefulSet, but it has another node."""
+        """The replacement may have the same name, as in a StatefulSet, but it has another node.
+
+        ``kubectl wait --for=delete`` would follow that replacement, because it watches by name alone.
+        """
         selector = f"--field-selector=metadata.name={pod.name.partition('/')[2]},spec.nodeName={pod.node}"
         grace = pod.origin.grace_seconds if pod.origin else 0
-        return self.until("delete", "-n", pod.namespace, "pod", selector, seconds=_WAIT_SECONDS + grace)
+        listing = self._kubectl("get", "pods", "-n", pod.namespace, selector, "-o", "name")
+        return _poll(f'pods=$({listing}) && [ -z "$pods" ]', _WAIT_SECONDS + grace)
 
     def service_checks(self, pods: Sequence[RunningPod]) -> Iterator[str]:
         """If a service has lost a replica since the snapshot, one of the pods may now be its last."""
@@ -98,8 +102,10 @@ class Waits:
     def _until_ready(self, owner: _Owner, origin: PodOrigin, seconds: int) -> str:
         if owner.resource not in _WITH_READY_REPLICAS or not origin.is_steady:
             return _poll(self._has_ready_pods(owner), seconds)
-        condition = f"jsonpath={{.status.readyReplicas}}={self._ready_pods[owner]}"
-        return self.until(condition, "-n", owner.namespace, f"{owner.resource}/{owner.name}", seconds=seconds)
+        # kubectl wait tests equality, and so misses a service that has grown.
+        target = f"{owner.resource}/{owner.name}"
+        query = self._kubectl("get", "-n", owner.namespace, target, "-o", "jsonpath={.status.readyReplicas}")
+        return _poll(f'ready=$({query}) && [ "${{ready:-0}}" -ge {self._ready_pods[owner]} ]', seconds)
 
     def _job_is_whole(self, job: _Owner, origin: PodOrigin) -> str:
         formula = f"jsonpath={{.status.ready}}+0 >= {self._bound_pods[job]} || {_JOB_LACKS_NO_POD}"

@@ -42,3 +42,15 @@ class PodOrigin:
     has_empty_dir: bool = False
     succeeded: int = 0
     """How many pods of the owner have succeeded, and still exist."""
+
+
+@dataclass(frozen=True, slots=True)
+class GangOrigin:
+    """What shows in a live cluster that a gang still waits: its unbound pods, or else the object that defines it."""
+
+    waiting_pods: tuple[str, ...] = ()
+    resource: str = ""
+    """The object's type for kubectl, such as ``workload.kueue.x-k8s.io``."""
+    name: str = ""
+    state: str = ""
+    """Its phase, the ClusterQueue that has admitted it, and ``spec.active``, without separators."""

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from reference.cluster.controller import SUBMITTERS, Controller
 from reference.cluster.gang import Application, CompositeGroup, TaskGroup
+from reference.cluster.owners import GangOrigin
 from reference.cluster.reasons import Reason
 
 
@@ -60,6 +61,8 @@ class GangStatus:
     """None if the input does not have the object that owns its pods."""
     unset_minimum: str = field(default="", kw_only=True, compare=False)
     """The field that would state ``minimum``, if that is only its default."""
+    origin: GangOrigin | None = field(default=None, kw_only=True, compare=False)
+    """None unless it waits in a live cluster."""
 
     @property
     def name(self) -> str:

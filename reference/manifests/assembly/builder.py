@@ -39,7 +39,7 @@ from reference.manifests.assembly.controllers import gang_controller, role_contr
 from reference.manifests.assembly.expected import expected_gangs
 from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats, note_last_pods
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, unset_minimum, weight_of
-from reference.manifests.assembly.origins import Origins, local_data
+from reference.manifests.assembly.origins import Origins, gang_origin, local_data
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.assembly.unenforced import Unenforced
 from reference.manifests.core.amounts import largest
@@ -176,6 +176,7 @@ class ClusterBuilder:
             lifetime,
             controller,
             unset_minimum=unset,
+            origin=gang_origin(source, pods) if left else None,
         )
         self.parts[gang.name] = parts
         self.record(field, source.created, source.number, status, left)

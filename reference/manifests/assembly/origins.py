@@ -1,4 +1,4 @@
-"""Reads what a plan of evictions must know about a bound pod."""
+"""Reads what a plan of evictions must know about a bound pod, and about a waiting gang."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Sequence
 
 from reference.cluster import Reason
-from reference.cluster.owners import PodOrigin
+from reference.cluster.owners import GangOrigin, PodOrigin
 from reference.manifests.core.admission import rejection, with_default_amounts
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE
+from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod, PodState
 from reference.manifests.core.quota_limits import QuotaLimits
 from reference.manifests.core.requests import effective_request
@@ -86,6 +86,18 @@ class Origins:
         spec = with_default_amounts(pod.spec, pod.namespace, self._index)
         omissions = (quota.omission(spec, key) for quota in quotas if quota.covers(pod) for key in quota.hard)
         return next(filter(None, omissions), None)
+
+
+def gang_origin(source: Object | Pod, pods: Sequence[Pod]) -> GangOrigin | None:
+    """Return the origin of a waiting gang, or None if it has yet to be submitted."""
+    if waiting := sorted(pod.name for pod in pods if pod.is_waiting and pod.is_live):
+        return GangOrigin(tuple(waiting))
+    obj = source if isinstance(source, Object) else source.workload.source if source.workload else None
+    if obj is None or not is_stored(obj.field):
+        return None
+    active = str(obj.spec.mapping().get("active", "")).lower()
+    state = text_at(obj.status, "phase") + text_at(obj.status, "admission", "clusterQueue") + active
+    return GangOrigin(resource=f"{obj.kind.lower()}.{obj.group}", name=obj.name, state=state)
 
 
 def local_data(pod: Pod) -> str:

@@ -38,7 +38,17 @@ def test_a_stale_plan_changes_nothing(disturbed, name):
     assert result["cordoned"] == (1 if name == "new cordon" else 0)
 
 
-@pytest.mark.parametrize("name", ["unready replica", "finished pod", "finished worker"])
+@pytest.mark.parametrize(
+    ("name", "cause"),
+    [("new pod", "new on gpu-0"), ("new pod on the target", "new on gpu-1"), ("suspended gang", "as it did.\r")],
+)
+def test_a_plan_that_no_longer_helps_changes_nothing(disturbed, name, cause):
+    result = disturbed[name]
+    assert (result["status"], result["evicted"], result["cordoned"]) == (1, 0, 0), result["output"]
+    assert cause in result["output"]
+
+
+@pytest.mark.parametrize("name", ["unready replica", "finished pod", "finished worker", "more replicas", "same name"])
 def test_another_pod_does_not_hold_up_a_wait(disturbed, name):
     result = disturbed[name]
     assert (result["status"], result["started"], result["cordoned"]) == (0, True, 0), result["output"]

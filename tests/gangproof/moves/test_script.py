@@ -13,15 +13,22 @@ from bench.live.terminal import BASH, Terminal
 from gangproof.editing.shell import block
 from reference.errors import InputError
 from reference.manifests.collect import CONTEXT, TAKEN_AT
-from tests.helpers.gangproof.fragmented import stranded, work
+from tests.helpers.gangproof.fragmented import advised, stranded, work
+from tests.helpers.gangproof.review_objects import pod
 
 pytestmark = [pytest.mark.extended, pytest.mark.skipif(sys.platform != "linux", reason="needs setsid")]
 
 ODD_CONTEXT = 'it\'s "a" $(b) !c'
 KUBECTL = """#!/bin/sh
 case "$*" in *"-f -"*) body=$(cat);; esac
-echo "$* $body" >> "$LOG"
-[ "$(wc -l < "$LOG")" = "$STOP_AT" ] || exit 0
+printf '%s\\n' "$* $body" >> "$LOG"
+case "$*" in
+  *readyReplicas*) echo 3;;  # one more than in the snapshot
+  *"spec.nodeName= "*) echo "$WAITING";;
+  *"get -n ml podgroup."*) echo "$PHASE";;
+  *" -A "*"=$NODE") grep -q "^$AFTER" "$LOG" && echo " $POD ";;
+esac
+[ "$STOP_AT" != 0 ] && [ "$(sed -n "${STOP_AT}p" "$LOG")" = "$* $body" ] || exit 0
 [ "$HOW" = fail ] && exit 1
 [ "$1" = wait ] && trap 'exit 1' INT  # as the real one does
 echo hanging >&2
@@ -41,16 +48,18 @@ def paste(request, cluster, tmp_path):
     """Return the exit status and the calls of kubectl, if the call of some number fails or is interrupted."""
     if not shutil.which(request.param[0]):
         pytest.skip("the shell is not installed")
-    script = stranded(snapshot(cluster, ODD_CONTEXT))["advised_plan"]["script"]
+    script = stranded(snapshot(cluster, ODD_CONTEXT))["advised_plan"]["script"].replace("-le 900", "-le 5")
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)
     (tmp_path / "sleep").symlink_to(shutil.which("true"))
     log = tmp_path / "log"
     variables = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "LOG": str(log), "SLEEP": shutil.which("sleep")}
 
-    def run(stop_at=0, how="fail"):
+    variables |= {"WAITING": "train-0", "NODE": "gpu-0", "POD": "ml/web-0 ReplicaSet/web"}
+
+    def run(stop_at=0, how="fail", script=script, **state):
         log.write_text("")
-        with Terminal(request.param, STOP_AT=str(stop_at), HOW=how, **variables) as terminal:
+        with Terminal(request.param, STOP_AT=str(stop_at), HOW=how, **variables | state) as terminal:
             terminal.paste(script)
             if how == "interrupt":
                 terminal.expect("hanging")
@@ -75,7 +84,37 @@ def test_only_the_clean_up_follows_any_step_that_stops(paste, how):
         status, calls = paste(number, how)
         has_cordoned = any(call.startswith("cordon") for call in calls)
         assert status != 0
-        assert calls[number:] == ([f"uncordon --context={ODD_CONTEXT} gpu-0 "] if has_cordoned else [])
+        later = [call for call in calls[number:] if call != calls[number - 1]]  # a poll tries again
+        assert later == ([f"uncordon --context={ODD_CONTEXT} gpu-0 "] if has_cordoned else [])
+
+
+@pytest.mark.parametrize(
+    ("state", "changes"),
+    [
+        ({"POD": "ml/web-00 Job/eval"}, []),
+        ({"POD": "other/fixed-0", "NODE": "gpu-1"}, []),
+        ({"POD": "ml/eval", "AFTER": "cordon"}, ["cordon", "uncordon"]),
+        ({"WAITING": "train-00"}, []),
+    ],
+)
+def test_a_plan_that_is_out_of_date_evicts_nothing(paste, state, changes):
+    status, calls = paste(**state)
+    assert status == 1
+    assert [call.split()[0] for call in calls if "cordon" in call or "/eviction " in call] == changes
+
+
+def test_the_next_pod_of_a_daemon_set_is_not_new(paste, cluster):
+    objects = cluster(2, work("web", "00"), work("fixed", "1", is_protected=True))
+    objects.pods.append(pod("logs", "DaemonSet", nodeName="gpu-0"))
+    script = advised(objects)["script"]
+    assert [paste(script=script, POD=f"default/next DaemonSet/{name}")[0] for name in ("logs", "other")] == [0, 1]
+
+
+def test_a_gang_without_pods_waits_while_its_group_is_unchanged(paste, cluster):
+    objects = cluster(2, work("web", "00"), work("fixed", "1", is_protected=True), system="volcano")
+    del objects.pods[0]
+    script = advised(objects)["script"]
+    assert [paste(script=script, PHASE=phase)[0] for phase in ("Inqueue", "Running")] == [0, 1]
 
 
 def test_a_context_with_a_control_character_is_refused(cluster):
