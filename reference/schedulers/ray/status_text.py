@@ -2,6 +2,8 @@
 
 The text is converted to the JSON of ``read``, with line numbers, and validated there. It has less detail than a GCS
 snapshot, and each assumption that fills a gap is a warning.
+
+A cluster that was started by hand prints the layout of autoscaler v1, which has no "Idle:" and no "Activity:".
 """
 
 from __future__ import annotations
@@ -31,6 +33,7 @@ _BUNDLE: Final = rf"\{{(?:{_PAIR}(?:, {_PAIR})*)?\}}"
 _SHAPE: Final = rf"{_BUNDLE} \* [0-9]{{1,7}}"
 _USAGE: Final = rf"{_AMOUNT}/{_AMOUNT} (.+?)(?: \({_AMOUNT} used of {_AMOUNT} reserved in placement groups\))?"
 _FORMER: Final = {"Total Constraints:": "From request_resources:", "Total Demands:": "Pending Demands:"}
+_OPTIONAL_IN_V1: Final = ("Idle:", "From request_resources:")
 _MAX_BUNDLES: Final = 1_000_000
 _MAYBE_RESCHEDULING: Final = "the reserved bundles, which may belong to a pending group that has lost a node"
 
@@ -90,6 +93,7 @@ class _Status(Document):
         self.ids: dict[str, str] = {}
         self.has_lost_nodes = False
         self._untyped = ""
+        self._totals: dict[str, Decimal] = {}
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
         return self._places.get(path[:2])
@@ -100,7 +104,7 @@ class _Status(Document):
             "Idle:": self._count,
             "Pending:": self._pending,
             "Recent failures:": self._failure,
-            "Total Usage:": None,
+            "Total Usage:": self._total,
             "From request_resources:": self._constraint,
             "Pending Demands:": self._demand,
         }
@@ -117,17 +121,37 @@ class _Status(Document):
                 reader = self._of_node
             elif reader and self._line and not re.fullmatch(r"\(no.*\)", self._line):
                 reader()
-        if missing := [title for title in sections if title not in seen]:
-            raise ManifestError(f"no section {missing[0]!r}", "all of `ray status -v` of autoscaler v2", self.file)
-        if self._listed != self._counted or self._node is not None:
-            found = f"the usage of {self._listed.total() - (self._node is not None)} of {self._counted.total()} nodes"
-            raise ManifestError(found, "every node: the whole text of `ray status -v`, with -v", self.file)
+        self._check_is_whole([title for title in sections if title not in seen])
         text = (
             "ray status shows no labels or label selectors, and rounds memory: nodes get the labels of their type, "
             "and demand selects none; it may also omit tasks that wait inside a placement group"
         )
         self._notices.general_caveat(Caveat("ray status", text), self.file)
         return Field(self, (), self._parts)
+
+    def _check_is_whole(self, missing: list[str]) -> None:
+        is_v1 = "Idle:" in missing
+        if needed := [title for title in missing if not (is_v1 and title in _OPTIONAL_IN_V1)]:
+            raise ManifestError(f"no section {needed[0]!r}", "all of `ray status -v`", self.file)
+        if is_v1 and self._types is not None:
+            expected = "autoscaler v2, or this status alone, as a cluster of fixed size"
+            raise ManifestError("no section 'Idle:', as under autoscaler v1", expected, self.file)
+        is_cut = self._node is not None and not (is_v1 and self._nodes_add_up())
+        if self._listed != self._counted or is_cut:
+            found = f"the usage of {self._listed.total() - is_cut} of {self._counted.total()} nodes"
+            raise ManifestError(found, "every node: the whole text of `ray status -v`, with -v", self.file)
+
+    def _nodes_add_up(self) -> bool:
+        """Without "Activity:", only the totals show that the last node is whole. Memory is rounded by up to 1%."""
+        for name, total in self._totals.items():
+            listed = sum(node.get("total", {}).get(name, 0) for node in self._parts["instances"])
+            if total - listed > (total / 100 if name.endswith("memory") else 0):
+                return False
+        return True
+
+    def _total(self) -> None:
+        if found := re.fullmatch(_USAGE, self._line):
+            self._totals[found[3]] = _amount(found[2])
 
     def _error(self, expected: str) -> ManifestError:
         return ManifestError(repr(shorten(self._line)), expected, self.file, self._number)
@@ -170,19 +194,22 @@ class _Status(Document):
             self._add("instances", id=name, type=self._type(kind), status="ALLOCATED")
 
     def _failure(self) -> None:
-        self.has_lost_nodes |= ": NodeTerminated" in self._line
+        self.has_lost_nodes |= ": NodeTerminated" in self._line or ": RayletUnexpectedlyDied" in self._line
         if ": LaunchFailed" in self._line:
             self._warn("a failed launch does not lower the priority of its node type")
 
     def _constraint(self) -> None:
         bundle, count = self._match(
-            rf"({_BUNDLE}): {_COUNT} from request_resources\(\)", "{'CPU': 2.0}: 3 from request_resources()"
+            rf"({_BUNDLE}): {_COUNT}\+? from request_resources\(\)", "{'CPU': 2.0}: 3 from request_resources()"
         )
         self._add("constraints", resources=self._bundle(bundle), count=int(count))
 
     def _demand(self) -> None:
         if self._line.endswith("pending placement groups"):
             self._groups()
+            return
+        if self._line.endswith("request_resources()"):  # before it had a section of its own
+            self._constraint()
             return
         bundle, count, grouped = self._match(
             rf"({_BUNDLE}): {_COUNT}\+ pending tasks/actors(?: \({_COUNT}\+ using placement groups\))?",
