@@ -97,6 +97,24 @@ class Configuration:
             yield one_of(*changes)
         yield from self.with_plugin("gang", Risk.CAUSE)
 
+    def share_protection(self) -> Iterator[Setting]:
+        """Yield the move of capacity or proportion to the tier that chooses the victims of reclaim.
+
+        Moving conformance down instead would let preempt evict critical pods.
+        """
+        settings = self._scope.cluster.settings.volcano
+        if settings is None or not (overruled := settings.overruled_shares()):
+            return
+        guard, earlier = overruled
+        tiers = {text_at(own, "name"): tier for tier in self._conf.list_of("tiers") for own in tier.list_of("plugins")}
+        if guard in tiers and earlier[0] in tiers:
+            others = [own.value for own in tiers[guard].list_of("plugins") if text_at(own, "name") != guard]
+            added = assign(tiers[earlier[0]], ("plugins", END), self.plugins[guard].value)
+            text = f"move the {guard} plugin up to the tier of {_in_series(earlier)}"
+            change = self.change(text, Risk.CAUSE, added, assign(tiers[guard], "plugins", others))
+            is_bypassed = tiers.get("overcommit") is tiers[guard] and "enqueue" in self.actions
+            yield one_of(replace(change, price="jobs are enqueued without asking overcommit" if is_bypassed else ""))
+
     def without_vetoes(self, action: str) -> Iterator[Setting]:
         """Yield the settings of the plugins that keep preempt or reclaim from evicting."""
         flag = "enablePreemptable" if action == "preempt" else "enableReclaimable"

@@ -82,6 +82,7 @@ class VolcanoRemedies(Remedies):
         yield self.with_restarts([*conf.all_or_nothing(), *self._annotated_minimum()])
         if not scope.is_about_starting:
             return
+        yield list(conf.share_protection()) if any(scope.with_cause(ReasonCode.PREEMPTED)) else []
         yield list(conf.misspelled_actions())
         yield list(self._closed_queues())
         yield list(self._requested_queues())
@@ -288,7 +289,8 @@ class VolcanoRemedies(Remedies):
                     yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, [edit]))
             is_plain = len(work.owners) == 1 and work.owners[0].group in ("batch", "apps")
             if is_plain and self.scope.statuses[gang.name].minimum < size and not minimum_fields(work)[1]:
-                edit = assign(work.owners[0].metadata, ("annotations", MIN_MEMBER), str(size))
+                job = work.owners[0].spec.get("jobTemplate") or work.owners[0].field
+                edit = assign(job, ("metadata", "annotations", MIN_MEMBER), str(size))
                 text = f"turn on gang scheduling for {work.title} with the annotation {MIN_MEMBER}={size}"
                 yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, [edit]))
 

@@ -98,3 +98,16 @@ class VolcanoSettings:
     def plugin(self, name: str) -> PluginSettings | None:
         """Return the plugin's settings, or None if no tier lists it."""
         return next((each for tier in self.tiers for each in tier if each.name == name), None)
+
+    def overruled_shares(self) -> tuple[str, tuple[str, ...]] | None:
+        """Return the plugin that guards the queues' shares, and those of a higher tier that choose victims before it.
+
+        The first tier that names a victim of reclaim decides alone.
+        """
+        earlier: tuple[str, ...] = ()
+        for tier in self.tiers if "reclaim" in self.actions else ():
+            voters = [plugin.name for plugin in tier if "enableReclaimable" not in plugin.disabled]
+            if guard := next((name for name in voters if name in ("capacity", "proportion")), None):
+                return (guard, earlier) if earlier else None
+            earlier = earlier or tuple(name for name in voters if name in ("conformance", "gang", "pdb"))
+        return None

@@ -1,0 +1,36 @@
+"""A higher tier chooses the victims of reclaim, whatever their queues deserve."""
+
+import json
+
+import pytest
+
+import gangproof
+from tests.helpers.gangproof.review_objects import node, obj, pod, queue, volcano_group, written
+
+pytestmark = pytest.mark.extended
+
+
+def service(name, running, waiting=0):
+    metadata = {
+        "annotations": {"scheduling.k8s.io/group-name": name},
+        "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name}],
+    }
+    nodes = ["n1"] * running + [""] * waiting
+    pods = [pod(f"{name}-{i}", "", metadata, schedulerName="volcano", nodeName=own) for i, own in enumerate(nodes)]
+    (group,) = volcano_group(name, 1, 0, name)
+    return [queue(name, reclaimable=True, deserved={"cpu": 2}), group | {"status": {"phase": "Running"}}, *pods]
+
+
+@pytest.mark.parametrize("guard", ["capacity", "proportion"])
+def test_the_tiers_are_the_cause_and_the_first_fix(tmp_path, guard):
+    tiers = [
+        {"plugins": [{"name": name} for name in tier]} for tier in (["priority", "conformance"], ["predicates", guard])
+    ]
+    data = {"volcano-scheduler.conf": json.dumps({"actions": "allocate, reclaim", "tiers": tiers})}
+    conf = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data=data)
+    large = service("c", 3)
+    large[0]["spec"]["priority"] = 1  # reclaim visits its pods last
+    file = written(tmp_path / "cluster.json", [node(6), conf, service("a", 1, 1), service("b", 2), large])
+    text = " ".join(str(gangproof.review_cluster(file, fixes=tmp_path / "fixes")).split())
+    assert f"tier of conformance is above that of {guard}" in text
+    assert f"Move the {guard} plugin" in text
