@@ -53,4 +53,4 @@ class GangOrigin:
     """The object's type for kubectl, such as ``workload.kueue.x-k8s.io``."""
     name: str = ""
     state: str = ""
-    """Its phase, the ClusterQueue that has admitted it, and ``spec.active``, without separators."""
+    """Its phase. For Kueue's Workload, the ClusterQueue that has admitted it, followed by ``spec.active``."""

@@ -95,8 +95,10 @@ def gang_origin(source: Object | Pod, pods: Sequence[Pod]) -> GangOrigin | None:
     obj = source if isinstance(source, Object) else source.workload.source if source.workload else None
     if obj is None or not is_stored(obj.field):
         return None
-    active = str(obj.spec.mapping().get("active", "")).lower()
-    state = text_at(obj.status, "phase") + text_at(obj.status, "admission", "clusterQueue") + active
+    if obj.group == "kueue.x-k8s.io":
+        state = text_at(obj.status, "admission", "clusterQueue") + str(obj.spec.mapping().get("active", "")).lower()
+    else:
+        state = text_at(obj.status, "phase")
     return GangOrigin(resource=f"{obj.kind.lower()}.{obj.group}", name=obj.name, state=state)
 
 

@@ -31,7 +31,7 @@ def test_the_last_pods_of_a_job_may_be_too_few_for_the_group_that_it_names(kind,
 )
 def test_the_last_pods_under_other_schedulers(scheduler, api, metadata, expected, tmp_path):
     template = {"metadata": metadata, "spec": spec(restartPolicy="Never", schedulerName=scheduler)}
-    own = obj("batch/v1", "Job", "g", spec={"parallelism": 4, "completions": 6, "template": template})
+    own = obj("batch/v1", "Job", "g", metadata, spec={"parallelism": 4, "completions": 6, "template": template})
     group = [obj(api, "PodGroup", "g", spec={"minMember": 4})] if api else []
     caveats = load(written(tmp_path / "c.json", [machine("n1"), group, own])).cluster.caveats
     assert any(each.subject == "spec.completions" for each in caveats) is expected
