@@ -4,7 +4,7 @@ A *try* is the search for one proof of one property, with one set of lemmas. A t
 is charged. A try is given up once its failed goals have used its share of what is left. So no try starves
 the others, and no new lemmas are guessed once the budget is spent.
 
-Work does not depend on the clock, so the same input gives the same answer. A second is about two million units.
+Work does not depend on the clock, so the same input gives the same answer. Its unit is z3's resource unit.
 """
 
 from __future__ import annotations
@@ -29,8 +29,6 @@ _USUAL_SIZE: Final = 300
 """The subexpressions of a spec of 100 lines. A larger one has more lemmas that fail, so its budget is in proportion."""
 _WORK_PER_CHECK: Final = 300
 """Writing a query often takes longer than solving it. That code checks the deadline once for each subformula."""
-_WORK_PER_SOLVER_UNIT: Final = 2
-"""On the large queries that fail, z3 does only about a million of its resource units a second."""
 # Guessing evaluates formulas in thousands of states. These take about as long as writing so many subformulas.
 CHECKS_PER_GUESS: Final = 50
 CHECKS_PER_TEMPLATE: Final = 10
@@ -71,12 +69,13 @@ class Budget:
         return self._end - self._work()
 
     def _work(self) -> int:
-        return _WORK_PER_SOLVER_UNIT * work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks
+        return work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks
 
     @contextlib.contextmanager
     def trying(self, has_succeeded: Callable[[], bool], share: float) -> Iterator[None]:
         """The block is one try, with a ``share`` of what is left. It may end with Exhausted."""
         start = self._work()
+        solver_start = work_done(self._meter)
         self._allowed = int(max(share * self._left, _LEAST_SHARE * self._whole))
         try:
             yield
@@ -84,6 +83,8 @@ class Budget:
             self._allowed = None
             if has_succeeded():
                 self._end += self._work() - start
+            else:  # on the large queries that fail, a unit of z3 takes about twice the usual time, so it counts again
+                self._end -= work_done(self._meter) - solver_start
 
     def spend_on(self, ask: Callable[[Deadline], T | None]) -> T | None:
         """Call ``ask``, which asks the solver about one goal, and returns None if that was in vain."""
@@ -92,7 +93,7 @@ class Budget:
         if self._allowed <= 0:
             raise Exhausted
         end = self._work() + self._allowed
-        with work_ceiling(self._allowed // _WORK_PER_SOLVER_UNIT + 1):
+        with work_ceiling(self._allowed):
             answer = ask(_Share(self._deadline, lambda: self._work() >= end))
         if answer is None:
             self._allowed = end - self._work()
