@@ -62,11 +62,16 @@ class Budget:
     @property
     def is_spent(self) -> bool:
         """Whether nothing is left."""
-        return self._left <= 0
+        return self.left <= 0
 
     @property
-    def _left(self) -> int:
+    def left(self) -> int:
+        """The work that may still be charged."""
         return self._end - self._work()
+
+    def refund(self, work: int) -> None:
+        """Take back a charge."""
+        self._end += work
 
     def _work(self) -> int:
         return work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks
@@ -76,13 +81,13 @@ class Budget:
         """The block is one try, with a ``share`` of what is left. It may end with Exhausted."""
         start = self._work()
         solver_start = work_done(self._meter)
-        self._allowed = int(max(share * self._left, _LEAST_SHARE * self._whole))
+        self._allowed = int(max(share * self.left, _LEAST_SHARE * self._whole))
         try:
             yield
         finally:
             self._allowed = None
             if has_succeeded():
-                self._end += self._work() - start
+                self.refund(self._work() - start)
             else:  # on the large queries that fail, a unit of z3 takes about twice the usual time, so it counts again
                 self._end -= work_done(self._meter) - solver_start
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
@@ -29,6 +30,7 @@ class Tries:
         """What the tries of each property have added to `Support.dropped`."""
         self._is_open: Final = is_open
         self._given_up: Final[list[_Try]] = []
+        self._cost_of_given_up: Final = Counter[str]()
 
     def make(self, name: str, support: Support, prove: Callable[[Support], None]) -> None:
         """Call ``prove`` if the property ``name`` is open."""
@@ -38,13 +40,17 @@ class Tries:
         if not self._is_open(tried.name):
             return
         earlier = len(tried.support.dropped)
+        left = self.budget.left
         try:
             with self.budget.trying(lambda: not self._is_open(tried.name), share):
                 tried.prove(tried.support)
         except Exhausted:
             self._given_up.append(tried)
+            self._cost_of_given_up[tried.name] += left - self.budget.left
         finally:
             self.dropped.setdefault(tried.name, set()).update(tried.support.dropped[earlier:])
+        if not self._is_open(tried.name):  # the tries that were given up have done a part of this proof
+            self.budget.refund(self._cost_of_given_up.pop(tried.name, 0))
 
     def resume(self) -> None:
         """Give the rest of the budget to the tries that were given up. The steps remember what those have decided."""

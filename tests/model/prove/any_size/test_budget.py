@@ -8,6 +8,7 @@ from gangproof.render.proof import blocked_text
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.proof import Blocked, Claimed, Proof
 from model.prove.any_size.logic import ground
+from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.search import budget, guesses, tries, walks
 from model.prove.any_size.search.counterexamples import Finder
 from model.prove.any_size.search.obstacles import SIMPLIFY_IT
@@ -105,6 +106,23 @@ def test_an_interrupt_keeps_proofs_and_reasons():
         assert cause in proof[name].verdict.how
         assert INTERRUPTED in proof[name].verdict.how
         assert "@m.auxiliary" in proof[name].advice
+
+
+def test_a_try_that_was_given_up_is_free_once_its_property_is_proved():
+    words = Words(pool().finish())
+    unproved = {"within_limit"}
+    run = tries.Tries(budget.Budget(words), unproved.__contains__)
+    support = Support([], [], words.deadline, run.budget)
+    whole = run.budget.left
+
+    def run_out(_):
+        words.deadline.charge(1_000)
+        raise budget.Exhausted
+
+    run.make("within_limit", support, run_out)
+    assert run.budget.left < whole
+    run.make("within_limit", support, lambda _: unproved.clear())
+    assert run.budget.left == whole
 
 
 def test_guessing_uses_up_the_budget(monkeypatch):
