@@ -91,6 +91,9 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
         with builder.isolated(own[0], f"{namespace}/{name}", own):
             owned = _by_direct_owner(f"{namespace}/{name}", own)
             found += [_implied(group, group_pods, builder) for group, group_pods in owned.items()]
+            for group in owned if len(owned) > 1 and own[0].needs_peers else ():
+                text = f"each Job of {namespace}/{name} has its own PodGroup, and may finish without the others"
+                builder.notices.caveats[Caveat("PodGroup", text, group, effects=Effect.FREES_ROOM)] = None
     return found
 
 

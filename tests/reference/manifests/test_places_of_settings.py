@@ -150,6 +150,12 @@ def test_each_job_of_a_job_set_has_its_own_minimum_and_queue(write):
     ]
 
 
+@pytest.mark.extended
+def test_a_job_of_a_job_set_may_finish_without_the_others(write):
+    file = write(node(4), job_set(template(on_job=MINIMUM), replicas=2))
+    assert [gang.outlook.value for gang in gangproof.explain_pending(file).pending] == ["unknown"]
+
+
 def test_kai_takes_the_minimum_of_a_job_set_from_its_jobs(write):
     two = {"annotations": {"kai.scheduler/batch-min-member": "2"}}
     assert bound(write(node(2), job_set(template(KAI, on_job=two)))) == 2
