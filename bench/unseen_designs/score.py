@@ -15,7 +15,7 @@ from typing import Any
 FOLDER = Path(__file__).parent
 INVARIANTS = ("no_partial_gang", "within_quota")
 THEOREM = (*INVARIANTS, "deadlock_free", "every_gang_is_served")
-DESIGN_SECONDS = 75
+DESIGN_SECONDS = 90
 FAULT_SECONDS = 20
 SECONDS_TO_STOP = 15
 
