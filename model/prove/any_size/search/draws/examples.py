@@ -12,7 +12,9 @@ from model.prove.any_size.search.draws.space import Space
 _UNEQUAL: Final = (1, 2, 1)
 _SCARCE: Final = (3, 2, 1)
 """Of the `_UNEQUAL` gangs, a limit of 3 takes any two but not all, 2 equals the largest, and 1 excludes it."""
+_AMOUNTS: Final = (4, 9, 16)
 _MANY: Final = (4, 6, 8, 16)
+"""Rounding and counting can give a spec a threshold that it does not mention."""
 
 
 def small_and_unequal(space: Space) -> Iterator[Point]:
@@ -34,12 +36,18 @@ def small_and_unequal(space: Space) -> Iterator[Point]:
                     yield space.point({**few, **three, **unequal, value.name: limit})
 
 
-def at_numbers(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
-    """All values are at or just above one of the spec's ``numbers``. Few elements let a search count that far."""
-    for count in (1, 2):
-        for number in numbers:
-            for amount in (number + 1, number):
-                yield space.point(dict.fromkeys(space.sizes, count) | {value.name: amount for value in space.values})
+def exact_fits(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
+    """All values are equal, at or just above one of the spec's ``numbers``. Few elements let a search count that far.
+
+    Then a small element joins the large one. It lets every action fire, so that it counts if the large one is stuck.
+    """
+    ones = dict.fromkeys(space.sizes, 1)
+    for amount in (*(number + 1 for number in numbers), *_AMOUNTS, *numbers):
+        equal = {value.name: amount for value in space.values}
+        yield space.point(ones | equal)
+        for size in space.sizes[:1]:
+            unequal = {value.name: (amount, 1) for value in space.values if value.length == size}
+            yield space.point({**ones, **equal, size: 2, **unequal})
 
 
 def many_elements(space: Space) -> Iterator[Point]:

@@ -77,7 +77,7 @@ class DrawnSearch:
         """The points that are left. The sources take turns, so that a small budget reaches each."""
         small = examples.small_and_unequal(self.space)
         drawn = drawn_points(self.space, self.numbers)
-        large = in_turns(examples.at_numbers(self.space, self.numbers), examples.many_elements(self.space))
+        large = in_turns(examples.exact_fits(self.space, self.numbers), examples.many_elements(self.space))
         return itertools.chain(itertools.islice(small, _FIRST_EXAMPLES), in_turns(large, drawn, small, drawn))
 
     def visit(self, points: Iterable[Point], names: Container[str] | None, count: int, work: float) -> Iterator[Found]:
