@@ -31,6 +31,7 @@ import gangproof
 from gangproof.api.drivers.fuzz_driver import FuzzedDriver
 from gangproof.api.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.api.options.arguments import value_text
+from gangproof.render.proof import caution_text
 from gangproof.render.verdict import headline
 from model.explore import explore
 from model.language import Machine
@@ -97,14 +98,16 @@ def assert_holds(
     name, it gets the number.
 
     With ``any_values=True``, assert instead that `gangproof.prove` proves the main properties, or ``only`` these, for
-    every size and value, and return the proof. A list opens only the parameters that it names.
+    every size and value, and return the proof. A list opens only the parameters that it names. A number that
+    cannot be opened gives a warning, unless you pass its value.
     """
     __tracebackhide__ = True
     if any_values:
         proof = gangproof.prove(spec, only=only or None, any_values=any_values, time_limit=time_limit, **parameters)
         if proof.outcome is not Outcome.HOLDS:
             raise AssertionError(f"{proof.spec} is not proved\n{proof}")
-        if proof.not_seen_to_fire or proof.without_case:  # nobody reads the headline of a test that passes
+        # Nobody reads the headline of a test that passes.
+        if caution_text(proof) or proof.why_fixed.keys() - parameters.keys():
             warnings.warn(str(proof), stacklevel=2)
         return proof
     if "draws" in parameters and not _has_parameter(spec, "draws"):

@@ -329,6 +329,8 @@ class ProofJson(SpecJson, TraceJson):
     left_out_violated: dict[str, SearchJson]
     never_fired: list[str]
     not_seen_to_fire: list[str]
+    fired_only_with_zeros: list[str]
+    drawn: int
     without_case: list[str]
     why_fixed: dict[str, str]
     assumes: list[str]

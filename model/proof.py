@@ -322,6 +322,12 @@ class Proof:
     """The properties with a premise that no searched run makes true. Excused ones count if they are main, or most."""
     left_out_violated: Mapping[str, Search] = field(default_factory=dict, kw_only=True, repr=False)
     """For any size, the unselected properties of which a search came across a violation."""
+    known_violations: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False)
+    """For any size, the violated properties that the spec marks with ``known_violation``."""
+    fired_only_with_zeros: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The actions that have no excuse, and that were seen to fire only where the search had set a number to 0."""
+    drawn: int = field(default=0, kw_only=True, repr=False)
+    """For any size, the number of scopes and drawn sets of sizes that were searched for violations."""
     why_fixed: Mapping[str, str] = field(default_factory=dict, kw_only=True, repr=False)
     """For any value, why each of these numeric parameters could not be opened."""
     certificate: CertificateStatus | None = field(default=None, kw_only=True, repr=False)
@@ -353,6 +359,11 @@ class Proof:
         if self.never_fired:
             found.add(Outcome.VACUOUS)
         return next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
+
+    @property
+    def other_faults(self) -> list[str]:
+        """Those of ``left_out_violated`` that the spec does not mark as known."""
+        return [name for name in self.left_out_violated if name not in self.known_violations]
 
     @property
     def assumes(self) -> tuple[str, ...]:
@@ -387,6 +398,8 @@ class Proof:
             "left_out_violated": {name: search.to_json() for name, search in self.left_out_violated.items()},
             "never_fired": list(self.never_fired),
             "not_seen_to_fire": list(self.not_seen_to_fire),
+            "fired_only_with_zeros": list(self.fired_only_with_zeros),
+            "drawn": self.drawn,
             "without_case": list(self.without_case),
             "why_fixed": dict(self.why_fixed),
             "assumes": list(self.assumes),

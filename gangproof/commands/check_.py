@@ -27,9 +27,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.argument("spec")
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @only_option
-@click.option(
-    "--draws", type=Count(), help="Also check the scopes, and up to N drawn sets of sizes and values."
-)
+@click.option("--draws", type=Count(), help="Also check the scopes, and up to N drawn sets of sizes and values.")
 @click.option("--scopes", is_flag=True, help="Also check each scope that SPEC declares, and merge the verdicts.")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.render.text import paragraph
+from gangproof.render.text import counted, paragraph
 from model.proof import Proof, Search
 from model.verdict import Outcome, assignment
 
@@ -20,7 +20,9 @@ def command_text(proof: Proof) -> Iterator[str]:
 
 def searches_text(proof: Proof) -> Iterator[str]:
     """Yield where the properties that stay unknown were searched in vain, beyond the small instances."""
-    if not proof.searches or all(verdict.outcome is not Outcome.UNKNOWN for verdict in proof.properties):
+    if not (proof.searches or proof.drawn) or all(
+        verdict.outcome is not Outcome.UNKNOWN for verdict in proof.properties
+    ):
         return
     by_extent: dict[str, list[str]] = {}
     for search in sorted(proof.searches, key=lambda search: search.magnitude):
@@ -30,6 +32,8 @@ def searches_text(proof: Proof) -> Iterator[str]:
     yield paragraph("A search at other parameters found no violation of the unknown properties:")
     for extent, points in sorted(by_extent.items(), key=lambda item: _EXTENTS.index(item[0])):
         yield paragraph(f"  {extent}: {'; '.join(dict.fromkeys(points))}.", indent="    ")
+    if proof.drawn:
+        yield f"  {counted(proof.drawn, 'drawn set')} of sizes and values."
 
 
 def _extent(search: Search) -> str:

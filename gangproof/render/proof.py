@@ -70,9 +70,14 @@ def caution_text(proof: Proof) -> str:
         unseen.append(f"fire {named(proof.not_seen_to_fire, 'actions')}")
     if proof.without_case:
         unseen.append(f"reach a case of {named(proof.without_case, 'properties')}")
-    if not unseen or proof.outcome is not Outcome.HOLDS:
-        return ""
-    return f"Little was checked: no run was seen to {', or to '.join(unseen)}"
+    if proof.fired_only_with_zeros:
+        unseen.append(f"fire {named(proof.fired_only_with_zeros, 'actions')} unless a size or a value is 0")
+    cautions = []
+    if proof.other_faults and proof.outcome is not Outcome.VIOLATED:
+        cautions.append(f"Not part of this proof, and violated: {named(proof.other_faults, 'properties')}")
+    if unseen and proof.outcome is Outcome.HOLDS:
+        cautions.append(f"Little was checked: no run was seen to {', or to '.join(unseen)}")
+    return ". ".join(cautions)
 
 
 def named(names: Sequence[str], plural: str) -> str:

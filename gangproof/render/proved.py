@@ -20,7 +20,7 @@ from gangproof.render.verdict import (
     warnings_text,
 )
 from model.extent import listed
-from model.main_properties import MAX_LISTED
+from model.main_properties import MAX_LISTED, provable
 from model.proof import Search
 from model.verdict import Outcome, changed, changes_text
 
@@ -87,8 +87,14 @@ def remarks(result: Proved, *, in_python: bool = False, verbose: bool = False) -
         yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
     if result.left_out:
         yield f"Left out (use `{'check' if in_python else 'gangproof check'}`): {_left_out_text(result)}."
-    if violated := [_where(name, search) for name, search in result.left_out_violated.items()]:
-        yield f"Not part of this proof, and violated: {named(violated, 'properties')}."
+        if result.family is not None and set(provable(result.family.machine)).intersection(result.left_out):
+            option = "the option only" if in_python else "--only"
+            yield f"To prove one of those, name it with {option}" + (
+                ", or in m.main." if result.family.machine.main_marks else "."
+            )
+    found = result.left_out_violated.items()
+    if known := [_where(name, search) for name, search in found if name in result.known_violations]:
+        yield f"Not part of this proof, and known to be violated: {named(known, 'properties')}."
     yield from unbounded_text(result)
     if result.family is not None:
         yield from basis_text(result.family, result, in_python=in_python, verbose=verbose or in_python)

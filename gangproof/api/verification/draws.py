@@ -19,7 +19,7 @@ from model.prove.any_size.family.sizes import format_values
 from model.prove.any_size.search.counterexamples import Finder, Found
 from model.prove.any_size.search.draws.search import DrawnSearch
 from model.prove.solving import Deadline, OutOfTime
-from model.verdict import Outcome, ScopeVerdict, Verdict, leading_violation
+from model.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.families import ordinary_family
 
 _MAX_STATES: Final = 20_000
@@ -64,9 +64,7 @@ def with_draws(
         verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
 
     if found is not None:
-        leading = leading_violation(found.violations, main=verdict.main)
-        assert leading is not None
-        smallest = search.shrunk(found, leading.name)
+        smallest = search.shrunk(found, verdict.main)
         if searches or smallest is not found:
             verdict = _with_fault(verdict, smallest, instance, explore)
     varied = {name for drawn in searches for name in drawn.parameters}
@@ -118,7 +116,7 @@ def _with_command(part: ScopeVerdict, instance: Instance) -> ScopeVerdict:
 def _remark_on_stuck_run(search: DrawnSearch) -> str | None:
     if (found := search.stuck) is None:
         return None
-    names = listed([violation.name for violation in found.violations])
+    names = listed(found.violated)
     return (
         f"Not counted: a run with {format_values(found.search.parameters)} violates {names}. That may be a cluster in "
         f"which a gang cannot fit, because no run there fires {listed(search.idle_actions(found))}."

@@ -7,9 +7,10 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
 from model.language import Machine
+from model.language.machine.out_of_date import Note
 from model.language.variations.inheritance import Inheritance, unchanged
-from model.main_properties import main_properties
-from model.verdict import Outcome, Verdict
+from model.main_properties import main_properties, provable
+from model.verdict import Outcome, Verdict, assignment
 
 if TYPE_CHECKING:
     from model.difference import Difference
@@ -46,6 +47,20 @@ def with_selection(machine: Machine, proof: P, names: Sequence[str]) -> P:
     inheritance = Inheritance(machine)
     own = tuple(name for name in proof.never_fired if name in inheritance.own_actions)
     return replace(proof, never_fired=own) if inheritance.has_own_parts else proof
+
+
+def with_warning_of_faults(proof: P, machine: Machine) -> P:
+    """Warn of each violation that a proof has come across outside its properties, and say how to include it."""
+    notes = []
+    for name in proof.other_faults:
+        sizes = " ".join(assignment(*item) for item in proof.left_out_violated[name].parameters.items())
+        advice = "`check` shows the run"
+        if name in provable(machine.with_auxiliary()):
+            advice = "To include it, name it with --only" + (", or in m.main" if machine.main_marks else "")
+        notes.append(
+            Note(f"{name} is not part of this proof, and is violated with {sizes or 'these parameters'}. {advice}")
+        )
+    return replace(proof, warnings=(*proof.warnings, *notes))
 
 
 def restricted_difference(found: Difference, names: Collection[str]) -> Difference:

@@ -66,7 +66,7 @@ def test_a_fault_is_violated_with_a_trace(capsys: pytest.CaptureFixture[str], to
 def test_a_property_that_is_not_inductive_is_unknown_with_a_state(
     capsys: pytest.CaptureFixture[str], toy: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
     arguments = ("prove", toy, "leak=true", "--any-size", "--property", "slots_suffice", "--samples", "1")
     status, told, _ = answer(capsys, *arguments)
     assert (status, told["verdict"]) == (3, "unknown")

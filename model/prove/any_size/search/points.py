@@ -1,7 +1,7 @@
 """Chooses the sizes and values at which to look for a counterexample, the most promising first.
 
 A fault that the small instances lack has a threshold. The counterexample to induction often shows it. Otherwise it is
-usually a number that the spec itself mentions, as in ``held >= 4``. A fixed ladder of numbers covers the rest.
+usually a number that the spec itself mentions, as in ``held >= 4``. `draws` covers the rest.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from model.prove.any_size.family.terms import Point, value_of
 from model.prove.any_size.family.tuples import Lengths, changed, takes_a_number
 from model.prove.any_size.search.failures import Failure
 
-_LADDER: Final = (3, 5, 7, 15)
-"""Thresholds to try in every spec. The small instances have already exceeded lower ones."""
+_LEAST_THRESHOLD: Final = 3
+"""The small instances have already exceeded lower ones."""
 _MAX_ELEMENTS: Final = 1_000
 """The explorer's states have about 2,000 bits, and a larger spec takes long to build."""
 _MAX_VALUE: Final = 1_000_000
@@ -46,7 +46,7 @@ class Points:
         lengths: Lengths | None = None,
     ) -> None:
         self._build: Final = build
-        self._sizes: Final = sizes
+        self.sizes: Final = sizes
         self._values: Final = values
         self._tuples: Final = tuples
         self._given: Final = dict(given)
@@ -65,17 +65,6 @@ class Points:
         for threshold in thresholds:
             yield from self._near(threshold)
             yield from self._with_sizes(_twice(threshold))
-
-    def ladder(self) -> Iterator[Point]:
-        """Points for a fault of which nothing is known."""
-        for threshold in _LADDER:
-            yield from self.beyond(threshold)
-        for threshold in _LADDER:
-            yield from self._near(threshold)
-        # Above, unequal elements have ample room. Here the larger one alone reaches a limit such as a quota.
-        for name in self._tuples:
-            for limit in (2, 4):
-                yield from self._with_tuple(dict.fromkeys(self._values, limit), name, (1, limit))
 
     def beyond(self, threshold: int) -> Iterator[Point]:
         """Points at which all values, or some sizes, just exceed ``threshold``."""
@@ -111,7 +100,7 @@ class Points:
         """Each element adds at least 1 to a sum, and the step may need one more."""
         return {
             name: max([*(counts.get(sort, 0) + 1 for sort in sorts), *failure.values.get(name, ())])
-            for name, sorts in self._sizes.items()
+            for name, sorts in self.sizes.items()
         }
 
     def _near(self, threshold: int) -> Iterator[Point]:
@@ -126,21 +115,21 @@ class Points:
 
     def _with_values(self, *choices: Mapping[str, int]) -> Iterator[Point]:
         """One element of each sort comes first, because a search is then cheap and reaches much deeper."""
-        for sizes in (dict.fromkeys(self._sizes, 1), {}):
+        for sizes in (dict.fromkeys(self.sizes, 1), {}):
             for values in filter(None, choices):
                 yield from self._point({**sizes, **values})
 
     def _with_sizes(self, size: int) -> Iterator[Point]:
-        for name in self._sizes:
+        for name in self.sizes:
             yield from self._point({name: size})
-        yield from self._point(dict.fromkeys(self._sizes, size))
+        yield from self._point(dict.fromkeys(self.sizes, size))
 
     def _with_tuple(self, values: Mapping[str, int], name: str, numbers: Sequence[int]) -> Iterator[Point]:
         """The first elements get ``numbers``, in both orders, and any others the last of them."""
         if (sort := self._tuples.get(name)) is None:
             return
         sizes = {
-            size: max(value_of(size, self._given), len(numbers)) for size, sorts in self._sizes.items() if sort in sorts
+            size: max(value_of(size, self._given), len(numbers)) for size, sorts in self.sizes.items() if sort in sorts
         }
         for point in self._point({**values, **sizes, name: min(numbers)}):  # the spec may reject that all are large
             if (machine := built(self._build, point)) is not None:
@@ -150,7 +139,7 @@ class Points:
 
     def _point(self, changes: Mapping[str, int]) -> Iterator[Point]:
         """Yield the point with ``changes``, unless it is too large to build."""
-        if all(number <= (_MAX_ELEMENTS if name in self._sizes else _MAX_VALUE) for name, number in changes.items()):
+        if all(number <= (_MAX_ELEMENTS if name in self.sizes else _MAX_VALUE) for name, number in changes.items()):
             yield changed(self._given, changes, self._lengths)
 
 
@@ -190,4 +179,4 @@ def fixed_range_ends(machine: Machine, opened: Collection[str]) -> list[int]:
 
 
 def _beyond_small_instances(numbers: Iterable[int]) -> list[int]:
-    return sorted({number for number in numbers if number >= _LADDER[0]})
+    return sorted({number for number in numbers if number >= _LEAST_THRESHOLD})

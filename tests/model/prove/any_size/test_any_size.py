@@ -79,7 +79,7 @@ def test_a_fault_is_not_proved(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """With one state as a sample, and no further search, nothing but the induction can tell."""
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
     parameters = {n: p.default for n, p in inspect.signature(build).parameters.items()} | given
 
     def faulty(**values: Any) -> Machine:

@@ -419,7 +419,7 @@ def test_the_claim_has_the_limits_of_a_size_that_it_relies_on(is_rejected: Any, 
 @pytest.mark.parametrize("seed", range(6, 14))
 def test_induction_alone_proves_no_generated_fault(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     """The search for counterexamples would end most of them before the later attempts."""
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
     assert not open_specs.judge(seed).contradictions
 
 

@@ -54,7 +54,7 @@ def pool(jobs=2):
 
 @pytest.fixture(autouse=True)
 def _no_search(monkeypatch):
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
 
 
 pytestmark = pytest.mark.extended

@@ -86,6 +86,6 @@ def test_a_design_with_three_timers_never_deadlocks(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_a_guess_that_only_the_samples_support_is_not_trusted(monkeypatch: pytest.MonkeyPatch) -> None:
     assert gangproof.check(retrying, size=(41, 41), large=41, forgets_above=40).outcome is Outcome.VIOLATED
-    monkeypatch.setattr(Finder, "search", lambda *_, **__: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_, **__: iter(()))
     proof = gangproof.prove(retrying, only="deadlock_free", any_values=["size", "large"], forgets_above=40)
     assert proof.outcome is Outcome.UNKNOWN

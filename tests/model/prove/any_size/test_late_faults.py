@@ -148,7 +148,7 @@ def test_a_fault_of_four_or_five_elements_is_never_proved(
 ) -> None:
     """The search finds each of them before the later attempts, so those are tested without it."""
     if not searches:
-        monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+        monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
     cases = compare(seeds, searches)
     assert cases["late fault"] >= len(seeds) // 2
     assert cases["holds"] >= len(seeds) // 2

@@ -48,7 +48,7 @@ def test_a_design_with_loops_is_proved_and_certified(design, tmp_path):
 @pytest.mark.parametrize("design", [backoff, preemption, arrivals])
 def test_starvation_at_large_values_has_no_proof(design):
     assert gangproof.check(design, unfair_from=20, size=20, quota=20, only="served").outcome is Outcome.VIOLATED
-    with mock.patch.object(Finder, "search", return_value=()):
+    with mock.patch.object(Finder, "visit", return_value=()):
         failed = prove(design, unfair_from=20)["served"]
     assert failed.verdict.outcome is Outcome.UNKNOWN
     assert "@m.auxiliary" in failed.advice
@@ -70,7 +70,7 @@ def test_the_deductions_of_a_right_design_prove_no_faulty_one(unfair_from, tmp_p
 
 @pytest.mark.extended
 def test_a_stated_rank_helps_although_some_steps_leave_it_alone():
-    with mock.patch.object(Finder, "search", return_value=()):
+    with mock.patch.object(Finder, "visit", return_value=()):
         failed = prove(pairing, any_values=["size"], weight=0)["served"]
         wrong = prove(pairing, any_values=["size"], weight=1)["served"]
     assert all(text in wrong.advice for text in ("split(job1)", "(2)", "(3)"))
@@ -81,7 +81,7 @@ def test_a_stated_rank_helps_although_some_steps_leave_it_alone():
 
 @pytest.mark.extended
 def test_a_failed_rank_does_not_hide_why_the_loops_have_no_proof():
-    with mock.patch.object(Finder, "search", return_value=()):
+    with mock.patch.object(Finder, "visit", return_value=()):
         plain = prove(backoff, unfair_from=20)["served"]
         ranked = prove(backoff, unfair_from=20, has_rank=True)["served"]
     assert "stated rank" in ranked.verdict.how

@@ -55,6 +55,6 @@ def test_it_is_proved(each: int) -> None:
 
 def test_an_order_that_only_small_sizes_keep_proves_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     assert explore(semaphore(5, 1, True)).violated["within_limit"] == 3
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))  # it would find the fault before the last attempt
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))  # it would find the fault before the last attempt
     proof = prove_any_size(semaphore, {"jobs": 3, "each": 1, "faulty": True})
     assert proof["within_limit"].verdict.outcome is Outcome.UNKNOWN

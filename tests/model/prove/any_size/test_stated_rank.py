@@ -71,7 +71,7 @@ def prove(rank, **options):
 def _no_guesses(monkeypatch):
     routes = ProgressSearch.routes
     monkeypatch.setattr(ProgressSearch, "routes", lambda search: [next(routes(search))])
-    monkeypatch.setattr(Finder, "search", lambda *_: iter(()))
+    monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
 
 
 @pytest.mark.extended

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
+from model.language.terms.components import Scope
 from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.tuples import items_of
 from model.prove.any_size.search.draws.space import Space
 
 _UNEQUAL: Final = (1, 2, 1)
@@ -17,13 +17,20 @@ _MANY: Final = (4, 6, 8, 16)
 """Rounding and counting can give a spec a threshold that it does not mention."""
 
 
+def in_scopes(space: Space, scopes: Sequence[Scope]) -> Iterator[Point]:
+    """The declared scopes, as far as they are within the space."""
+    for scope in scopes:
+        own = {name: value for name, value in scope.parameters.items() if name in space.names}
+        yield {**space.given, **{name: tuple(value) if type(value) is list else value for name, value in own.items()}}
+
+
 def small_and_unequal(space: Space) -> Iterator[Point]:
     """Three elements of one sort have small unequal values, and each other value in turn is scarce.
 
     With two gangs, a test against each other gang is a test against all of them together. With equal ones, it does not
     matter whose size a rule reads.
     """
-    few = {size: min(2, value_of(size, space.given)) for size in space.sizes}
+    few = _few(space)
     lengths = dict.fromkeys([*space.sizes, *(value.length for value in space.values if value.length)])
     for length in lengths:
         three = {size: 3 for size in space.sizes if size == length}
@@ -50,21 +57,31 @@ def exact_fits(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
             yield space.point({**ones, **equal, size: 2, **unequal})
 
 
-def many_elements(space: Space) -> Iterator[Point]:
-    """One sort has many elements: with the given values, and with a limit that just fails to take them all."""
-    for count in _MANY:
+def scaled_up(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
+    """One value exceeds one of the spec's ``numbers``. The greater values grow in proportion, so that it still fits."""
+    for amount in (*(number + 1 for number in numbers), max(_AMOUNTS)):
+        for place, value in enumerate(space.values):
+            if (given := space.greatest(value.name)) > 0:
+                scaled = {other.name: space.greatest(other.name) * amount // given for other in space.values[place:]}
+                yield space.point(_few(space) | scaled)
+
+
+def many_elements(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
+    """One sort has many elements: with the given values, with a limit just below their number, and at it."""
+    for count in sorted({*_MANY, *(number + 1 for number in numbers if number < max(_MANY))}):
         for size in space.sizes:
             sizes = dict.fromkeys(space.sizes, 1) | {size: count}
-            yield space.point(sizes)
+            yield space.point({size: count})
             amounts = {value.name: 1 if value.length == size else count for value in space.values}
             yield space.point(sizes | amounts | {value.name: count - 1 for value in space.values[-1:]})
+            yield space.point(sizes | {value.name: count for value in space.values})
 
 
 def other_values(space: Space, names: Collection[str], numbers: Sequence[int]) -> Iterator[Point]:
     """Each of ``names`` is next to its given value, and then at each of the spec's ``numbers`` and its successor."""
     for change in (-1, 1):
         for name in names:
-            yield space.point({name: max(1, max(items_of(value_of(name, space.given))) + change)})
+            yield space.point({name: max(1, space.greatest(name) + change)})
     for number in numbers:
         for amount in (number + 1, number):
             for name in names:
@@ -72,3 +89,7 @@ def other_values(space: Space, names: Collection[str], numbers: Sequence[int]) -
                 # A large limit matters only beside a demand that reaches it.
                 alike = {value.name: amount + 1 for value in space.values}
                 yield space.point(dict.fromkeys(space.sizes, 1) | alike | {name: amount})
+
+
+def _few(space: Space) -> dict[str, int]:
+    return {size: min(2, value_of(size, space.given)) for size in space.sizes}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+from collections import deque
 from collections.abc import Collection, Container, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Final
@@ -25,6 +26,7 @@ from model.prove.any_size.search.draws.space import space_of
 from model.prove.any_size.search.draws.strategies import drawn_points
 from model.prove.any_size.search.points import numbers_in_source, thresholds_in
 from model.prove.solving import OutOfTime
+from model.verdict import MainProperty, leading_violation
 
 _COST_TO_REJECT: Final = 0.005
 """In units of `search_cost`. It ends the search of a spec that rejects nearly everything."""
@@ -39,8 +41,8 @@ _MAX_ELEMENTS: Final = 200
 class DrawnSearch:
     """Searches the space that `space_of` gives for ``asked`` and ``fixed``, with ``max_states`` at each point.
 
-    ``fired`` are the actions that fire at the given point. A proof claims every value of the ``claimed`` parameters,
-    so each violation is a fault at a point that changes only those.
+    ``fired`` are the actions that fire at the given point. If a proof claims the whole space, pass None: every
+    violation is then a fault.
     """
 
     def __init__(
@@ -48,15 +50,13 @@ class DrawnSearch:
         finder: Finder,
         *,
         max_states: int,
-        fired: Collection[str],
+        fired: Collection[str] | None,
         asked: Collection[str] | None = None,
         fixed: Collection[str] = (),
-        claimed: Collection[str] = (),
     ) -> None:
         self._finder: Final = finder
         self._max_states: Final = max_states
-        self._fired: Final = frozenset(fired)
-        self._claimed: Final = frozenset(claimed)
+        self._fired: Final = fired
         self._machine: Final = finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
         self.space: Final = space_of(functools.partial(_on_trial, finder.build), finder.given, asked, fixed)
@@ -77,7 +77,9 @@ class DrawnSearch:
         """The points that are left. The sources take turns, so that a small budget reaches each."""
         small = examples.small_and_unequal(self.space)
         drawn = drawn_points(self.space, self.numbers)
-        large = in_turns(examples.exact_fits(self.space, self.numbers), examples.many_elements(self.space))
+        fits = examples.exact_fits(self.space, self.numbers)
+        scaled = examples.scaled_up(self.space, self.numbers)
+        large = in_turns(fits, fits, scaled, examples.many_elements(self.space, self.numbers))
         return itertools.chain(itertools.islice(small, _FIRST_EXAMPLES), in_turns(large, drawn, small, drawn))
 
     def visit(self, points: Iterable[Point], names: Container[str] | None, count: int, work: float) -> Iterator[Found]:
@@ -94,21 +96,23 @@ class DrawnSearch:
             if count <= 0 or self._finder.spent >= end:
                 return
 
-    def shrunk(self, found: Found, name: str) -> Found:
-        """Return the smallest point found at which ``name`` has a fault, and the same actions fire.
+    def shrunk(self, found: Found, main: Iterable[MainProperty] = ()) -> Found:
+        """Return the smallest point found with the leading fault, at which the same actions fire.
 
         Without the actions, a deadlock would shrink to a cluster in which nothing fits.
         """
+        leading = leading_violation(found.violations, main=main)
+        assert leading is not None
         end = self._finder.spent + _WORK_TO_SHRINK
         results: dict[tuple[object, ...], Found | None] = {tuple(found.point.values()): found}
 
         def fault_at(point: Point) -> Found | None:
             try:
                 machine = self._built(point) if self._finder.spent < end else None
-                other = machine and next(self._faults(machine, point, [name]), None)
+                other = machine and next(self._faults(machine, point, found.violated), None)
             except OutOfTime:  # the fault stands, at the smallest point so far
                 return None
-            return other if other and other.violations and not _missing(found.fired, other) else None
+            return other if other and leading.name in other.violated and not _missing(found.fired, other) else None
 
         def still_fails(point: Point) -> bool:
             if (key := tuple(point.values())) not in results:
@@ -117,13 +121,9 @@ class DrawnSearch:
 
         return results[tuple(shrunk(self.space, found.point, still_fails).values())] or found
 
-    def is_claimed(self, found: Found) -> bool:
-        """Whether a proof would cover the point."""
-        return self._claimed.issuperset(found.search.parameters)
-
     def idle_actions(self, found: Found) -> list[str]:
         """The actions that fire at the given point, but not at this one."""
-        return _missing(self._fired, found)
+        return _missing(self._fired or (), found)
 
     def _built(self, point: Point) -> Machine | None:
         self._finder.deadline.check()
@@ -144,7 +144,7 @@ class DrawnSearch:
         wanted = [name for name in (*claims, *BUILT_IN) if names is None or name in names]
         for found in self._finder.visit(machine, point, wanted, self._max_states):
             faults = [violation for violation in found.violations if violation.name in wanted]
-            if not self.is_claimed(found):
+            if self._fired is not None:
                 faults = [violation for violation in faults if violation.name not in machine.known_violations]
                 stuck = [violation for violation in faults if _is_about_being_stuck(machine, violation.name)]
                 if stuck and self.idle_actions(found):
@@ -156,7 +156,12 @@ class DrawnSearch:
 
 def in_turns(*sources: Iterator[Point]) -> Iterator[Point]:
     """Yield one point of each source, again and again."""
-    return filter(None, itertools.chain.from_iterable(itertools.zip_longest(*sources)))
+    waiting = deque(sources)
+    while waiting:
+        source = waiting.popleft()
+        if (point := next(source, None)) is not None:
+            waiting.append(source)
+            yield point
 
 
 def _on_trial(build: Build, /, **values: Any) -> Machine:

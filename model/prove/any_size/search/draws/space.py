@@ -45,6 +45,15 @@ class Space:
     values: tuple[Value, ...]
     lengths: Lengths
 
+    @property
+    def names(self) -> set[str]:
+        """The names of the sizes and the values."""
+        return {*self.sizes, *(value.name for value in self.values)}
+
+    def greatest(self, name: str) -> int:
+        """The given number of a size or a value, or the greatest item of its tuple."""
+        return max(items_of(value_of(name, self.given)))
+
     def point(self, changes: Point, base: Point | None = None) -> dict[str, Any]:
         """Return ``base``, or the given point, with ``changes``. Tuples are repeated or cut, and numbers bounded."""
         base = base or self.given

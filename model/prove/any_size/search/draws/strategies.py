@@ -72,7 +72,7 @@ def _points(draw: st.DrawFn, space: Space, numbers: Sequence[int]) -> Point:
 
 def _looks_like_a_limit(space: Space, value: Value) -> bool:
     """A limit below every demand lets nothing happen, and so wastes a draw."""
-    return max(items_of(space.given[value.name])) == max(items_of(space.given[space.values[-1].name]))
+    return space.greatest(value.name) == space.greatest(space.values[-1].name)
 
 
 def _amount(draw: st.DrawFn, value: Value, scale: int, earlier: Sequence[int], *, is_limit: bool) -> int:
