@@ -30,7 +30,7 @@ from model.main_properties import main_properties
 from model.merging import merged
 from model.simulation import Simulation
 from model.verdict import Outcome, PropertyVerdict, Verdict, is_true_with_warning
-from specs._support.subjects import remark_on_code, subject_of
+from specs._support.subjects import remark_on_code, subject_of, untested_limits
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -164,6 +164,9 @@ def check(
     written = saving.path if saving and saving.written is not None else None
     verdict = replace(verdict, about=subject_of(built), strict=strict, warnings=(*verdict.warnings, *notes))
     main = {claim.name: claim for scoped in (built, *machines) for claim in main_properties(scoped, names)}
+    for name, why in () if by_scope else untested_limits(built).items():
+        if name in main and verdict[name].outcome is Outcome.HOLDS:
+            main[name] = replace(main[name], sentence=f"{main[name].sentence} {why}")
     verdict = replace(verdict, main=tuple(main.values()), see_also=remark_on_code(built))
     verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if draws:

@@ -71,6 +71,23 @@ def remark_on_code(machine: Machine) -> str:
     return ""
 
 
+def untested_limits(machine: Machine) -> dict[str, str]:
+    """Return a sentence for each limit of a bundled design that no scheduler could exceed at these sizes."""
+    scopes = {scope.name for scope in machine.scopes}
+    design = _root(machine).name
+    given = machine.parameters
+    if design == "yunikorn" and "tight_quota" in scopes and given.keys() >= {"nodes", "capacity", "quota"}:
+        capacity = given["capacity"]
+        room = sum(capacity) if isinstance(capacity, list | tuple) else capacity * given["nodes"]
+        if room <= given["quota"] and not given.get("leaf_quota"):
+            return {"quota_never_exceeded": "Here the nodes alone keep the quota; the scope tight_quota tests it."}
+    is_ray = design == "ray" and "maximum" in scopes and type(given.get("max_workers")) is int
+    if is_ray and not given.get("reconfigure") and 0 < given.get("instances", 0) <= given["max_workers"]:
+        sentence = "Here there are no more instances than the maximum; the scope maximum tests it."
+        return dict.fromkeys(("queued_within_maximum", "maximum_is_enforced"), sentence)
+    return {}
+
+
 def pointer_to_code(machine: Machine) -> str:
     """Return a sentence for an answer about the document, if `check` means the code by the same name."""
     if machine.name not in _CODE_BY_DEFAULT or _DOCUMENT not in subject_of(machine):
@@ -85,11 +102,16 @@ def subjects_text(subjects: Iterable[str]) -> str:
     return ("by row: " if len(distinct) > 1 else "") + "; ".join(distinct)
 
 
+def _root(machine: Machine) -> Machine:
+    """A variation may have another name than its spec."""
+    while isinstance(machine, Variation):
+        machine = machine.base
+    return machine
+
+
 def _bundled_subject(machine: Machine, file: Path, values: Mapping[str, Any]) -> str:
     """``file`` has the function that was called with ``values``. The result is empty for a part of a spec."""
-    root = machine
-    while isinstance(root, Variation):  # a variation may have another name
-        root = root.base
+    root = _root(machine)
     edition = shown(values.get(EDITION))
     is_varied = unchanged(machine) is not None
     if file.parent.name == "slice":

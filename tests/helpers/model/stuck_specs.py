@@ -175,6 +175,7 @@ def proved_blindly(spec: Callable[..., Machine], *properties: str, with_lemmas: 
 
     with (
         mock.patch.multiple(Refuter, _note=mock.DEFAULT, search=mock.DEFAULT, _search=mock.DEFAULT),
+        mock.patch.multiple(Refuter, draw=mock.DEFAULT, draw_first=mock.DEFAULT),
         mock.patch.object(prover, "attempts", first_attempts),
         mock.patch.object(Machine, "warnings", ()),
     ):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from types import CodeType
+from types import CodeType, FunctionType
 from typing import Final
 
 from model.language import Const, Expr, Machine
@@ -159,17 +159,22 @@ def thresholds_in(machine: Machine, properties: Collection[str], opened: Collect
 
 def numbers_in_source(machine: Machine) -> list[int]:
     """The numbers in the functions that declare ``machine``. It does not show that of an ``if quota > 50``."""
-    numbers = [number for code, names in machine._audit.scopes.values() for number in _numbers_in(code, names)]
-    return _beyond_small_instances(map(abs, numbers))
-
-
-def _numbers_in(code: CodeType, names: Mapping[str, object]) -> Iterator[int]:
-    constants = [step.argval for step in instructions(code) if step.opname == "LOAD_CONST"]
-    for constant in (*constants, *map(names.get, code.co_names)):
-        if isinstance(constant, CodeType):
-            yield from _numbers_in(constant, names)
-        elif type(constant) is int:
-            yield constant
+    numbers = set()
+    waiting = list(machine._audit.scopes.values())
+    seen = set()
+    while waiting:
+        code, names = waiting.pop()
+        if code in seen:
+            continue
+        seen.add(code)
+        constants = [step.argval for step in instructions(code) if step.opname == "LOAD_CONST"]
+        for value in (*constants, *map(names.get, code.co_names)):
+            inner = value.__code__ if isinstance(value, FunctionType) else value
+            if isinstance(inner, CodeType) and inner.co_filename == code.co_filename:
+                waiting.append((inner, names))
+            elif type(value) is int:
+                numbers.add(abs(value))
+    return _beyond_small_instances(numbers)
 
 
 def fixed_range_ends(machine: Machine, opened: Collection[str]) -> list[int]:

@@ -21,7 +21,7 @@ def find(strategy: SearchStrategy[T], condition: Callable[[T], bool], *, example
     """Return the simplest value found that satisfies ``condition``, or None if none of the ``examples`` does."""
     if hypothesis.currently_in_test_context():  # a nested run in this thread would fail the caller's health check
         with ThreadPoolExecutor(1) as pool:
-            return pool.submit(find, strategy, condition, examples=examples, seed=seed).result()
+            return pool.submit(lambda: find(strategy, condition, examples=examples, seed=seed)).result()
     settings = hypothesis.settings(
         hypothesis.settings.get_profile("default"),
         max_examples=examples,

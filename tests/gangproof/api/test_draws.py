@@ -1,0 +1,197 @@
+"""Drawn sizes: ``check --draws``, and the search before ``prove --any``."""
+
+import shlex
+import warnings
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import gangproof
+from gangproof.cli import run
+from gangproof.errors import UsageError
+from gangproof.testing import assert_holds
+from model.verdict import Outcome
+from tests.helpers.gangproof.command_line import answer
+
+pytestmark = pytest.mark.extended
+
+POOL = """
+from model.language import Machine, Sort, all_, by_size, require, sum_
+
+class Job(Sort):
+    pass
+
+def pool(jobs: int = 2, size: int | tuple[int, ...] = 3, quota: int = 4) -> Machine:
+    m = Machine("pool")
+    m.sort(Job, jobs)
+    need = m.constant("need", Job, size)
+    pods = m.variable("pods", Job, by_size(lambda: range(quota + 1)), init=0)
+    done = m.variable("done", Job, bool, init=False)
+
+    @m.action
+    def start(j: Job):
+        require(~done[j], pods[j] == 0, sum_(pods[k] for k in Job) + need[j] <= quota)
+        pods[j] = need[j]
+
+    @m.action
+    def leave(j: Job):
+        require(~done[j])
+        done[j] = True
+        pods[j] = 0
+
+    @m.terminal
+    def all_done():
+        return all_(done[j] for j in Job)
+
+    @m.always
+    def within_quota():
+        return sum_(pods[j] for j in Job) <= quota
+
+    m.main(within_quota)
+    return m
+"""
+GATE = "sum_(pods[k] for k in Job) + need[j] <= quota"
+PAIRWISE = (GATE, "all_(pods[k] + need[j] <= quota for k in Job)")
+PLAIN_RANGE = ("by_size(lambda: range(quota + 1))", "range(quota + 1)")
+MUST_START = ("require(~done[j])", "require(pods[j] > 0)")
+ONE_SIZE = ("int | tuple[int, ...]", "int")
+NEVER_DONE = (
+    "    m.main(",
+    "    @m.always\n    def never_done():\n        return all_(~done[j] for j in Job)\n\n    m.main(",
+)
+
+
+@pytest.fixture
+def edited(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def write(*edits):
+        text = POOL
+        for old, new in edits:
+            assert old in text
+            text = text.replace(old, new)
+        (tmp_path / "pool.py").write_text(text)
+        return "pool.py"
+
+    return write
+
+
+def headline(result):
+    return " ".join(str(result).split("\n\n")[0].split())
+
+
+def test_a_fault_is_shrunk_and_its_command_repeats_it(edited, capsys, tmp_path):
+    spec = edited(PAIRWISE)
+    assert gangproof.check(spec, draws=5, jobs=2).outcome is Outcome.HOLDS
+    status, told, _ = answer(capsys, "check", spec, "--draws", "20", "--html", "run.html", "--junit", "run.xml")
+    assert (status, told["trace_scope"]) == (1, "drawn")
+    assert told["scopes"][-1]["parameters"] == {"jobs": 3, "size": 1, "quota": 2}
+    assert answer(capsys, *shlex.split(told["command"])[1:])[1]["trace"] == told["trace"]
+    assert "job3" in (tmp_path / "run.html").read_text()
+    assert told["command"] in (tmp_path / "run.xml").read_text()
+    assert {path.name for path in tmp_path.iterdir()} == {"pool.py", "run.html", "run.xml"}
+    with pytest.raises(AssertionError, match="within_quota"):
+        assert_holds(spec, draws=20)
+
+
+def test_the_draws_repeat_also_inside_a_test_of_hypothesis(edited):
+    spec = edited()
+
+    def visited():
+        lines = []
+        result = gangproof.check(spec, draws=20, draw_progress=lines.append)
+        assert (result.outcome, result.draws.explored) == (Outcome.HOLDS, 20)
+        return lines
+
+    outside = visited()
+
+    @settings(database=None)
+    @given(st.none())
+    def inside(_):
+        assert visited() == outside
+
+    inside()
+
+
+def test_a_stuck_run_counts_only_where_every_action_fires(edited):
+    nothing_fits = gangproof.check(edited(MUST_START, ONE_SIZE), draws=10)
+    assert nothing_fits.outcome is Outcome.HOLDS
+    assert "deadlock_free" in nothing_fits.draws.remark
+    one_is_left = gangproof.check(edited(MUST_START), draws=10)
+    assert one_is_left.leading_violation.name == "deadlock_free"
+    assert one_is_left.scopes[-1].verdict.coverage.fired == {"start", "leave"}
+
+
+def test_draws_turn_no_other_verdict_into_a_pass(edited):
+    assert gangproof.check(edited(("= 3, quota", "= 5, quota")), draws=5).outcome is Outcome.VACUOUS
+    lines = []
+    stopped = gangproof.check(edited(), draws=20, draw_progress=lines.append, stop=lambda: len(lines) > 2)
+    assert stopped.outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(("line", "warns"), [("[1, 2, 3][jobs]", True), ("if jobs > 2: raise ValueError", False)])
+def test_a_crash_is_no_rejection(edited, line, warns):
+    result = gangproof.check(edited(("    m.sort(", f"    {line}\n    m.sort(")), draws=5)
+    assert any("jobs=3" in warning for warning in result.warnings) is warns
+
+
+def test_a_parameter_named_draws_wins(edited):
+    spec = edited(("jobs", "draws"))
+    for result in (gangproof.check(spec, draws=3), assert_holds(spec, draws=3)):
+        assert (result.parameters["draws"], result.draws) == (3, None)
+
+
+def test_draws_need_a_function_and_a_positive_count():
+    with pytest.raises(UsageError, match="function"):
+        gangproof.check(gangproof.machine("gang"), draws=5)
+    assert run(["check", "gang", "--draws", "0"]) == 2
+
+
+def test_a_gang_that_can_never_fit_is_a_known_violation_of_yunikorn():
+    result = gangproof.check("yunikorn", apps=1, nodes=1, quota=3)
+    assert result.outcome is Outcome.VIOLATED
+    assert result["no_starving_gangs"].is_known
+
+
+def test_check_names_the_scope_that_tests_an_unreachable_quota():
+    assert "tight_quota" in str(gangproof.check("yunikorn"))
+    assert "tight_quota" not in str(gangproof.check("yunikorn", capacity=3))
+
+
+def test_the_run_of_a_main_property_comes_first(edited):
+    result = gangproof.check(edited(PAIRWISE, NEVER_DONE), jobs=3, size=1, quota=2)
+    assert (result.leading_violation.name, result.first_violation.name) == ("within_quota", "never_done")
+
+
+def test_a_proof_draws_three_small_gangs(edited):
+    found = gangproof.prove(edited(PAIRWISE), any_values=True)["within_quota"]
+    assert found.found_by.parameters == {"jobs": 3, "size": 1, "quota": 2}
+
+
+@pytest.mark.parametrize("limit", ["4", "(quota + 1 if quota > 70 else quota)"])
+def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, limit):
+    spec = edited(PLAIN_RANGE, ("need[j] <= quota", f"need[j] <= {limit}"))
+    assert gangproof.prove(spec, any_values=True).outcome is Outcome.VIOLATED
+    with warnings.catch_warnings(action="error"):
+        assert_holds(spec, any_values=True, quota=4)
+
+
+def test_assert_holds_warns_of_a_fixed_number(edited):
+    with pytest.warns(UserWarning, match="quota=4"):
+        assert_holds(edited(PLAIN_RANGE), any_values=True)
+
+
+def test_the_headline_names_an_action_that_fires_only_with_zeros(edited):
+    proof = gangproof.prove(edited(("pods[j] == 0,", "pods[j] == need[j],")), any_values=True)
+    assert (proof.outcome, proof.fired_only_with_zeros) == (Outcome.HOLDS, ("start",))
+    assert "start" in headline(proof)
+
+
+@pytest.mark.parametrize("is_known", [False, True])
+def test_the_headline_names_a_violation_outside_the_proof(edited, is_known):
+    mark = [("    return m\n", "    return m.known_violation(never_done)\n")] if is_known else []
+    proof = gangproof.prove(edited(NEVER_DONE, *mark), any_values=True)
+    assert proof.outcome is Outcome.HOLDS
+    assert ("never_done" in headline(proof)) is not is_known
+    assert any("never_done" in warning for warning in proof.to_json()["warnings"]) is not is_known
