@@ -87,14 +87,32 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
         else:
             hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, kind="PodGroup", name=name)
             found.append(replace(_implied(name, own, builder), hold=hold))
+    _note_separate_jobs([group for group in found if _is_of_replicated_job(group)], builder)
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
             owned = _by_direct_owner(f"{namespace}/{name}", own)
-            found += [_implied(group, group_pods, builder) for group, group_pods in owned.items()]
-            for group in owned if len(owned) > 1 and own[0].needs_peers else ():
-                text = f"each Job of {namespace}/{name} has its own PodGroup, and may finish without the others"
-                builder.notices.caveats[Caveat("PodGroup", text, group, effects=Effect.FREES_ROOM)] = None
+            implied = [_implied(group, group_pods, builder) for group, group_pods in owned.items()]
+            _note_separate_jobs(implied, builder)
+            found += implied
     return found
+
+
+def _is_of_replicated_job(group: PodGroup) -> bool:
+    is_of_job = isinstance(group.source, Object) and any(kind == "Job" for kind, _ in group.source.owners())
+    return is_of_job and any(REPLICATED_JOB in pod.labels for pod in group.pods)
+
+
+def _note_separate_jobs(groups: Sequence[PodGroup], builder: ClusterBuilder) -> None:
+    """The model ends the Jobs of a JobSet together, but a PodGroup for each suggests that they are independent."""
+    by_job_set: dict[str, list[str]] = {}
+    for group in groups:
+        pod = next((pod for pod in group.pods if pod.is_active), None)
+        if pod and pod.needs_peers:
+            by_job_set.setdefault(f"{pod.job[0]} {pod.namespace}/{pod.job[1]}", []).append(group.name)
+    for job_set, names in by_job_set.items():
+        text = f"each Job of {job_set} has its own PodGroup, and may finish without the others"
+        for name in names if len(names) > 1 else ():
+            builder.notices.caveats[Caveat("PodGroup", text, name, effects=Effect.FREES_ROOM)] = None
 
 
 def _named_group(pod: Pod) -> str | None:

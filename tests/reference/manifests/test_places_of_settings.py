@@ -156,6 +156,27 @@ def test_a_job_of_a_job_set_may_finish_without_the_others(write):
     assert [gang.outlook.value for gang in gangproof.explain_pending(file).pending] == ["unknown"]
 
 
+def live_job_of_set(number, **settings):
+    name = f"train-j0-{number}"
+    marks = {"jobset-name": "train", "replicatedjob-name": "j0", "job-index": str(number)}
+    stored = {"uid": name, "labels": {f"jobset.sigs.k8s.io/{key}": value for key, value in marks.items()}}
+    of_set = stored | {"ownerReferences": [{"apiVersion": job_set()["apiVersion"], "kind": "JobSet", "name": "train"}]}
+    of_job = stored | {"ownerReferences": [{"apiVersion": "batch/v1", "kind": "Job", "name": name}]}
+    in_group = of_job | {"annotations": {"scheduling.k8s.io/group-name": name}}
+    return [
+        obj("batch/v1", "Job", name, MINIMUM | of_set, spec=template()["spec"]),
+        obj(VOLCANO, "PodGroup", name, of_job, spec={"minMember": 3}),
+        *(pod(f"{name}-{i}", metadata=in_group, schedulerName="volcano", **settings) for i in range(3)),
+    ]
+
+
+@pytest.mark.extended
+def test_a_live_job_of_a_job_set_may_finish_without_the_others(write):
+    owner = job_set(template(on_job=MINIMUM), replicas=2)
+    file = write(node(4), owner, live_job_of_set(0, nodeName="n1"), live_job_of_set(1))
+    assert [gang.outlook.value for gang in gangproof.explain_pending(file).pending] == ["unknown"]
+
+
 def test_kai_takes_the_minimum_of_a_job_set_from_its_jobs(write):
     two = {"annotations": {"kai.scheduler/batch-min-member": "2"}}
     assert bound(write(node(2), job_set(template(KAI, on_job=two)))) == 2
