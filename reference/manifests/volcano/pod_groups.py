@@ -28,6 +28,7 @@ from reference.manifests.volcano.deleted_groups import uncharged_pods
 from reference.manifests.volcano.queues import DEFAULT
 from reference.manifests.workloads import GangRequest
 from reference.manifests.workloads.jobset import JOB_INDEX
+from reference.manifests.workloads.jobset import NAME as JOB_SET_NAME
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
@@ -107,8 +108,9 @@ def _note_separate_jobs(groups: Sequence[PodGroup], builder: ClusterBuilder) -> 
     by_job_set: dict[str, list[str]] = {}
     for group in groups:
         pod = next((pod for pod in group.pods if pod.is_active), None)
-        if pod and pod.needs_peers:
-            by_job_set.setdefault(f"{pod.job[0]} {pod.namespace}/{pod.job[1]}", []).append(group.name)
+        if pod and (pod.needs_peers or JOB_SET_NAME in pod.labels):
+            owner = pod.labels.raw.get(JOB_SET_NAME) or pod.job[1]
+            by_job_set.setdefault(f"{pod.namespace}/{owner}", []).append(group.name)
     for job_set, names in by_job_set.items():
         text = f"each Job of {job_set} has its own PodGroup, and may finish without the others"
         for name in names if len(names) > 1 else ():

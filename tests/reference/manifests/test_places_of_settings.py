@@ -171,8 +171,8 @@ def live_job_of_set(number, **settings):
 
 
 @pytest.mark.extended
-def test_a_live_job_of_a_job_set_may_finish_without_the_others(write):
-    owner = job_set(template(on_job=MINIMUM), replicas=2)
+@pytest.mark.parametrize("owner", [job_set(template(on_job=MINIMUM), replicas=2), []])
+def test_a_live_job_of_a_job_set_may_finish_without_the_others(write, owner):
     file = write(node(4), owner, live_job_of_set(0, nodeName="n1"), live_job_of_set(1))
     assert [gang.outlook.value for gang in gangproof.explain_pending(file).pending] == ["unknown"]
 
