@@ -114,7 +114,8 @@ def assert_holds(
         checked = gangproof.check(spec, only=only or None, symmetry=symmetry, time_limit=time_limit, **parameters)
         if checked.outcome is not Outcome.HOLDS:
             raise AssertionError(f"{checked.spec} does not hold\n{checked}")
-        for text in checked.warnings:
+        remark = checked.draws.remark if checked.draws else None
+        for text in filter(None, (*checked.warnings, remark)):
             warnings.warn(text, stacklevel=2)
         return checked
     machine = machine_of(spec, **parameters)

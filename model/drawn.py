@@ -19,7 +19,7 @@ class Draws:
     not_drawn: Mapping[str, Any] = field(default_factory=dict)
     """The parameters that have one value in all drawn sets."""
     remark: str | None = None
-    """A sentence on a stuck run that does not count as a fault."""
+    """A sentence on a stuck run that may be due to a cluster in which a gang does not fit."""
 
     def to_json(self) -> DrawsJson:
         return {

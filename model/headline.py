@@ -47,8 +47,9 @@ def _draws_text(verdict: Verdict, draws: Draws) -> str:
     if not draws.explored:
         return f"{where}. No other set was explored, so this is no proof"
     cut = f"{draws.cut_short:,} {'was' if draws.cut_short == 1 else 'were'} cut short"
+    stuck = ", but see below for a stuck run that is not counted" if draws.remark else ""
     fault = "fault" if first is None else "other fault"
-    return f"{where}. No {fault} in {_sets(draws.explored, 'drawn')}, of which {cut}. This is no proof"
+    return f"{where}. No {fault} in {_sets(draws.explored, 'drawn')}, of which {cut}{stuck}. This is no proof"
 
 
 def _sets(count: int, kind: str) -> str:

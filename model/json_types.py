@@ -229,7 +229,7 @@ class InductionFailureJson(TypedDict):
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
-    not_drawn names the parameters with one value in all of them. remark describes a stuck run that is not counted.
+    not_drawn names the parameters with one value in all of them. remark is about a stuck run that may be no fault.
     """
 
     asked: int

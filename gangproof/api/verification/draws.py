@@ -10,14 +10,11 @@ from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
 from model.drawn import Draws
 from model.explore.search.limits import FIRST_VIOLATION
-from model.extent import listed
-from model.language.machine.out_of_date import Note
 from model.language.terms.components import Scope
 from model.language.terms.properties import BUILT_IN
 from model.proof import Search
-from model.prove.any_size.family.sizes import format_values
 from model.prove.any_size.search.counterexamples import Finder, Found
-from model.prove.any_size.search.draws.search import DrawnSearch
+from model.prove.any_size.search.draws.search import DrawnSearch, is_about_being_stuck
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.families import ordinary_family
@@ -63,7 +60,12 @@ def with_draws(
     except OutOfTime as why:
         verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
 
+    remark: str | None = search.remark
     if found is not None:
+        is_stuck = all(is_about_being_stuck(found.machine, name) for name in found.violated)
+        remark = (
+            "If your design is not meant for these sizes, raise ValueError for them." if searches and is_stuck else None
+        )
         smallest = search.shrunk(found, verdict.main)
         if searches or smallest is not found:
             verdict = _with_fault(verdict, smallest, instance, explore)
@@ -73,12 +75,9 @@ def with_draws(
         explored=len(searches),
         cut_short=sum(not drawn.is_complete for drawn in searches),
         not_drawn={name: value for name, value in verdict.parameters.items() if name not in varied},
-        remark=None if found else _remark_on_stuck_run(search),
+        remark=remark,
     )
-    crashes = [
-        Note(f"not explored: the spec fails with {format_values(finder.changes(point))}: {error}")
-        for point, error in search.crashes[:1]
-    ]
+    crashes = [search.crash] if search.crash else []
     coverage = replace(verdict.coverage, seconds=max(0.0, deadline.spent - verdict.coverage.compile_seconds))
     return replace(verdict, draws=draws, coverage=coverage, warnings=(*verdict.warnings, *crashes))
 
@@ -99,8 +98,18 @@ def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | Non
 
 
 def _with_fault(verdict: Verdict, found: Found, instance: Instance, explore: Callable[..., Verdict]) -> Verdict:
-    """Check the point as the plain command does. Only its violations count, because nobody has declared it."""
-    there = explore(found.machine, max_states=_MAX_STATES_AT_A_FAULT, symmetry=False, stop_at_first=False, stop=None)
+    """Check the point as the plain command does. Only its violations count, because nobody has declared it.
+
+    The user's limits do not apply, since they could lose the fault.
+    """
+    there = explore(
+        found.machine,
+        max_states=_MAX_STATES_AT_A_FAULT,
+        max_memory=None,
+        symmetry=False,
+        stop_at_first=False,
+        stop=None,
+    )
     scope = Scope("drawn", "The smallest sizes found with this fault.", found.search.parameters)
     drawn = instance.given(keywords={**instance.values, **found.search.parameters})
     part = _with_command(ScopeVerdict(scope, there, found.machine), drawn)
@@ -111,13 +120,3 @@ def _with_fault(verdict: Verdict, found: Found, instance: Instance, explore: Cal
 
 def _with_command(part: ScopeVerdict, instance: Instance) -> ScopeVerdict:
     return replace(part, command=check_command(instance, part.verdict))
-
-
-def _remark_on_stuck_run(search: DrawnSearch) -> str | None:
-    if (found := search.stuck) is None:
-        return None
-    names = listed(found.violated)
-    return (
-        f"Not counted: a run with {format_values(found.search.parameters)} violates {names}. That may be a cluster in "
-        f"which a gang cannot fit, because no run there fires {listed(search.idle_actions(found))}."
-    )

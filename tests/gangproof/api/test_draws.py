@@ -169,12 +169,24 @@ def test_a_proof_draws_three_small_gangs(edited):
     assert found.found_by.parameters == {"jobs": 3, "size": 1, "quota": 2}
 
 
-@pytest.mark.parametrize("limit", ["4", "(quota + 1 if quota > 70 else quota)"])
+@pytest.mark.parametrize("limit", ["4", "(quota + 1 if quota > 131072 else quota)"])
 def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, limit):
     spec = edited(PLAIN_RANGE, ("need[j] <= quota", f"need[j] <= {limit}"))
     assert gangproof.prove(spec, any_values=True).outcome is Outcome.VIOLATED
     with warnings.catch_warnings(action="error"):
         assert_holds(spec, any_values=True, quota=4)
+
+
+def test_a_proof_warns_of_a_stuck_run_that_it_does_not_count(edited):
+    spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, 3'), ONE_SIZE)
+    proof = gangproof.prove(spec, any_values=True, only="deadlock_free")
+    assert proof.outcome is not Outcome.VIOLATED
+    assert any("deadlock_free" in warning for warning in proof.warnings)
+
+
+def test_a_tuple_of_names_is_not_drawn(edited):
+    spec = edited(("quota: int = 4", "quota: int = 4, labels: tuple[str, ...] = ('a', 'b')"))
+    assert "labels" in gangproof.check(spec, draws=5).draws.not_drawn
 
 
 def test_assert_holds_warns_of_a_fixed_number(edited):

@@ -18,7 +18,7 @@ from model.prove.any_size.family.callees import is_foreign
 
 def is_crash(error: BaseException) -> bool:
     """Whether ``error`` comes from neither a ``raise`` or ``assert`` of the spec, nor a check of its values."""
-    error = _original(error)
+    error = original_error(error)
     if isinstance(error, SpecError):
         return error.__cause__ is not None and is_crash(error.__cause__)
     place = _innermost(error)
@@ -46,7 +46,7 @@ def is_rejection(error: BaseException, record: Record) -> bool:
 
 def outside_message(uses: Sequence[Use], rejection: BaseException) -> list[Use]:
     """The ``uses`` that are not in the ``raise`` statement of ``rejection``, which raises whatever they give."""
-    place = _innermost(_original(rejection))
+    place = _innermost(original_error(rejection))
     if not uses or place is None:
         return list(uses)
     file = place.tb_frame.f_code.co_filename
@@ -57,7 +57,7 @@ def outside_message(uses: Sequence[Use], rejection: BaseException) -> list[Use]:
     return [use for use in uses if use.at not in lines]
 
 
-def _original(error: BaseException) -> BaseException:
+def original_error(error: BaseException) -> BaseException:
     """A spec's loader turns each error into a message for the user, and a family's builder that into a ValueError."""
     while error.__context__ is not None and (_is_message(error) or _is_message(error.__cause__)):
         error = error.__context__

@@ -28,6 +28,11 @@ def items_of(value: int | tuple[int, ...]) -> tuple[int, ...]:
     return value if isinstance(value, tuple) else (value,)
 
 
+def is_numeric(value: Any) -> bool:
+    """Whether a parameter's value is a number, or a tuple of numbers."""
+    return all(type(item) is int for item in items_of(value))
+
+
 def changed(point: Point, changes: Point, lengths: Lengths) -> dict[str, Any]:
     """``point`` with ``changes``, and with each tuple of ``lengths`` repeated or cut to fit its size."""
     found = {name: changes.get(name, value) for name, value in point.items()}

@@ -13,11 +13,13 @@ from collections.abc import Collection, Container, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Final
 
+from model.extent import listed
 from model.language import Machine, PropertyKind
+from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.language.terms.walking import walk
-from model.prove.any_size.family.rejections import is_crash
-from model.prove.any_size.family.sizes import Build
+from model.prove.any_size.family.rejections import is_crash, original_error
+from model.prove.any_size.family.sizes import Build, format_values
 from model.prove.any_size.family.terms import Point
 from model.prove.any_size.search.counterexamples import Finder, Found
 from model.prove.any_size.search.draws import examples
@@ -60,9 +62,9 @@ class DrawnSearch:
         self._machine: Final = finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
         self.space: Final = space_of(functools.partial(_on_trial, finder.build), finder.given, asked, fixed)
-        self.crashes: Final[list[tuple[Point, str]]] = []
-        """The points at which the spec's function has failed without rejecting them, each with the error."""
-        self.stuck: Found | None = None
+        self.crash: Note | None = None
+        """A warning about the first point at which the spec's function has failed without rejecting it."""
+        self._stuck: Found | None = None
         """Of the points with a stuck run that is no fault, the one at which the most actions fire."""
 
     @functools.cached_property
@@ -121,9 +123,16 @@ class DrawnSearch:
 
         return results[tuple(shrunk(self.space, found.point, still_fails).values())] or found
 
-    def idle_actions(self, found: Found) -> list[str]:
-        """The actions that fire at the given point, but not at this one."""
-        return _missing(self._fired or (), found)
+    @property
+    def remark(self) -> Note | None:
+        """The sentences on a stuck run that is no fault, if there is one."""
+        if (found := self._stuck) is None:
+            return None
+        return Note(
+            f"Not counted: a run with {format_values(found.search.parameters)} violates {listed(found.violated)}. No "
+            f"run there fires {listed(_missing(self._fired or (), found))}, so perhaps no gang fits. If your design "
+            "should work at those sizes, this is a fault: `check` shows it there."
+        )
 
     def _built(self, point: Point) -> Machine | None:
         self._finder.deadline.check()
@@ -135,8 +144,9 @@ class DrawnSearch:
         except OutOfTime:
             raise
         except Exception as error:  # noqa: BLE001 - the user's function may raise anything
-            if is_crash(error):
-                self.crashes.append((point, str(error)))
+            if self.crash is None and is_crash(error) and not isinstance(original_error(error), ValueError):
+                sizes = format_values(self._finder.changes(point))
+                self.crash = Note(f"not explored: the spec fails with {sizes}: {error}")
             return None
 
     def _faults(self, machine: Machine, point: Point, names: Container[str] | None) -> Iterator[Found]:
@@ -146,11 +156,11 @@ class DrawnSearch:
             faults = [violation for violation in found.violations if violation.name in wanted]
             if self._fired is not None:
                 faults = [violation for violation in faults if violation.name not in machine.known_violations]
-                stuck = [violation for violation in faults if _is_about_being_stuck(machine, violation.name)]
-                if stuck and self.idle_actions(found):
+                stuck = [violation for violation in faults if is_about_being_stuck(machine, violation.name)]
+                if stuck and _missing(self._fired, found):
                     faults = [violation for violation in faults if violation not in stuck]
-                    if self.stuck is None or len(found.fired) > len(self.stuck.fired):
-                        self.stuck = replace(found, violations=tuple(stuck))
+                    if self._stuck is None or len(found.fired) > len(self._stuck.fired):
+                        self._stuck = replace(found, violations=tuple(stuck))
             yield replace(found, violations=tuple(faults))
 
 
@@ -178,8 +188,8 @@ def _missing(fired: Collection[str], found: Found) -> list[str]:
     return [action.name for action in found.machine.actions if action.name in fired and action.name not in found.fired]
 
 
-def _is_about_being_stuck(machine: Machine, name: str) -> bool:
-    """So is an invariant that uses ``any_enabled``."""
+def is_about_being_stuck(machine: Machine, name: str) -> bool:
+    """Whether a property asks for progress, as an invariant that uses ``any_enabled`` does too."""
     claim = next((claim for claim in machine.properties if claim.name == name), None)
     if claim is None:
         return name == DEADLOCK_FREE

@@ -9,13 +9,16 @@ from typing import Any, Final
 from model.language import Machine
 from model.prove.any_size.family.sizes import Build, built, followers, resized_sorts
 from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.tuples import Lengths, changed, items_of, sizes_with_tuples
+from model.prove.any_size.family.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
+from model.prove.any_size.search.points import numbers_in_source
 from model.prove.any_size.search.search_cost import SearchCost
 
-MAX_VALUE: Final = 100_000
+_MAX_VALUE: Final = 100_000
 """A spec may list all numbers up to a value."""
-_MAX_UNROLLED: Final = 40
+_MAX_UNROLLED: Final = 30
 """For a value that makes the machine itself grow, as the count of a Python loop does."""
+_IF_MENTIONED: Final = 20
+"""A number that the spec mentions is worth a slower build, so it may exceed those limits by this factor."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +85,11 @@ def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: C
     sizes = [*(name for name, other in neighbours.items() if resized_sorts(machine, other)), *tied_sizes]
     kept = {*fixed, *computed, *(tied[name] for name in fixed if name in tied)}
     cost = SearchCost(machine).to_compile
+    mentioned = numbers_in_source(machine)
 
     values = []
     for name, default in given.items():
-        if type(default) not in (int, tuple) or default == () or name in (*sizes, *kept):
+        if not is_numeric(default) or default == () or name in (*sizes, *kept):
             continue
         if asked is not None and name not in asked:
             continue
@@ -94,7 +98,8 @@ def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: C
         if asked is None and max(declared) <= 0 and length is None:
             continue
         is_unrolled = name in neighbours and SearchCost(neighbours[name]).to_compile > cost
-        most = max(_MAX_UNROLLED if is_unrolled else MAX_VALUE, 2 * max(declared))
+        limit = _MAX_UNROLLED if is_unrolled else _MAX_VALUE
+        most = max(limit, 2 * max(declared), *(number + 2 for number in mentioned if number <= _IF_MENTIONED * limit))
         positions_in = _indexed_size(build, given, name, sizes, tied) if length and min(declared) == 0 else None
         values.append(Value(name, min(1, *declared), most, length, positions_in))
 
