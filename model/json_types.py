@@ -330,7 +330,6 @@ class ProofJson(SpecJson, TraceJson):
     never_fired: list[str]
     not_seen_to_fire: list[str]
     fired_only_with_zeros: list[str]
-    drawn: int
     without_case: list[str]
     why_fixed: dict[str, str]
     assumes: list[str]

@@ -326,8 +326,6 @@ class Proof:
     """For any size, the violated properties that the spec marks with ``known_violation``."""
     fired_only_with_zeros: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The actions that have no excuse, and that were seen to fire only where the search had set a number to 0."""
-    drawn: int = field(default=0, kw_only=True, repr=False)
-    """For any size, the number of scopes and drawn sets of sizes that were searched for violations."""
     why_fixed: Mapping[str, str] = field(default_factory=dict, kw_only=True, repr=False)
     """For any value, why each of these numeric parameters could not be opened."""
     certificate: CertificateStatus | None = field(default=None, kw_only=True, repr=False)
@@ -399,7 +397,6 @@ class Proof:
             "never_fired": list(self.never_fired),
             "not_seen_to_fire": list(self.not_seen_to_fire),
             "fired_only_with_zeros": list(self.fired_only_with_zeros),
-            "drawn": self.drawn,
             "without_case": list(self.without_case),
             "why_fixed": dict(self.why_fixed),
             "assumes": list(self.assumes),

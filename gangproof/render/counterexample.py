@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.render.text import counted, paragraph
+from gangproof.render.text import paragraph
 from model.proof import Proof, Search
 from model.verdict import Outcome, assignment
 
 _EXTENTS = ("All states", "Some states", "Some states, and random walks", "Too large to search")
+_MAX_LISTED = 5
+"""The draws give dozens of points. The largest say most, and the JSON has all."""
 
 
 def command_text(proof: Proof) -> Iterator[str]:
@@ -20,9 +22,7 @@ def command_text(proof: Proof) -> Iterator[str]:
 
 def searches_text(proof: Proof) -> Iterator[str]:
     """Yield where the properties that stay unknown were searched in vain, beyond the small instances."""
-    if not (proof.searches or proof.drawn) or all(
-        verdict.outcome is not Outcome.UNKNOWN for verdict in proof.properties
-    ):
+    if not proof.searches or all(verdict.outcome is not Outcome.UNKNOWN for verdict in proof.properties):
         return
     by_extent: dict[str, list[str]] = {}
     for search in sorted(proof.searches, key=lambda search: search.magnitude):
@@ -31,9 +31,9 @@ def searches_text(proof: Proof) -> Iterator[str]:
     yield ""
     yield paragraph("A search at other parameters found no violation of the unknown properties:")
     for extent, points in sorted(by_extent.items(), key=lambda item: _EXTENTS.index(item[0])):
-        yield paragraph(f"  {extent}: {'; '.join(dict.fromkeys(points))}.", indent="    ")
-    if proof.drawn:
-        yield f"  {counted(proof.drawn, 'drawn set')} of sizes and values."
+        distinct = list(dict.fromkeys(points))
+        more = f"; and {len(distinct) - _MAX_LISTED} smaller" if len(distinct) > _MAX_LISTED else ""
+        yield paragraph(f"  {extent}: {'; '.join(distinct[-_MAX_LISTED:])}{more}.", indent="    ")
 
 
 def _extent(search: Search) -> str:
