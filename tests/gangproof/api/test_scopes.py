@@ -114,7 +114,7 @@ def test_an_excuse_in_one_scope_does_not_hide_vacuity_in_another():
 
 
 def test_a_plain_holds_names_the_option():
-    assert "--scopes" in str(gangproof.check(pool, capacity=4))
+    assert "--draws" in str(gangproof.check(pool, capacity=4)).splitlines()[-1]
     assert "--scopes" not in str(gangproof.check(pool, scopes=True))
 
 
