@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
+from unittest import mock
 
 import pytest
 
 from model.explore import explore
 from model.proof import Proof
 from model.prove import prove, prove_any_size
+from model.prove.any_size.search.refutation import Refuter
 from model.prove.solving import Deadline
 from model.verdict import Outcome
 from tests.helpers.model.quota_specs import BUILT_IN, QuotaSpec
@@ -28,7 +30,8 @@ def proof_for_any_value(spec: QuotaSpec) -> Proof:
     phases: list[str] = []
     deadline = Deadline(None, lambda: any("smallest sizes" in phase or "counterexample" in phase for phase in phases))
     options = {"properties": spec.selected, "samples": 1, "progress": phases.append, "deadline": deadline}
-    return prove_any_size(spec.function(), GIVEN, any_values=["quota"], **options)
+    with mock.patch.multiple(Refuter, draw=mock.DEFAULT, draw_first=mock.DEFAULT):
+        return prove_any_size(spec.function(), GIVEN, any_values=["quota"], **options)
 
 
 def proof_for_one_size(spec: QuotaSpec, samples: int) -> Proof:
