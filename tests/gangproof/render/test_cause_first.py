@@ -19,7 +19,9 @@ def printed(capsys, *arguments):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("arguments", ["ray edition=design", "yunikorn queues=two_leaves"])
+@pytest.mark.parametrize(
+    "arguments", ["ray edition=design --property releases_before_launches", "yunikorn queues=two_leaves"]
+)
 def test_the_values_and_the_first_step_are_on_the_first_screen(arguments, capsys):
     screen = printed(capsys, *arguments.split())[:24]
     (values,) = [number for number, line in enumerate(screen) if " is violated after step " in line]
