@@ -20,6 +20,7 @@ class Gate(enum.Enum):
     NONE = "none"
     CLOSED = "closed"
     HUGE_QUOTA = "huge_quota"
+    RARE_QUOTA = "rare_quota"
 
 
 def launcher(jobs: int = 2, size: int = 2, quota: int = 4, gate: Gate = Gate.QUOTA, marked: bool = True) -> Machine:
@@ -38,6 +39,8 @@ def launcher(jobs: int = 2, size: int = 2, quota: int = 4, gate: Gate = Gate.QUO
             require(held[j] > 0)
         if gate is Gate.HUGE_QUOTA:
             require(limit[j] > 1_000_000)
+        if gate is Gate.RARE_QUOTA:  # far from each number that the spec mentions, so no draw has it
+            require(limit[j] * 7 == 700_007 + size * 77)
         phase[j] = Phase.RUNNING
         held[j] = size
 

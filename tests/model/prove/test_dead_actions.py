@@ -39,8 +39,14 @@ def test_an_action_that_fires_at_other_values_is_not_vacuous():
 
 
 @pytest.mark.extended
-def test_an_action_that_was_only_never_seen_keeps_the_verdict():
+def test_an_action_that_fires_beyond_a_mentioned_number_is_seen():
     proof = gangproof.prove(launcher, gate="huge_quota", only="within_quota", any_values=True)
+    assert (proof.outcome, proof.not_seen_to_fire) == (Outcome.HOLDS, ())
+
+
+@pytest.mark.extended
+def test_an_action_that_was_only_never_seen_keeps_the_verdict():
+    proof = gangproof.prove(launcher, gate="rare_quota", only="within_quota", any_values=True)
     assert (proof.outcome, proof.never_fired) == (Outcome.HOLDS, ())
     assert "launch" in finding_text(proof)
 
