@@ -1,5 +1,6 @@
 """Wide random machines go through every route. A failing machine prints as a spec."""
 
+import gc
 from collections import Counter
 
 import pytest
@@ -15,6 +16,9 @@ pytestmark = pytest.mark.no_cover
 
 def answers_of(routes, count, folder, *, is_seeded):
     answers = Counter()
+    # A collection of what earlier tests have left would count against a prover's budget.
+    gc.collect()
+    gc.freeze()
 
     @settings(a_few(count), phases=[Phase.generate], derandomize=False)
     @given(machines_for_routes())
