@@ -10,7 +10,7 @@ from model.language.terms.properties import BUILT_IN
 from specs._support.loading import SpecLoadError, find_function
 from specs._support.parameters import ParameterError, check_known, parameters_of
 from specs.mutant import Mutant
-from specs.registry import SHIPPED, mutants
+from specs.registry import SHIPPED, SOURCE_DESIGNS, mutants
 
 
 def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
@@ -25,6 +25,8 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
         if name == function.__name__ and str(function.__module__).startswith(package)
     ]:
         return mutants(shipped[0])
+    if isinstance(spec, str) and (name := spec.removesuffix(":design")) in SOURCE_DESIGNS:
+        raise SpecLoadError(f"{spec} has no list of mutants. Add --generated, or run gangproof mutants {name}")
     path = (inspect.getsourcefile(inspect.unwrap(function)) or spec) if isinstance(spec, str) else function.__name__
     own = [mutant for mutant in _listed(path, function) if inspect.unwrap(mutant.build) is inspect.unwrap(function)]
     if not own:
