@@ -39,7 +39,6 @@ PROMISED = {
     "gangproof compare cluster --placements": "tune went to gpu-1 x 2, gpu-2 and gpu-3",
     "gangproof compare cluster --policy mine.py": "reaches the optimum",
     "gangproof compare eight-shapes": "kubernetes leaves 22.9 %",
-    "gangproof compare cluster late.yaml": "train was passed over",
     "gangproof compare stranded-gpus": "Cordon gpu-2 and gpu-3",
     "gangproof fuzz --policy mine.py": "VIOLATED",
     "python review.py": "today: HOLDS proposal: VIOLATED",

@@ -110,3 +110,9 @@ def test_a_mistake_in_the_list_is_reported(tmp_path: Path, asked: Asked, end: st
     assert code == 2
     assert message in text, text
     assert "Traceback" not in text
+
+
+def test_a_bundled_design_points_to_the_mutants_that_exist(asked: Asked) -> None:
+    code, text = asked("ray:design")
+    assert code == 2
+    assert "--generated" in text
