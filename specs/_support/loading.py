@@ -35,7 +35,6 @@ from model.language.terms.parameters import converted_arguments, note_call, take
 from model.language.variations.variation import UNNAMED
 from specs._support.designs import varied_design, why_no_variation
 from specs._support.editions import EDITION, editions, of_edition
-from specs._support.first_calls import watching_first_call
 from specs._support.forwarding import (
     advice_on_missing_size,
     forwarded_values,
@@ -296,7 +295,7 @@ def _load_file(path: Path) -> ModuleType:
 
 def _run(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
     try:
-        with redirected("stdout", sys.stderr), watching_first_call(function):  # stdout is for the answer
+        with redirected("stdout", sys.stderr):  # stdout is for the answer
             machine = function(**values)
     except KeyboardInterrupt:
         raise

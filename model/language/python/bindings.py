@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import contextlib
 import operator
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any, Final
-
-from model.language.python.redirection import BORROWING
 
 UNSET: Final = object()
 
@@ -22,11 +19,6 @@ class Binding(ABC):
         self.owner = owner
         self.name = name
         self.values = self.read()
-
-    @property
-    def place(self) -> object:
-        """A key that is equal for all bindings of this place."""
-        return id(self.owner), self.name
 
     @abstractmethod
     def read(self) -> Sequence[object]:
@@ -105,11 +97,6 @@ class Contents(Binding):
 
     __slots__ = ()
 
-    @property
-    def place(self) -> object:
-        """The container is the same under each of its names."""
-        return id(self.owner)
-
     def read(self) -> Sequence[object]:
         """Return the items. Those of a dictionary are its keys and values in turn."""
         if isinstance(self.owner, dict):
@@ -125,17 +112,3 @@ class Contents(Binding):
             self.owner.update(values)
         else:
             self.owner.extend(values)
-
-
-@contextlib.contextmanager
-def restored(bindings: Sequence[Binding]) -> Iterator[None]:
-    """Inside the block, each place has the value with which it was found."""
-    with BORROWING if bindings else contextlib.nullcontext():
-        present = [(binding, binding.read()) for binding in bindings]
-        try:
-            for binding in bindings:
-                binding.write(binding.values)
-            yield
-        finally:
-            for binding, values in present:
-                binding.write(values)

@@ -61,45 +61,6 @@ def test_a_cache_in_an_imported_module_is_noticed(write: Write, imported) -> Non
         family(module.design)
 
 
-def run_as_cell(spec: str, names: dict):
-    exec(compile(Path(spec).read_text(), spec, "exec", dont_inherit=True), names)  # noqa: S102
-    return names["design"]
-
-
-GLOBAL_CACHE = """
-kept = None
-def is_large(number):
-    global kept
-    if kept is None:
-        kept = number > 50
-    return kept
-"""
-
-
-@pytest.mark.parametrize(("cache", "kept"), [(CACHE, [False]), (GLOBAL_CACHE, False)], ids=["list", "global"])
-@pytest.mark.parametrize(("name", "find"), [("quota", family), ("jobs", family_of_sizes)])
-def test_a_cache_in_a_notebook_is_noticed(write: Write, cache: str, kept, name: str, find) -> None:
-    names = {"__name__": "__main__"}
-    for text in (cache, ""):  # the second cell defines the spec again, and keeps the cache
-        with pytest.raises(Unreadable, match="earlier call"):
-            find(run_as_cell(with_text(write(f"quick = is_large({name})", **QUICK), text), names))
-        assert names["kept"] == kept
-
-
-def test_a_harmless_cache_in_a_notebook_keeps_its_proof(write: Write) -> None:
-    design = run_as_cell(with_text(write("quick = is_large(1)", **QUICK), CACHE), {"__name__": "__main__"})
-    assert "quota" in family(design).extent().open_parameters
-
-
-def test_a_cache_in_a_module_of_a_package_is_noticed(write: Write, tmp_path: Path) -> None:
-    (tmp_path / "team").mkdir()
-    (tmp_path / "team" / "limits.py").write_text(CACHE)
-    with pytest.raises(Unreadable, match="earlier call"):
-        family(with_text(write("quick = limits.is_large(quota)", **QUICK), "from team import limits"))
-    del sys.modules["team"]
-    assert sys.modules.pop("team.limits").kept == [False]
-
-
 def test_a_module_that_was_configured_keeps_its_proof(write: Write, imported) -> None:
     module = imported(with_text(write("quick = settings['quick']", **QUICK), "settings = {'quick': True}"))
     module.settings["quick"] = False
