@@ -48,12 +48,26 @@ def _may_run_again(names: Mapping[str, Any]) -> bool:
     return is_plain_module and is_users_file(file) and not file.startswith(BUNDLED) and file not in _scripts
 
 
+def _renewed(imported: object, loaded: dict[str, ModuleType]) -> object:
+    """A user's package is not run again, but it hands out new loads of its modules."""
+    if not isinstance(imported, ModuleType):
+        return imported
+    names = vars(imported)
+    if _may_run_again(names):
+        return _load(names, loaded)
+    if not any(_may_run_again({"__file__": f"{folder}/__init__.py"}) for folder in names.get("__path__", ())):
+        return imported
+    package = ModuleType(imported.__name__)
+    vars(package)["__getattr__"] = lambda name: _renewed(getattr(imported, name), loaded)
+    vars(package)["__all__"] = names.get("__all__", [name for name in names if not name.startswith("_")])
+    return package
+
+
 def _load(names: Mapping[str, Any], loaded: dict[str, ModuleType]) -> ModuleType:
     """The user's modules that it imports are loaded again too. ``sys.modules`` keeps the earlier ones."""
 
-    def import_again(*arguments: Any, **options: Any) -> ModuleType:
-        module = __import__(*arguments, **options)
-        return _load(vars(module), loaded) if _may_run_again(vars(module)) else module
+    def import_again(*arguments: Any, **options: Any) -> object:
+        return _renewed(__import__(*arguments, **options), loaded)
 
     file = names["__file__"]
     if file not in loaded:

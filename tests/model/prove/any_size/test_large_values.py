@@ -61,6 +61,16 @@ def test_a_cache_in_an_imported_module_is_noticed(write: Write, imported) -> Non
         family(module.design)
 
 
+@pytest.mark.parametrize("line", ["from team import limits", "import team.limits as limits"])
+def test_a_cache_in_a_module_of_a_package_is_noticed(write: Write, tmp_path: Path, line: str) -> None:
+    (tmp_path / "team").mkdir()
+    (tmp_path / "team" / "limits.py").write_text(CACHE)
+    with pytest.raises(Unreadable, match="earlier call"):
+        family(with_text(write("quick = limits.is_large(quota)", **QUICK), line))
+    del sys.modules["team"]
+    assert sys.modules.pop("team.limits").kept == [False]
+
+
 def test_a_module_that_was_configured_keeps_its_proof(write: Write, imported) -> None:
     module = imported(with_text(write("quick = settings['quick']", **QUICK), "settings = {'quick': True}"))
     module.settings["quick"] = False
