@@ -7,6 +7,7 @@ the label ``kai.scheduler/subgroup-name``.
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 
@@ -22,9 +23,11 @@ from reference.cluster import (
     Requirement,
     TopologyConstraint,
 )
+from reference.cluster.controller import REPLICATED_JOB
 from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
 from reference.manifests.assembly.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
 from reference.manifests.assembly.queue_tree import NamedQueues
+from reference.manifests.assembly.replicated_jobs import by_job
 from reference.manifests.core.objects import Object, Texts, texts, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shape
@@ -102,6 +105,7 @@ class KaiGangs:
         )
         self._note_preemptibility(header, group.field, spec.get("preemptibility"))
         parts = self._in_pool(header, gang.parts, group.field, group.labels().first(NODE_POOL))
+        self._note_extra_pods(header, group.field, parts, minimum or 0)
         self.builder.add(group, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
 
     def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
@@ -116,10 +120,10 @@ class KaiGangs:
                 ).append(pod)
         parts, composites = list[Part](), list[CompositeGroup]()
         for role, own in roles.items():
-            near = self._annotated(own[0].annotations) if workload and workload.source.group == "ray.io" else ()
-            found, more = leaf_group(role, own, minima.get(role, 0), near, builder.shapes)
-            parts += found
-            composites += more if near else ()
+            for leaf, members, least, near in self._leaves(role, own, minima):
+                found, more = leaf_group(leaf, members, least, near, builder.shapes)
+                parts += found
+                composites += more if near else ()
         header = Application(
             name,
             self.queues.resolve(queue_name(first)),
@@ -131,12 +135,41 @@ class KaiGangs:
         self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
         parts = self._in_pool(header, parts, first.source, first.label(NODE_POOL))
         self._note_job_set_minimum(name, first, minimum)
+        self._note_former_queue_label(name, first)
+        self._note_extra_pods(header, first.source, parts, minimum)
         is_set_by_operator = workload is not None and workload.source.group == "ray.io"
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
             text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
             builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
         source = workload.source if workload else first
         builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
+
+    def _leaves(
+        self, role: str, pods: list[Pod], minima: Mapping[str, int]
+    ) -> Iterator[tuple[str, list[Pod], int, tuple[TopologyConstraint, ...]]]:
+        """Yield the name, pods, minimum and topology of each subgroup. Each Job of a JobSet gets its own domain."""
+        workload, pod_set = pods[0].workload, pods[0].pod_set
+        if pod_set and pod_set.count and REPLICATED_JOB in pod_set.selector:
+            annotations = texts(pod_set.owner_metadata, "annotations")
+            if grouper.TOPOLOGY in annotations and (near := self._annotated(annotations)):
+                least = minima.get(pod_set.name, 0) * pod_set.job_size // pod_set.count
+                yield from ((name, members, least, near) for name, members in by_job(pods).items())
+                return
+        near = self._annotated(pods[0].annotations) if workload and workload.source.group == "ray.io" else ()
+        yield role, pods, minima.get(role, 0), near
+
+    def _note_extra_pods(self, gang: Application, source: Field, parts: list[Part], minimum: int) -> None:
+        topologies = (gang.topology, *(group.topology for group in gang.composites), *(part.topology for part in parts))
+        has_extra_pods = sum(part.size for part in parts) > max(minimum, sum(part.least for part in parts))
+        if has_extra_pods and any(constraint.required for topology in topologies for constraint in topology):
+            text = "KAI may start a gang in a domain that holds only its minimum, but its stand-in needs room for all"
+            self.builder.notices.caveat(source, Caveat("topology", text, gang.name, effects=Effect.ADMITS))
+
+    def _note_former_queue_label(self, gang: str, pod: Pod) -> None:
+        current, former = QUEUE_LABELS
+        if pod.scheduler != "runai-scheduler" and not pod.label(current) and (stated := pod.label(former)):
+            text = f"since 0.6, KAI reads the label {former} only if it is configured to: use {current}"
+            self.builder.notices.caveat(stated, Caveat(former, text, gang, effects=Effect.BLOCKS | Effect.ADMITS))
 
     def _note_job_set_minimum(self, gang: str, pod: Pod, minimum: int) -> None:
         job = pod.workload
@@ -172,7 +205,7 @@ class KaiGangs:
 
     def _annotated(self, annotations: Texts) -> tuple[TopologyConstraint, ...]:
         return tuple(
-            TopologyConstraint(self._keys(level, annotations.first("kai.scheduler/topology")), mode == "required")
+            TopologyConstraint(self._keys(level, annotations.first(grouper.TOPOLOGY)), mode == "required")
             for mode in ("required", "preferred")
             if (level := annotations.first(f"kai.scheduler/topology-{mode}-placement")) is not None
         )

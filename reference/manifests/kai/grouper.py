@@ -16,6 +16,7 @@ from reference.manifests.workloads import PodSet
 from reference.parsing.document import Field
 
 MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
+TOPOLOGY: Final = "kai.scheduler/topology"
 _GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
 _STOCK_PRIORITIES: Final = {"train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
 
@@ -39,7 +40,10 @@ def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
     if pods[0].workload is None:
         return {name: pods}
     source = pods[0].workload.source
-    if (source.group, source.kind) in (("apps", "Deployment"), ("batch", "Job")) and not stated_minimum(pods[0]):
+    kind = (source.group, source.kind)
+    # A Job is one PodGroup, but only a minimum or a topology ties its pods together.
+    is_plain_job = kind == ("batch", "Job") and not stated_minimum(pods[0]) and TOPOLOGY not in source.annotations()
+    if is_plain_job or kind == ("apps", "Deployment"):
         return {one.full_name: [one] for pod in pods for one in replicas(pod)}
     if not _starts_in_order(pods[0]):
         return {name: pods}
@@ -58,6 +62,8 @@ def minima(pods: Sequence[Pod]) -> tuple[int, Mapping[str, int]]:
     def least(pod_set: PodSet) -> int:
         if per_job := texts(pod_set.owner_metadata, "annotations").first(MIN_MEMBER):
             return _number(per_job) * pod_set.count // max(pod_set.job_size, 1)
+        if pod_set.job_parallelism > pod_set.job_size:
+            return pod_set.job_parallelism * pod_set.count // max(pod_set.job_size, 1)
         if pod_set.starts_late:
             return 0 if workload.source.kind == "MPIJob" else pod_set.required
         return pod_set.count if pod_set.elastic_minimum is None else pod_set.elastic_minimum

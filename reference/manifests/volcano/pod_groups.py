@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -15,9 +14,10 @@ from reference.cluster import (
     Resources,
 )
 from reference.cluster.controller import REPLICATED_JOB
-from reference.manifests.assembly.builder import ClusterBuilder, replicas
+from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
+from reference.manifests.assembly.replicated_jobs import by_job
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
@@ -27,7 +27,6 @@ from reference.manifests.volcano import GROUP_NAMES as GROUP_NAMES
 from reference.manifests.volcano.deleted_groups import uncharged_pods
 from reference.manifests.volcano.queues import DEFAULT
 from reference.manifests.workloads import GangRequest
-from reference.manifests.workloads.jobset import JOB_INDEX
 from reference.manifests.workloads.jobset import NAME as JOB_SET_NAME
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
@@ -91,7 +90,7 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
     _note_separate_jobs([group for group in found if _is_of_replicated_job(group)], builder)
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
-            owned = _by_direct_owner(f"{namespace}/{name}", own)
+            owned = _by_direct_owner(f"{namespace}/{name}", own, builder)
             implied = [_implied(group, group_pods, builder) for group, group_pods in owned.items()]
             _note_separate_jobs(implied, builder)
             found += implied
@@ -134,27 +133,23 @@ def annotated_minimum(pod: Pod) -> int:
     return int(stated) if stated.isdecimal() and len(stated) < 10 else 1
 
 
-def _by_direct_owner(name: str, pods: list[Pod]) -> dict[str, list[Pod]]:
-    """Volcano's own controller makes a PodGroup for each owner, such as each Job of a JobSet.
-
-    Groups in one queue that need one pod each are modelled as one.
-    """
+def _by_direct_owner(name: str, pods: list[Pod], builder: ClusterBuilder) -> dict[str, list[Pod]]:
+    """Volcano's own controller makes a PodGroup for each owner, such as each Job of a JobSet."""
     job = pods[0].workload
-    queues = {pod.annotations.raw.get(QUEUE_NAME) or DEFAULT for pod in pods}
-    if job is None or _request(pods[0]) or (len(queues) == 1 and max(map(annotated_minimum, pods)) <= 1):
+    if job is None or _request(pods[0]) or _act_as_one_group(pods, builder):
         return {name: pods}
-    found: dict[str, list[Pod]] = {}
-    seen = Counter[str]()
-    for pod in pods:
-        own = pod.pod_set
-        if own is None or REPLICATED_JOB not in own.selector or own.count == own.job_size:
-            found.setdefault(f"{name}-{pod.role}", []).append(pod)
-            continue
-        for one in replicas(pod):
-            number = one.labels.raw.get(JOB_INDEX, seen[pod.role] // max(own.job_size, 1))
-            found.setdefault(f"{name}-{pod.role}-{number}", []).append(one)
-            seen[pod.role] += 1
+    found = {f"{name}-{key}": own for key, own in by_job(pods).items()}
     return found if len(found) > 1 or len(job.pod_sets) > 1 else {name: pods}
+
+
+def _act_as_one_group(pods: Sequence[Pod], builder: ClusterBuilder) -> bool:
+    """Groups that need one pod each are modelled as one, if they share a queue and a priority, and have no topology."""
+    queues = {pod.annotations.raw.get(QUEUE_NAME) or DEFAULT for pod in pods}
+    if len(queues) > 1 or max(map(annotated_minimum, pods)) > 1:
+        return False
+    of_jobs = [pod for pod in pods if REPLICATED_JOB in pod.labels]
+    priorities = {builder.priorities.value(pod.spec) for pod in of_jobs}
+    return len(priorities) <= 1 and not any(map(_annotated_topology, of_jobs))
 
 
 def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
@@ -234,7 +229,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
             )
             builder.notices.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
         group.priority = builder.priorities.value(first.spec)
-        group.min_resources = builder.shapes.of(first).request * group.minimum
+        group.min_resources = _least_request(pods, builder) * group.minimum
         group.topology = _annotated_topology(first)
         return group
     _, group.minimum = workload_parts(pods, builder.shapes)
@@ -250,6 +245,13 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     if request.priority_class is not None:
         group.priority = builder.priorities.named(request.priority_class)
     return group
+
+
+def _least_request(pods: Sequence[Pod], builder: ClusterBuilder) -> Resources:
+    """Each Job is enqueued on its own, so a large one must not keep out the others that are modelled with it."""
+    of_jobs = [pod for pod in pods if REPLICATED_JOB in pod.labels]
+    requests = [builder.shapes.of(pod).request for pod in of_jobs or pods[:1]]
+    return Resources({name: min(request.amount(name) for request in requests) for name in requests[0]})
 
 
 def _queue(pod: Pod, builder: ClusterBuilder) -> str:

@@ -57,6 +57,8 @@ class PodSet:
     """If a Job of batch/v1 creates these pods, the ``restartPolicy`` that it states for them."""
     owner_metadata: Field | None = None
     """The metadata of the Job, ReplicaSet or StatefulSet that owns them. A ReplicaSet gets that of its Deployment."""
+    job_parallelism: int = 0
+    """In a JobSet, the ``parallelism`` of each Job. With fewer completions, it exceeds ``job_size``."""
 
     @property
     def names_volcano_group(self) -> bool:

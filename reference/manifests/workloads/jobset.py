@@ -164,6 +164,7 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
             completed=completed,
             may_have_ended=succeeded.get(name, 0) > 0,
             job_size=size,
+            job_parallelism=whole_number(job.get("parallelism"), 1),
             runs_in_waves=later_pods(job) > 0,
             job_restart_policy=restart_policy(template) if replicas else "",
             owner_metadata=section(each, "template", "metadata"),

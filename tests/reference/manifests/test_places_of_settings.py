@@ -281,3 +281,53 @@ def test_a_pod_group_that_may_return_or_may_be_gone_is_a_doubt(write, groups, co
     later = job(on_job={"name": "next"})
     file = write(node(8), queue("default", capability={"cpu": 3}), groups, owner, pods, later)
     assert "default/next" in gangproof.to_json(gangproof.schedule(file))["doubts"]
+
+
+IN_ONE_RACK = {"annotations": {"kai.scheduler/topology": "t", "kai.scheduler/topology-required-placement": "rack"}}
+
+
+def racks(*sizes):
+    topology = obj("kai.scheduler/v1alpha1", "Topology", "t", spec={"levels": [{"nodeLabel": "rack"}]})
+    named = ({"name": f"n{number}", "labels": {"rack": f"r{number}"}} for number in range(len(sizes)))
+    return [topology, *(node(size) | {"metadata": own} for size, own in zip(sizes, named, strict=True))]
+
+
+@pytest.mark.parametrize(
+    ("sizes", "replicas", "expected"), [((2, 2), 1, 0), ((3, 1), 1, 3), ((3, 3), 2, 6), ((4, 2), 2, 0)]
+)
+def test_kai_keeps_each_job_of_a_job_set_in_its_own_domain(write, sizes, replicas, expected):
+    assert bound(write(racks(*sizes), job_set(template(KAI, on_job=IN_ONE_RACK), replicas=replicas))) == expected
+
+
+def test_kai_keeps_the_pods_of_a_job_in_one_domain(write):
+    assert bound(write(racks(3, 2), job(KAI, on_job=IN_ONE_RACK))) == 3
+    # KAI binds two pods here. The stand-in cannot, so it must neither bind three nor say "never".
+    answer = gangproof.to_json(gangproof.explain_pending(write(racks(2, 2), job(KAI, on_job=IN_ONE_RACK))))
+    assert [gang["outlook"] for gang in answer["pending"]] == ["unknown"]
+
+
+@pytest.mark.parametrize("others", [[], [template(KAI)]])
+def test_kai_waits_for_the_parallelism_of_a_job_with_fewer_completions(write, others):
+    short = template(KAI)
+    short["spec"]["completions"] = 2
+    assert bound(write(node(8), job_set(short, *others))) == 0
+
+
+@pytest.mark.parametrize(("label", "is_doubted"), [("runai/queue", True), ("kai.scheduler/queue", False)])
+def test_kai_may_ignore_its_former_queue_label(write, label, is_doubted):
+    file = write(node(4), job(KAI, on_job={"labels": {label: "a"}}))
+    assert ("runai/queue" in str(gangproof.to_json(gangproof.schedule(file))["doubts"])) == is_doubted
+
+
+def test_each_job_of_a_job_set_has_its_own_priority_in_volcano(write):
+    urgent = template()
+    urgent["spec"]["template"]["spec"]["priorityClassName"] = "high"
+    file = write(node(3), obj("scheduling.k8s.io/v1", "PriorityClass", "high", value=9), job_set(template(), urgent))
+    assert sorted(gang.priority for gang in gangproof.load(file).cluster.applications) == [0, 9]
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_volcano_enqueues_a_small_job_beside_one_that_is_too_large(write, order):
+    large = template()
+    large["spec"]["template"]["spec"]["containers"][0]["resources"] = {"limits": {"nvidia.com/gpu": 16}}
+    assert bound(write(node(4), job_set(*[large, template()][::order]))) == 3
