@@ -167,8 +167,13 @@ def _warn(text: str) -> None:
 def write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str, file: Path | None) -> None:
     """Write the trace of ``shown``, or of the first violation, to ``file`` or standard output."""
     from gangproof.render.trace import trace_text
+    from model.verdict import leading_violation
 
     of = verdict[shown] if shown else verdict.leading_violation
+    if not shown and form in ("json", "itf") and not verdict.draws:  # programs rely on getting the shortest
+        of = leading_violation(verdict.properties, verdict.inherited_violations)
+        if part := verdict.scope_of(of):
+            machine = part.machine
     if of is None or of.trace is None:
         click.echo(f"no trace was written; {f'{of.name}: {of.how}' if of else 'nothing is violated'}", err=True)
         return

@@ -35,6 +35,7 @@ def with_former_names(spec: Callable[..., Machine]) -> Callable[..., Machine]:
 class _Helpers(FormerHelpers):
     def __init__(self, state: Any) -> None:
         self._state = state
+        self.steps = steps
         self.work_left = lambda: self._work_left()  # a rank must be a function, and no method
 
     def _work_left(self) -> tuple[Expr, ...]:
@@ -44,17 +45,17 @@ class _Helpers(FormerHelpers):
         until_ready = (s.Status.DRAINING, s.Status.ABSENT, s.Status.REQUESTED)
         until_absent = (s.Status.REQUESTED, s.Status.READY, s.Status.DRAINING)
         return (
-            sum_(_steps(s.phase[a], until_done) for a in s.App),
+            sum_(steps(s.phase[a], until_done) for a in s.App),
             sum_(s.quota - s.placeholders[a, i] for a in s.App for i in s.Instance),
             sum_(
-                ite(s.phase[a] == s.Phase.RESERVING, _steps(s.status[i], until_ready), 0)
+                ite(s.phase[a] == s.Phase.RESERVING, steps(s.status[i], until_ready), 0)
                 for a in s.App
                 for i in s.Instance
             ),
-            sum_(_steps(s.status[i], until_absent) for i in s.Instance),
+            sum_(steps(s.status[i], until_absent) for i in s.Instance),
         )
 
 
-def _steps(state: Expr, path: tuple[enum.Enum, ...]) -> Expr:
+def steps(state: Expr, path: tuple[enum.Enum, ...]) -> Expr:
     """How many steps of ``path`` are left from ``state``."""
     return sum_([ite(state == member, len(path) - place, 0) for place, member in enumerate(path)])

@@ -52,6 +52,12 @@ def test_a_variation_can_state_the_former_rank():
     assert len(new.finish().properties[-1].rank) == 4
 
 
+def test_the_helper_of_the_former_rank_keeps_its_name():
+    from specs.reservation.design import steps
+
+    assert gangproof.vary("reservation").state.steps is steps
+
+
 @pytest.mark.extended
 def test_the_picture_of_earlier_copies_draws_the_same():
     today, earlier = (gangproof.vary("reservation").drop_guard("reserve", "has_room") for _ in range(2))
