@@ -126,8 +126,8 @@ def difference(
         tuple(never_run(old, new, edits, new_verdict)),
         names=(old.name, new.name),
     )
-    is_a_change = bool(edits) or (old.name, old.parameters) != (new.name, new.parameters)
-    if mapping is None and is_a_change and _has_same_properties(found) and runs.are_the_same():
+    # Even without edits: a change from `quota` to `2` gives the same machine at quota=2.
+    if mapping is None and _has_same_properties(found) and runs.are_the_same():
         return replace(found, has_no_effect=True, warnings=(*found.warnings, NO_EFFECT))
     return found
 

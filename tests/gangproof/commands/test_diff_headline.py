@@ -7,6 +7,7 @@ import pytest
 
 import gangproof
 from gangproof import Outcome
+from model.difference.result import NO_EFFECT
 from model.language import Machine, require, strong, weak
 from tests.helpers.gangproof.command_line import answer
 
@@ -98,7 +99,7 @@ def test_a_scope_that_cannot_be_built_is_skipped():
 
 
 def test_no_scope_is_named_for_an_old_fault_given_sizes_or_a_property_that_is_left_out():
-    assert not gangproof.diff(no_quota, no_quota).warnings
+    assert gangproof.diff(no_quota, no_quota).warnings == (NO_EFFECT,)
     assert not gangproof.diff(no_quota, slots=2).broken_scopes
     assert not gangproof.diff(no_quota, only="deadlock_free").broken_scopes
 
@@ -146,6 +147,14 @@ def test_another_range_is_no_effect_but_a_limit_that_binds_is_one():
     assert gangproof.diff(small, new_parameters={"quota": 3}).has_no_effect
     assert not gangproof.diff(small, new_parameters={"quota": 1}).has_no_effect
     assert not gangproof.diff(small, new_parameters={"quota": 3}, max_states=2).has_no_effect
+
+
+def test_a_change_that_gives_the_same_machine_is_not_tested():
+    def ignores_the_quota(quota: int = 2):
+        return pool(quota=2)
+
+    found = gangproof.diff(pool, ignores_the_quota, quota=2)
+    assert (found.edits, found.has_no_effect) == ((), True)
 
 
 def test_an_effect_in_one_scope_is_enough():
