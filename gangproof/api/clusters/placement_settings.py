@@ -74,6 +74,8 @@ def settings_to_try(cluster: Cluster, policy: str, *, for_replay: bool = False) 
         settings = _settings(cluster, policy, stops_spreading=True)
     elif spreads and _has_spread_pods(cluster, for_replay):
         settings = placement_settings(cluster, policy)
+        if for_replay and _spread_pods_hold_devices(cluster):
+            settings = _with_warning_of_spreading(settings)
     else:
         settings = _settings(cluster, policy, stops_spreading=False)
     return sorted(settings, key=lambda setting: setting.strength)
@@ -110,6 +112,22 @@ def _has_spread_pods(cluster: Cluster, for_replay: bool) -> bool:
     nodes = (node for node in cluster.nodes if any(map(node.admits, rules)))
     waiting = {(group.pod_resource, group.constraints) for group in groups}
     return any(node.can_hold(request, constraints) for node in nodes for request, constraints in waiting)
+
+
+def _spread_pods_hold_devices(cluster: Cluster) -> bool:
+    devices = _devices(cluster)
+    spread = (pod for pod in (*cluster.running, *own_foreign_pods(cluster)) if pod.neighbours.default_spread)
+    return any(pod.resources.amount(name) for pod in spread for name in devices)
+
+
+def _with_warning_of_spreading(settings: Sequence[PlacementSetting]) -> list[PlacementSetting]:
+    """Packing alone may do for today's replicas, but further ones would take a device on every node."""
+    names = {setting.name for setting in settings}
+    warning = "default spreading stays on, so a service that grows can fragment the nodes again"
+    return [
+        replace(setting, text=f"{setting.text} ({warning})") if f"{setting.name}-no-spread" in names else setting
+        for setting in settings
+    ]
 
 
 def with_setting(cluster: Cluster, policy: str, name: str) -> Cluster:

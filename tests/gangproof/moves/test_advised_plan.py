@@ -9,6 +9,7 @@ import pytest
 import gangproof as gp
 from bench.live.client import make
 from bench.live.moves import fragmented, score
+from gangproof.api.clusters.placement_settings import settings_to_try
 from gangproof.api.comparison.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.render.comparison import comparison_text
 from gangproof.render.comparison.finding import Subject
@@ -174,6 +175,14 @@ def test_a_setting_that_displaces_as_much_as_it_starts_is_not_advised(cluster):
 def test_the_setting_allows_for_running_deployments(cluster):
     assert "no-spread" in stranded(cluster(2, work("web", "01")).written())["replay"]["setting"]["policy"]
     assert "kube-scheduler" in comparison_text(gp.compare(cluster(2, work("web", "01"), system="volcano").written()))
+
+
+@pytest.mark.parametrize(("kind", "is_spread"), [("Deployment", True), ("Job", False)])
+def test_packing_alone_warns_that_a_running_service_still_spreads(cluster, kind, is_spread):
+    loaded = gp.load(cluster(2, work("web", "01", kind=kind)).written()).cluster
+    settings = settings_to_try(loaded, "kubernetes", for_replay=True)
+    assert settings[0].name == "pack"
+    assert {"spreading" in setting.text for setting in settings if setting.name.startswith("pack")} == {is_spread}
 
 
 def test_an_exceeded_quota_without_a_status_keeps_the_pods(cluster):
