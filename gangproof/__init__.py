@@ -86,7 +86,7 @@ if TYPE_CHECKING:
     from reference.framework import Policy
     from reference.framework.context import Context, History
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"
 
 _aliases.install()
 _cells.current_notebook()  # a cell may define helpers before anything else is imported
