@@ -171,7 +171,7 @@ def check(
     verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if draws:
         from gangproof.api.verification.draws import with_draws
-        from model.prove.solving import Deadline
+        from model.deadline import Deadline
 
         deadline = Deadline(time_limit, stop, spent=time.monotonic() - started)
         scoped = [instance for _, instance in by_scope]

@@ -4,65 +4,21 @@ from __future__ import annotations
 
 import contextlib
 import contextvars
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 import z3
 
+from model.deadline import INTERRUPTED, Deadline, OutOfTime
 from model.prove.arithmetic import Formula
 from model.prove.ctrl_c import ended_by_ctrl_c
 
 _NO_TIMEOUT: Final = 2**32 - 1
-INTERRUPTED: Final = "interrupted"
 # z3 usually does about three million units a second. The margins keep the clock from deciding on a busy machine.
 _SLOWEST_WORK_PER_SECOND = 1_000_000
 _SPARE_SECONDS = 20
 _backstop: contextvars.ContextVar[float | None] = contextvars.ContextVar("backstop", default=None)
 _ceiling: contextvars.ContextVar[int] = contextvars.ContextVar("ceiling", default=_NO_TIMEOUT)
-
-
-class OutOfTime(Exception):
-    """The budget ran out, or the solver gave up; the message says which and after how many seconds."""
-
-
-class Deadline:
-    """A time limit in seconds for all queries together, or None. ``stop`` returns true to stop at once."""
-
-    def __init__(self, seconds: float | None, stop: Callable[[], bool] | None = None, *, spent: float = 0.0) -> None:
-        self.started: Final = time.perf_counter() - spent
-        self.seconds: Final = seconds
-        self.stop: Final = stop or (lambda: False)
-        self.checks = 0
-        """The calls of `check`, which measure the work outside the solver."""
-        self._is_interrupted = False
-
-    def interrupt(self) -> None:
-        """Make every later check fail."""
-        self._is_interrupted = True
-
-    @property
-    def spent(self) -> float:
-        """Seconds since the start."""
-        return time.perf_counter() - self.started
-
-    @property
-    def left(self) -> float | None:
-        """Seconds that are left, at least 0; None for no limit."""
-        return None if self.seconds is None else max(0.0, self.seconds - self.spent)
-
-    def check(self) -> None:
-        """Raise OutOfTime if the time is up or a stop is requested."""
-        self.checks += 1
-        if self._is_interrupted or self.stop():
-            raise OutOfTime(INTERRUPTED)
-        if self.left == 0:
-            raise OutOfTime(f"time limit of {self.seconds:g} s ran out")
-
-    def charge(self, checks: int) -> None:
-        """Like `check`, after work that counts as this many further calls of it."""
-        self.checks += checks
-        self.check()
 
 
 @contextlib.contextmanager

@@ -8,14 +8,14 @@ from typing import Final
 
 from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
+from model.deadline import Deadline, OutOfTime
 from model.drawn import Draws
+from model.draws.counterexamples import Finder, Found
+from model.draws.search import DrawnSearch, is_about_being_stuck
 from model.explore.search.limits import FIRST_VIOLATION
 from model.language.terms.components import Scope
 from model.language.terms.properties import BUILT_IN
 from model.proof import Search
-from model.prove.any_size.search.counterexamples import Finder, Found
-from model.prove.any_size.search.draws.search import DrawnSearch, is_about_being_stuck
-from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.families import ordinary_family
 

@@ -102,6 +102,12 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
         slips = self._audit.warnings(self)
         return slips if stale is None or stale in slips else (stale, *slips)
 
+    def without_slips(self) -> Self:
+        """A copy for a search that wants only violations. Slips change none, and take longer to find than they do."""
+        other = copy.copy(self)
+        other._audit = self._audit.unread()
+        return other
+
     @property
     def notes(self) -> tuple[str, ...]:
         """What a reader of a verdict should know about the machine. Unlike `warnings`, these change no verdict."""

@@ -118,6 +118,10 @@ class Audit:
         other._settled = warnings
         return other
 
+    def unread(self) -> Audit:
+        """Return an audit that does not read the source."""
+        return self.settled(self._settled or ())
+
     def note_scope(self, frame: FrameType) -> None:
         """Record that ``frame`` declares a part of the machine."""
         code, self._found = frame.f_code, None

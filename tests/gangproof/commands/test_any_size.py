@@ -6,8 +6,8 @@ import pytest
 
 from gangproof.api.prove import without_slice
 from gangproof.cli import run
+from model.draws.counterexamples import Finder
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.search.counterexamples import Finder
 from model.prove.solving import OutOfTime
 from model.verdict import Outcome
 from specs._support.families import SpecFamily

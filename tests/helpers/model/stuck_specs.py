@@ -15,9 +15,9 @@ from unittest import mock
 
 from model.explore import Exploration
 from model.language import Machine
+from model.parameters.points import built
 from model.proof import Proof
 from model.prove.any_size import prove_any_size, prover
-from model.prove.any_size.family.sizes import built
 from model.prove.any_size.search.refutation import Refuter
 from model.verdict import Outcome
 

@@ -15,10 +15,8 @@ from model.language import Machine
 from model.language.machine.checks import MAX_ELEMENTS
 from model.language.printing.describe import describe
 from model.language.python import stack
-from model.prove.any_size.family.building import RELOADING
+from model.parameters.points import RELOADING, Build, Point
 from model.prove.any_size.family.metering import Meter, TooMuchWork
-from model.prove.any_size.family.terms import Point
-from model.prove.any_size.family.uses import Build
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.solving import OutOfTime
 

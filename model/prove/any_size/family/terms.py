@@ -2,31 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from typing import Any, Final, TypeAlias
+from collections.abc import Mapping
+from typing import Final
 
 from model.language import Expr, Lookup, Quantified, Sort
 from model.language.terms.indexing import bound_symbol
-from model.language.terms.open_values import OPERATORS, summary_name, summary_of
+from model.language.terms.open_values import summary_name, summary_of
 from model.language.terms.sizes import Term
 from model.language.terms.variables import Parameter, expression_of
 
-Point: TypeAlias = Mapping[str, Any]
-"""A value for each parameter."""
-
-_SUMMARIES: Final[Mapping[str, Callable[[Any], int]]] = {"len": len, "max": max, "min": min, "sum": sum}
 _PRECEDENCE: Final = {"+": 1, "-": 1, "*": 2, "//": 2, "%": 2}
-
-
-def value_of(term: Term, point: Point) -> Any:
-    """The value of ``term`` at ``point``."""
-    if isinstance(term, tuple):
-        sign, left, right = term
-        return OPERATORS[sign](value_of(left, point), value_of(right, point))
-    if isinstance(term, int):
-        return term
-    function, name = summary_of(term)
-    return _SUMMARIES[function](point[name]) if function else point[name]
 
 
 def substituted(term: Term, terms: Mapping[str, Term]) -> Term:

@@ -7,22 +7,13 @@ usually a number that the spec itself mentions, as in ``held >= 4``. `draws` cov
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from types import CodeType, FunctionType
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
-from model.language import Const, Expr, Machine
-from model.language.python.bytecode import instructions
-from model.language.terms.definitions import expressions_of
-from model.language.terms.types import INT
-from model.language.terms.walking import walk
-from model.prove.any_size.family.sizes import Build, built
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.tuples import Lengths, changed, takes_a_number
+from model.parameters.points import Build, Point, built, value_of
+from model.parameters.tuples import Lengths, changed, takes_a_number
 from model.prove.any_size.search.failures import Failure
 
-_LEAST_THRESHOLD: Final = 3
-"""The small instances have already exceeded lower ones."""
 _MAX_ELEMENTS: Final = 1_000
 """The explorer's states have about 2,000 bits, and a larger spec takes long to build."""
 _MAX_VALUE: Final = 1_000_000
@@ -145,43 +136,3 @@ class Points:
 
 def _twice(threshold: int) -> int:
     return 2 * (threshold + 1)
-
-
-def thresholds_in(machine: Machine, properties: Collection[str], opened: Collection[str]) -> list[int]:
-    """The numbers in the actions, in ``properties`` and in the constants that are not ``opened``, the least first."""
-    roots: list[Expr] = [claim.condition for claim in machine.properties if claim.name in properties]
-    for action in machine.actions:
-        roots += [action.guard, *expressions_of(action.updates)]
-    numbers = {part.raw for part in walk(*roots) if isinstance(part, Const) and part.type == INT}
-    numbers |= {max(table.values.values(), default=0) for table in machine.tables if table.name not in opened}
-    return _beyond_small_instances(map(abs, numbers))
-
-
-def numbers_in_source(machine: Machine) -> list[int]:
-    """The numbers in the functions that declare ``machine``. It does not show that of an ``if quota > 50``."""
-    numbers = set()
-    waiting = list(machine._audit.scopes.values())
-    seen = set()
-    while waiting:
-        code, names = waiting.pop()
-        if code in seen:
-            continue
-        seen.add(code)
-        constants = [step.argval for step in instructions(code) if step.opname == "LOAD_CONST"]
-        for value in (*constants, *map(names.get, code.co_names)):
-            inner = value.__code__ if isinstance(value, FunctionType) else value
-            if isinstance(inner, CodeType) and inner.co_filename == code.co_filename:
-                waiting.append((inner, names))
-            elif type(value) is int:
-                numbers.add(abs(value))
-    return _beyond_small_instances(numbers)
-
-
-def fixed_range_ends(machine: Machine, opened: Collection[str]) -> list[int]:
-    """The greatest value of each integer variable whose range is not ``opened``, in ascending order."""
-    fixed = (variable.domain for variable in machine.variables if variable.name not in opened)
-    return _beyond_small_instances(domain.stop - 1 for domain in fixed if isinstance(domain, range))
-
-
-def _beyond_small_instances(numbers: Iterable[int]) -> list[int]:
-    return sorted({number for number in numbers if number >= _LEAST_THRESHOLD})

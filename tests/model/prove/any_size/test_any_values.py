@@ -11,6 +11,7 @@ import pytest
 
 import gangproof
 from gangproof.render.any_size import claim_text
+from model.draws.counterexamples import Finder
 from model.language import Const, Machine, Sort, Variation, all_, by_size, count_, require, share, sum_
 from model.language.machine.checks import MAX_ELEMENTS
 from model.language.terms.walking import walk
@@ -18,7 +19,6 @@ from model.proof import OpenValue
 from model.prove.any_size.family.open_family import open_family
 from model.prove.any_size.family.sizes import Family
 from model.prove.any_size.logic.terms import Unreadable
-from model.prove.any_size.search.counterexamples import Finder
 from model.prove.solving import Deadline
 from model.verdict import Outcome
 from specs._support.families import load_family

@@ -5,12 +5,12 @@ import pytest
 import gangproof
 from gangproof.errors import UsageError
 from gangproof.render.proof import blocked_text
+from model.draws.counterexamples import Finder
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.proof import Blocked, Claimed, Proof
 from model.prove.any_size.logic import ground
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.search import budget, guesses, tries, walks
-from model.prove.any_size.search.counterexamples import Finder
 from model.prove.any_size.search.obstacles import SIMPLIFY_IT
 from model.prove.any_size.search.support import Support
 from model.prove.solving import INTERRUPTED

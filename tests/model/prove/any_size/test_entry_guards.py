@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 import gangproof
+from model.draws.counterexamples import Finder
 from model.language import Machine, Sort, all_, ite, require, when
-from model.prove.any_size.search.counterexamples import Finder
 from model.verdict import Outcome
 
 

@@ -9,10 +9,10 @@ from collections.abc import Callable
 
 import pytest
 
+from model.draws.counterexamples import Finder
 from model.explore import Exploration
 from model.language import Expr, Machine, Sort, after, all_, among, any_, by_size, count_, implies, ite, require
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.search.counterexamples import Finder
 from model.verdict import Outcome
 
 pytestmark = pytest.mark.no_cover

@@ -7,6 +7,7 @@ import pytest
 
 import gangproof
 from model.argument import Disabling, Naming, Order, Settling, Stopping
+from model.draws.counterexamples import Finder
 from model.language import Read
 from model.prove.any_size.certificate.check import Checks
 from model.prove.any_size.certificate.deductions import with_entry
@@ -21,7 +22,6 @@ from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.tails import Tail
 from model.prove.any_size.logic.terms import TRUE, same
 from model.prove.any_size.logic.translation import Translation
-from model.prove.any_size.search.counterexamples import Finder
 from model.prove.any_size.search.weights import Weights
 from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from model.draws.counterexamples import Finder
 from model.language import Expr, Machine, Sort, count_, require, sum_
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.search.counterexamples import Finder
 from model.semantics import explore
 from model.verdict import Outcome
 

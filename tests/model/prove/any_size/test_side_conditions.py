@@ -7,7 +7,8 @@ import pytest
 from model.argument import Argument, Rank, RankTerm, Stage
 from model.explore import Exploration
 from model.language import Machine, Read, Sort, by_size, require, weak
-from model.prove.any_size.family.sizes import built, family_of
+from model.parameters.points import built
+from model.prove.any_size.family.sizes import family_of
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.liveness import last_state
 from model.prove.any_size.logic.progress import proves_in_stages

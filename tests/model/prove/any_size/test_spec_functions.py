@@ -17,8 +17,9 @@ import gangproof
 from model.extent import covered_text, own_values_advice
 from model.language import Const, Expr, Lookup, Op, Quantified, SpecError
 from model.language.terms.open_values import OPERATORS
+from model.parameters.points import built
 from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Family, built, family_of
+from model.prove.any_size.family.sizes import Family, family_of
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.certificate.check import Answer
 from model.prove.solving import Deadline

@@ -11,9 +11,8 @@ from types import TracebackType
 from gangproof.errors import UserError
 from model.language import SpecError
 from model.language.python.errors import Location, is_language, nodes_at
-from model.language.terms.environments import is_library
+from model.language.terms.environments import is_library, is_ours
 from model.language.terms.sizes import Record, Size, Use
-from model.prove.any_size.family.callees import is_foreign
 
 
 def is_crash(error: BaseException) -> bool:
@@ -31,7 +30,8 @@ def is_crash(error: BaseException) -> bool:
         return not isinstance(error, ValueError | ZeroDivisionError)
     module = place.tb_frame.f_globals.get("__name__")
     has_parameter = any(issubclass(type(value), Size) for value in place.tb_frame.f_locals.values())
-    is_validator = is_foreign(module) and has_parameter and not isinstance(error, LookupError | ArithmeticError)
+    is_foreign = is_library(module) and not is_ours(module)
+    is_validator = is_foreign and has_parameter and not isinstance(error, LookupError | ArithmeticError)
     return is_library(module) and not is_validator
 
 

@@ -13,21 +13,20 @@ from collections.abc import Collection, Container, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Final
 
+from model.deadline import OutOfTime
+from model.draws import examples
+from model.draws.counterexamples import Finder, Found
+from model.draws.shrinking import shrunk
+from model.draws.space import space_of
+from model.draws.strategies import drawn_points
+from model.draws.thresholds import numbers_in_source, thresholds_in
 from model.extent import listed
 from model.language import Machine, PropertyKind
 from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.language.terms.walking import walk
-from model.prove.any_size.family.rejections import is_crash, original_error
-from model.prove.any_size.family.sizes import Build, format_values
-from model.prove.any_size.family.terms import Point
-from model.prove.any_size.search.counterexamples import Finder, Found
-from model.prove.any_size.search.draws import examples
-from model.prove.any_size.search.draws.shrinking import shrunk
-from model.prove.any_size.search.draws.space import space_of
-from model.prove.any_size.search.draws.strategies import drawn_points
-from model.prove.any_size.search.points import numbers_in_source, thresholds_in
-from model.prove.solving import OutOfTime
+from model.parameters.points import Build, Point, format_values
+from model.parameters.rejections import is_crash, original_error
 from model.verdict import MainProperty, leading_violation
 
 _COST_TO_REJECT: Final = 0.005

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
+from model.draws.space import Space
 from model.language.terms.components import Scope
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.search.draws.space import Space
+from model.parameters.points import Point, value_of
 
 _UNEQUAL: Final = (1, 2, 1)
 _SCARCE: Final = (3, 2, 1)

@@ -12,9 +12,7 @@ from typing import Any, Final, TypeAlias
 
 from model.language import Machine
 from model.language.terms.open_values import summary_name
-from model.prove.any_size.family.sizes import built, resized_sorts
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.uses import Build
+from model.parameters.points import Build, Point, built, resized_sorts, value_of
 
 Lengths: TypeAlias = Mapping[str, str | int]
 """For each tuple, the size that is its length, or else that length."""

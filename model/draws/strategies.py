@@ -8,10 +8,10 @@ from typing import Any, Final
 
 from hypothesis import strategies as st
 
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.tuples import items_of
-from model.prove.any_size.search.draws.running import find
-from model.prove.any_size.search.draws.space import Space, Value
+from model.draws.running import find
+from model.draws.space import Space, Value
+from model.parameters.points import Point, value_of
+from model.parameters.tuples import items_of
 
 _SCALES: Final = (3, 2, 4, 3, 6, 12)
 """The greatest free number of a point. Small ones are more frequent, because their searches are complete."""

@@ -13,9 +13,9 @@ from typing import Any, Final
 
 from hypothesis import strategies as st
 
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.search.draws.running import find
-from model.prove.any_size.search.draws.space import Space
+from model.draws.running import find
+from model.draws.space import Space
+from model.parameters.points import Point, value_of
 
 _MAX_TRIES: Final = 300
 """To generate the failing point. These cost no search."""

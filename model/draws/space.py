@@ -6,12 +6,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, Final
 
+from model.draws.search_cost import SearchCost
+from model.draws.thresholds import numbers_in_source
 from model.language import Machine
-from model.prove.any_size.family.sizes import Build, built, followers, resized_sorts
-from model.prove.any_size.family.terms import Point, value_of
-from model.prove.any_size.family.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
-from model.prove.any_size.search.points import numbers_in_source
-from model.prove.any_size.search.search_cost import SearchCost
+from model.parameters.points import Build, Point, built, followers, resized_sorts, value_of
+from model.parameters.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
 
 _MAX_VALUE: Final = 100_000
 """A spec may list all numbers up to a value."""

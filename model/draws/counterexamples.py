@@ -6,20 +6,18 @@ numbers call for, random walks follow. The budgets count work and not time, so t
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from model.deadline import Deadline
+from model.draws.search_cost import SearchCost, cost_to_build
 from model.explore import Exploration, simulate
 from model.explore.walks.walks import batch_size
 from model.language import Machine, SpecError
+from model.parameters.points import Build, Point, built, format_values
+from model.parameters.tuples import items_of
 from model.proof import Search
-from model.prove.any_size.family.sizes import Build, built, format_values
-from model.prove.any_size.family.terms import Point
-from model.prove.any_size.family.tuples import items_of
-from model.prove.any_size.search.search_cost import SearchCost, cost_to_build
-from model.prove.solving import Deadline
 from model.verdict import Outcome, PropertyVerdict
 
 _STATES_PER_UNIT: Final = 65_000
@@ -105,7 +103,7 @@ class Finder:
         """Yield the result of a breadth-first search for the properties ``left``, and then that of any walks."""
         changes = self.changes(point)
         self._tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
-        reduced = copy.copy(machine)
+        reduced = machine.without_slips()
         reduced.properties = [claim for claim in machine.properties if claim.name in left or claim.is_generated]
         self.spent += cost_to_build(machine)
         cost = SearchCost(reduced)

@@ -1,0 +1,66 @@
+"""Points, and the machines that a spec's function gives for them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from contextvars import ContextVar
+from typing import Any, Final, TypeAlias
+
+from model.language import Machine, SpecError
+from model.language.terms.open_values import OPERATORS, summary_of
+from model.language.terms.sizes import Opaque, Size, Term
+from model.verdict import assignment
+
+Build: TypeAlias = Callable[..., Machine]
+"""A spec function, with all its parameters as keywords."""
+
+Point: TypeAlias = Mapping[str, Any]
+"""A value for each parameter."""
+
+
+RELOADING: Final = ContextVar("reloading", default=False)
+"""Asks whatever builds the spec to make this call the first after a new load of its file."""
+
+_SUMMARIES: Final[Mapping[str, Callable[[Any], int]]] = {"len": len, "max": max, "min": min, "sum": sum}
+
+
+def value_of(term: Term, point: Point) -> Any:
+    """The value of ``term`` at ``point``."""
+    if isinstance(term, tuple):
+        sign, left, right = term
+        return OPERATORS[sign](value_of(left, point), value_of(right, point))
+    if isinstance(term, int):
+        return term
+    function, name = summary_of(term)
+    return _SUMMARIES[function](point[name]) if function else point[name]
+
+
+def format_values(values: Mapping[str, Any]) -> str:
+    """``values`` as on a command line."""
+    return " ".join(assignment(name, value) for name, value in values.items())
+
+
+def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
+    """The machine, or None where the spec refuses these sizes."""
+    try:
+        return build(**values).finish()
+    except (ValueError, SpecError, TypeError, ZeroDivisionError):
+        return None
+
+
+def resized_sorts(machine: Machine, other: Machine) -> tuple[str, ...]:
+    """The sorts that have another size in ``other``, if it has the same sorts."""
+    mine = {sort.__name__: declared.size for sort, declared in machine.sorts.items()}
+    theirs = {sort.__name__: declared.size for sort, declared in other.sorts.items()}
+    return tuple(sort for sort, size in mine.items() if theirs[sort] != size) if theirs.keys() == mine.keys() else ()
+
+
+def followers(machine: Machine, other: Machine, varied: Collection[str]) -> list[str]:
+    """The parameters that have another value in ``other``, although only those in ``varied`` were changed. A function
+    with ``**sizes`` has then computed their defaults. ``other`` may have stand-ins."""
+
+    def differs(name: str, value: object) -> bool:
+        items = value if type(value) is list else [value]
+        return any(isinstance(item, Size | Opaque) for item in items) or value != machine.parameters.get(name)
+
+    return [name for name, value in other.parameters.items() if name not in varied and differs(name, value)]
