@@ -182,7 +182,7 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 	micromamba create -q -y -p $(abspath $(VENV))/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
 
 external-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
-	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/api/snapshot \
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshots \
 		tests/gangproof/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py \
 		tests/gangproof/moves/test_moves_real.py
 

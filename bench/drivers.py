@@ -8,8 +8,8 @@ from pathlib import Path
 
 import gangproof
 from gangproof._user_files import neighbours_in
-from gangproof.api.drivers.runs import Run
-from gangproof.api.drivers.vocabulary import Vocabulary
+from gangproof.drivers.runs import Run
+from gangproof.drivers.vocabulary import Vocabulary
 from model.language import Machine, Sort, require
 from reference.external.drivers import connect
 

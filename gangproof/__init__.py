@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from gangproof.api.comparison.worst_case import worst_case
     from gangproof.api.conform import conform
     from gangproof.api.diff import diff
-    from gangproof.api.drivers.fuzz_driver import fuzz_driver
     from gangproof.api.example import example, examples
     from gangproof.api.explain import explain
     from gangproof.api.export import export, state_graph
@@ -35,18 +34,19 @@ if TYPE_CHECKING:
     from gangproof.api.pending import explain_pending
     from gangproof.api.place import place
     from gangproof.api.prove import prove, verify_certificate
-    from gangproof.api.rank import rank
     from gangproof.api.replay import replay
     from gangproof.api.scenario import scenario
     from gangproof.api.schedule import schedule
     from gangproof.api.simulate import simulate_cluster
     from gangproof.api.slice import check_slice
-    from gangproof.api.snapshot.snapshot_ray import snapshot_ray
     from gangproof.api.specs import Spec, combine, list_specs, machine, vary
     from gangproof.api.stepping import run, show
-    from gangproof.api.take_snapshot import snapshot
+    from gangproof.drivers.api import fuzz_driver
+    from gangproof.rankings.api import rank
     from gangproof.render.answers import to_json
     from gangproof.review.api import review_cluster
+    from gangproof.snapshots.api import snapshot
+    from gangproof.snapshots.snapshot_ray import snapshot_ray
     from gangproof.sweeps.api import sweep
     from gangproof.sweeps.over_time import compare_over_time
     from gangproof.whatif.api import what_if
@@ -115,7 +115,7 @@ _MODULES: Final = {
     "gangproof.api.explain": ("explain",),
     "gangproof.api.export": ("export", "state_graph"),
     "gangproof.api.fuzz": ("fuzz",),
-    "gangproof.api.drivers.fuzz_driver": ("fuzz_driver",),
+    "gangproof.drivers.api": ("fuzz_driver",),
     "gangproof.api.clusters.inputs": ("load",),
     "gangproof.api.lint": ("lint",),
     "gangproof.api.mutants": ("list_mutants", "mutants"),
@@ -123,7 +123,7 @@ _MODULES: Final = {
     "gangproof.api.pending": ("explain_pending",),
     "gangproof.api.place": ("place",),
     "gangproof.api.prove": ("prove", "verify_certificate"),
-    "gangproof.api.rank": ("rank",),
+    "gangproof.rankings.api": ("rank",),
     "gangproof.api.replay": ("replay",),
     "gangproof.review.api": ("review_cluster",),
     "gangproof.api.scenario": ("scenario",),
@@ -133,8 +133,8 @@ _MODULES: Final = {
     "gangproof.api.specs": ("Spec", "combine", "list_specs", "machine", "vary"),
     "gangproof.api.stepping": ("run", "show"),
     "gangproof.sweeps.api": ("sweep",),
-    "gangproof.api.snapshot.snapshot_ray": ("snapshot_ray",),
-    "gangproof.api.take_snapshot": ("snapshot",),
+    "gangproof.snapshots.snapshot_ray": ("snapshot_ray",),
+    "gangproof.snapshots.api": ("snapshot",),
     "gangproof.api.comparison.worst_case": ("worst_case",),
     "gangproof.render.answers": ("to_json",),
     "gangproof.whatif.api": ("what_if",),

@@ -28,9 +28,9 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 import gangproof
-from gangproof.api.drivers.fuzz_driver import FuzzedDriver
-from gangproof.api.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.api.options.arguments import value_text
+from gangproof.drivers.api import FuzzedDriver
+from gangproof.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.render.proof import caution_text
 from gangproof.render.verdict import headline
 from model.explore import explore

@@ -97,9 +97,9 @@ def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
 
 
 def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: str, **options: Any) -> int:
-    from gangproof.api.drivers.fuzz_driver import with_saved_failure
     from gangproof.api.options.arguments import value_text
     from gangproof.api.specs import Instance
+    from gangproof.drivers.api import with_saved_failure
 
     instance = Instance.parse(spec, parameters)
     with Bar() as bar:

@@ -10,21 +10,22 @@ from __future__ import annotations
 
 import html
 import pkgutil
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from gangproof.render.notices import alarm_of, slips_of
 from gangproof.render.owners import showing_owners, with_owners
-from gangproof.views.blocks import opening, to_html, to_text, warnings
+from gangproof.views.blocks import Block, opening, to_html, to_text, warnings
 
 VIEWS: Final = {
-    # By result type or its base class. Names keep the other commands' engines unloaded.
+    # By result type or its base class: the view, by default in this package. Names keep other engines unloaded.
     "gangproof.api.comparison.allocation.AllocationCurves": "allocation:curves",
     "gangproof.api.compare.ComparisonReport": "comparison:comparison",
     "gangproof.api.conform.Conformed": "specs:conformance",
     "gangproof.api.explain.Explained": "specs:explanation",
     "gangproof.api.export.Exported": "specs:export",
     "gangproof.api.fuzz.Fuzzed": "placements:fuzz",
-    "gangproof.api.drivers.fuzz_driver.FuzzedDriver": "drivers:fuzzed",
+    "gangproof.drivers.api.FuzzedDriver": "gangproof.drivers.view:fuzzed",
     "gangproof.api.verification.generated_mutants.MutationReport": "specs:generated_mutants",
     "gangproof.api.comparison.launches.LaunchComparison": "launches:comparison",
     "gangproof.api.mutants.MutantReport": "specs:mutants",
@@ -32,14 +33,14 @@ VIEWS: Final = {
     "gangproof.api.pending.PendingReport": "clusters:pending",
     "gangproof.api.place.Placed": "placements:optimum",
     "gangproof.api.prove.Proved": "specs:proof",
-    "gangproof.api.ranking.results.Ranking": "ranking:ranking",
+    "gangproof.rankings.results.Ranking": "gangproof.rankings.view:ranking",
     "gangproof.api.replay.Replay": "specs:replay",
     "gangproof.api.scenario.ScenarioReport": "clusters:scenarios",
     "gangproof.api.schedule.Autoscaled": "placements:launches",
     "gangproof.api.schedule.Scheduled": "placements:schedule",
     "gangproof.api.simulate.Simulated": "clusters:simulation",
     "gangproof.api.slice.Refinement": "specs:refinement",
-    "gangproof.api.snapshot.collect.Snapshot": "clusters:snapshot",
+    "gangproof.snapshots.collect.Snapshot": "gangproof.snapshots.view:snapshot",
     "gangproof.api.specs.Catalogue": "specs:catalogue",
     "gangproof.api.comparison.worst_case.WorstCase": "placements:worst_case",
     "gangproof.linting.Linted": "clusters:lint",
@@ -52,10 +53,17 @@ VIEWS: Final = {
 }
 
 
+def view_at(location: str) -> Callable[[object], Iterator[Block]]:
+    """Import a view of `VIEWS`."""
+    module = "" if "." in location else f"{__name__}."
+    view: Callable[[object], Iterator[Block]] = pkgutil.resolve_name(module + location)
+    return view
+
+
 def bundle(result: object) -> dict[str, str]:
     """Return the view of ``result`` as HTML and as plain text, by MIME type."""
     names = (f"{each.__module__}.{each.__qualname__}" for each in type(result).__mro__)
-    view = pkgutil.resolve_name(f"{__name__}.{next(VIEWS[name] for name in names if name in VIEWS)}")
+    view = view_at(next(VIEWS[name] for name in names if name in VIEWS))
     owners = getattr(result, "display_names", {})
     owners = owners() if callable(owners) else owners  # a method of a Cluster, and a field of a result
     with showing_owners(owners):

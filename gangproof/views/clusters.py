@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.render.cluster import cluster_tables
 from gangproof.render.text import counted
 from gangproof.views import figures
@@ -15,7 +16,6 @@ if TYPE_CHECKING:
     from gangproof.api.pending import PendingReport
     from gangproof.api.scenario import ScenarioReport
     from gangproof.api.simulate import Simulated
-    from gangproof.api.snapshot.collect import Snapshot
     from gangproof.linting import Linted
     from gangproof.whatif.results import WhatIf
     from reference.cluster import Cluster
@@ -45,13 +45,6 @@ def cluster(subject: Cluster) -> Iterator[Block]:
 def loaded(result: LoadResult) -> Iterator[Block]:
     """Yield the cluster."""
     yield from cluster(result.cluster)
-
-
-def snapshot(result: Snapshot) -> Iterator[Block]:
-    """Yield the number of objects of each kind."""
-    yield Table(
-        ("resource", "objects"), [(name, f"{len(each):,}") for name, each in result.objects.items()], limit=None
-    )
 
 
 def pending(result: PendingReport) -> Iterator[Block]:
@@ -106,3 +99,7 @@ def what_if(result: WhatIf) -> Iterator[Block]:
     from gangproof.whatif.text import what_if_text
 
     yield report(what_if_text(result))
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import gangproof
+from gangproof.rankings.figure import dot_plot
 from gangproof.render.answers.schemas import schemas
-from gangproof.views.figures.ranking import dot_plot
 from specs.registry import SLICED
 from tests.helpers.docs import console_blocks
 from tests.helpers.model import language_page

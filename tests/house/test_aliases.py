@@ -10,7 +10,9 @@ import sys
 import tomllib
 from fractions import Fraction
 from importlib import import_module
+from inspect import ismodule
 from types import SimpleNamespace
+from unittest import mock
 
 import click
 import numpy as np
@@ -52,7 +54,10 @@ def test_every_alias_resolves(old):
             )
             assert not hasattr(import_module(old), "never_existed")
         else:
-            for each in set(import_module(old).__all__) - set(table()[old]):
+            module = import_module(old)
+            exported = vars(module).get("__all__", [each for each in vars(module) if not each.startswith("_")])
+            own_cases = {each for each in exported if f"{old}.{each}" in table() and ismodule(getattr(module, each))}
+            for each in set(exported) - set(table()[old]) - own_cases:
                 assert getattr(import_module(old), each) is getattr(import_module(target), each)
 
 
@@ -68,6 +73,12 @@ def test_every_released_name_imports():
         else:
             gone += [f"{path}:{name}" for name in names if not hasattr(module, name)]
     assert not gone, "\n".join(["add these to gangproof/_aliases/names.txt:", *gone])
+
+
+def test_a_patch_of_a_moved_module_reaches_the_code_that_runs():
+    with mock.patch("gangproof.api.take_snapshot.take_snapshot") as collect:
+        assert gangproof.snapshot() is collect.return_value
+    assert gangproof.api.ranking.results.Ranking is import_module("gangproof.rankings.results").Ranking
 
 
 def test_respelled_names():

@@ -89,7 +89,22 @@ def upwards(root: Path) -> Iterator[str]:
 
 
 # Each of these packages of gangproof may import those before it.
-LAYERS = ["editing", "remedies", "moves", "api", "render", "sweeps", "fixes", "review", "whatif", "ci", "commands"]
+LAYERS = [
+    "editing",
+    "remedies",
+    "moves",
+    "api",
+    "render",
+    "drivers",
+    "rankings",
+    "snapshots",
+    "sweeps",
+    "fixes",
+    "review",
+    "whatif",
+    "ci",
+    "commands",
+]
 
 
 def against_layers(root: Path) -> Iterator[str]:
@@ -140,6 +155,12 @@ def test_a_certificate_for_any_size_uses_nothing_of_the_prover_but_its_family() 
 @pytest.mark.extended
 def test_the_packages_of_gangproof_form_no_cycle() -> None:
     assert list(against_layers(ROOT)) == []
+
+
+def test_api_has_no_folder_but_those_that_its_functions_share() -> None:
+    """A command with an engine of its own gets a package, which `LAYERS` then keeps `api` from importing."""
+    folders = {path.parts[2] for path, _ in modules(ROOT, "gangproof/api") if len(path.parts) > 3}
+    assert folders == {"clusters", "comparison", "options", "verification"}
 
 
 @pytest.mark.parametrize(("package", "other", "found"), [("api", "review.build", 1), ("review", "api.inputs", 0)])

@@ -19,7 +19,7 @@ from gangproof._notebook import Viewed
 from gangproof.cli import run
 from gangproof.render.answers import WRITERS
 from gangproof.render.results import TEXTS
-from gangproof.views import VIEWS
+from gangproof.views import VIEWS, view_at
 from gangproof.views.figures.timelines import history
 from model.trace import Step, Trace
 from tests.helpers.paths import ROOT
@@ -114,7 +114,7 @@ def test_the_plain_form_has_the_counterexample(answer):
 
 def test_every_result_type_has_a_view():
     assert [name for name in (*WRITERS, *VIEWS) if not hasattr(pkgutil.resolve_name(name), "_repr_html_")] == []
-    assert all(callable(pkgutil.resolve_name(f"gangproof.views.{view}")) for view in VIEWS.values())
+    assert all(callable(view_at(view)) for view in VIEWS.values())
 
 
 @pytest.mark.parametrize(

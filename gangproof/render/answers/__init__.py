@@ -19,7 +19,7 @@ WRITERS: Final = {
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),
-    "gangproof.api.drivers.fuzz_driver.FuzzedDriver": ("fuzz_driver", "fuzz_driver:FUZZ_DRIVER"),
+    "gangproof.drivers.api.FuzzedDriver": ("fuzz_driver", "gangproof.drivers.answer:FUZZ_DRIVER"),
     "gangproof.api.verification.generated_mutants.MutationReport": (
         "mutants_generated",
         "generated_mutants:generated_mutants_answer",
@@ -30,7 +30,7 @@ WRITERS: Final = {
     "gangproof.api.pending.PendingReport": ("explain-pending", "pending:PENDING"),
     "gangproof.api.place.Placed": ("place", "place:PLACE"),
     "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),
-    "gangproof.api.ranking.results.Ranking": ("compare_samples", "ranking:RANKING"),
+    "gangproof.rankings.results.Ranking": ("compare_samples", "gangproof.rankings.answer:RANKING"),
     "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
     "gangproof.review.api.Reviewed": ("review", "gangproof.review.answer:REVIEW"),
     "gangproof.api.scenario.ScenarioReport": ("scenario", "scenario:SCENARIOS"),

@@ -9,10 +9,10 @@ import pytest
 import yaml
 
 import gangproof
-from gangproof.api.snapshot import Snapshot
-from gangproof.api.snapshot.collect import collected_kinds
-from gangproof.api.snapshot.redact import redacting
 from gangproof.review.problems import problems
+from gangproof.snapshots import Snapshot
+from gangproof.snapshots.collect import collected_kinds
+from gangproof.snapshots.redact import redacting
 from gangproof.whatif.results import may_start_now
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, TAKEN_AT, generated
 from tests.helpers.gangproof.review_objects import written

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from hypothesis.database import InMemoryExampleDatabase
 
 import gangproof
-from gangproof.api.drivers import hypothesis_settings
+from gangproof.drivers import hypothesis_settings
 from gangproof.testing import assert_conforms
 from tests.helpers.gangproof.drivers import EXAMPLE, Driver, LostWakeUp
 from tests.helpers.samples import PROFILE

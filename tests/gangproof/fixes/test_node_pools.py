@@ -7,9 +7,9 @@ import pytest
 
 import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.api.snapshot.anonymize import anonymize
-from gangproof.api.snapshot.redact import redact
 from gangproof.fixes.search import find_fixes
+from gangproof.snapshots.anonymize import anonymize
+from gangproof.snapshots.redact import redact
 from reference.cluster import Constraints, Operator, Requirement
 from reference.cluster.node_pool import NodePool
 from reference.errors import InputError

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from gangproof.api.snapshot.redact import redact
 from gangproof.review import review
+from gangproof.snapshots.redact import redact
 from reference.cluster.controller import PodLoss
 from reference.manifests import load
 from tests.gangproof.review.test_controllers_and_time import (

@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 import gangproof
-from gangproof.api.snapshot.collect import Missing, Snapshot
 from gangproof.api.verification import rechecking
 from gangproof.cli import run
 from gangproof.render.answers import WRITERS
+from gangproof.snapshots.collect import Missing, Snapshot
 from gangproof.views import VIEWS
 from tests.helpers.gangproof.command_line import TOY
 from tests.helpers.paths import ROOT

@@ -3,7 +3,7 @@
 import pytest
 
 import gangproof
-from gangproof.api.snapshot.redact import redact
+from gangproof.snapshots.redact import redact
 from tests.helpers.gangproof.budget_objects import ALL_BUT_DB, NOT_READY, WEB, budget
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import running

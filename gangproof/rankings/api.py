@@ -1,0 +1,154 @@
+"""Ranks policies against the optimum on random workloads, for ``compare --samples``."""
+
+from __future__ import annotations
+
+import random
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from fractions import Fraction
+from pathlib import Path
+
+from gangproof._progress import Status, shows_progress
+from gangproof.api.clusters.inputs import Input, reading
+from gangproof.api.clusters.setups import Setups
+from gangproof.api.clusters.simulation_input import check_outputs
+from gangproof.api.comparison.contenders import chosen_policies
+from gangproof.api.options.arguments import StrPath, with_checked_limits
+from gangproof.api.options.policy_grid import PolicyWithOptions
+from gangproof.files import make_directory, write_text
+from gangproof.rankings.lineup import line_up
+from gangproof.rankings.results import Ending, RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
+from gangproof.rankings.scoring import Disqualified, Scorer
+from gangproof.rankings.worst_inputs import search_worst, worst_files, write_worst
+from gangproof.systems import default_policy
+from reference.cluster import Caveat, Effect, Placement
+from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
+from solver_placement.effort import Watch
+
+Progress = Callable[[int, int, str], None]
+
+
+@with_checked_limits
+@shows_progress(lambda done, total, things: Status(f"{done:,} of {total:,} {things}", done, total))
+@pipes_read_once()
+def rank(
+    cluster: Input,
+    policies: PolicyWithOptions | Sequence[PolicyWithOptions] = (),
+    *,
+    samples: int = 100,
+    resource: str | None = None,
+    options: Mapping[str, object] | None = None,
+    seed: int = 0,
+    time_limit: float | None = None,
+    worst_case: StrPath | None = None,
+    steps: int = 500,
+    plots: StrPath | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    progress: Progress | None = None,
+) -> Ranking:
+    """Rank policies by the share of ``resource`` that they leave waiting, on random workloads that would fit.
+
+    Each workload copies gangs of the input, and arrives at once on its idle nodes. Policies are given as for `compare`.
+    The default is the cluster's own scheduler, its placement settings and a few packers. The folder ``worst_case`` gets
+    each policy's worst input, after a search of ``steps`` workloads. After ``time_limit`` or Ctrl-C, the result has the
+    samples so far. ``progress`` gets the number done, their total, and what they count.
+    """
+    chosen = chosen_policies(policies)
+    with _stopping_after(time_limit) as watch, reading(cluster, system, gang_seed, shared_gpus) as loaded:
+        lineup = line_up(chosen, options, loaded, Setups(cluster, loaded, system, gang_seed, shared_gpus))
+        idle = lineup.rows[0].cluster
+        resource = scarce_resource(idle, Placement((), ())) if resource is None else checked_resource(idle, resource)
+        sampler = Sampler(lineup.rows, resource, watch)
+        for folder in (plots, worst_case):
+            if folder is not None:
+                make_directory(Path(folder))
+        files = {} if worst_case is None else worst_files(Path(worst_case), lineup.rows)
+        check_outputs(list(files.values()), cluster)
+        scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
+        rounds, ended_by = _play(sampler, scorers, samples, steps if files else 0, seed, progress or (lambda *_: None))
+    unranked = [
+        RankedPolicy(
+            label,
+            scorer.row.policy,
+            samples=() if scorer.failure else tuple(losses[label] for losses in rounds),
+            failure=scorer.failure,
+            setting=lineup.settings.get(label),
+            worst_case=write_worst(scorer, files[label], resource) if files else None,
+            complexity=list(lineup.settings).index(label) if label in lineup.settings else 0,
+            started=dict(scorer.started),
+            held_back_example=scorer.held_back_example,
+        )
+        for label, scorer in scorers.items()
+    ]
+    requested = sum(next(iter(losses.values())).requested for losses in rounds)
+    caveats = [
+        Caveat("not drawn", f"no workload has it, because it cannot start: {why}", gang, effects=Effect.NONE)
+        for gang, why in sampler.left_out.items()
+    ]
+    caveats += (*lineup.caveats, *(caveat for scorer in scorers.values() for caveat in scorer.caveats.values()))
+    ranking = Ranking(
+        policies=tuple(with_ranks(unranked)),
+        resource=resource,
+        samples=len(rounds),
+        seed=seed,
+        fill=Fraction(requested, sampler.capacity * len(rounds) or 1),
+        shapes=len(sampler.sizes),
+        subject=default_policy(idle) if idle.system and default_policy(idle) in scorers else lineup.rows[0].label,
+        ended_by=ended_by,
+        snapshot=loaded.cluster,
+        dropped_rules=lineup.dropped_rules,
+        caveats=tuple(dict.fromkeys(caveats)),
+        warnings=lineup.warnings,
+    )
+    if plots is not None:
+        from gangproof.rankings.figure import dot_plot
+
+        write_text(Path(plots, "ranking.svg"), dot_plot(ranking))
+    return ranking
+
+
+def _play(
+    sampler: Sampler, scorers: Mapping[str, Scorer], samples: int, steps: int, seed: int, progress: Progress
+) -> tuple[list[dict[str, SampleLoss]], Ending | None]:
+    """Return the losses by sample and policy. A sample counts only once all policies have had it."""
+    rounds = []
+    try:
+        for number in range(samples):
+            sample = sampler.draw(random.Random(f"{seed}/{number}"))
+            losses = {}
+            for label, scorer in scorers.items():
+                if not scorer.failure:
+                    with suppress(Disqualified):
+                        losses[label] = scorer.score(sample, is_random=True)
+            if not losses:
+                break
+            rounds.append(losses)
+            progress(len(rounds), samples, "workloads")
+        for number, scorer in enumerate(scorers.values()):
+            if steps and not scorer.failure:
+                progress(number, len(scorers), "worst cases")
+                with suppress(Disqualified):
+                    search_worst(scorer, steps, seed)
+    except Stopped:
+        return rounds, "time limit"
+    except KeyboardInterrupt:
+        return rounds, "interrupt"
+    return rounds, None
+
+
+@contextmanager
+def _stopping_after(seconds: float | None) -> Iterator[Watch]:
+    """The solver never learns the time limit, because it would divide its work by it."""
+    watch = Watch()
+    timer = threading.Timer(NO_TIME_LIMIT if seconds is None else min(seconds, NO_TIME_LIMIT), watch.stop)
+    timer.daemon = True
+    timer.start()
+    try:
+        yield watch
+    finally:
+        timer.cancel()
