@@ -10,9 +10,10 @@ from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantif
 from model.language.machine.passes import CellNumbers
 from model.language.terms.expressions import Let
 from model.language.terms.types import BOOL
-from model.language.terms.walking import in_scope, operands
+from model.language.terms.walking import operands
 from model.lowering.effects import Effect
 from model.lowering.ground import Graph, Node
+from model.lowering.shapes import Shapes
 
 Environment = Mapping[int, int]
 
@@ -33,9 +34,12 @@ class Grounder:
         self.has_ranges = has_ranges
         if not has_ranges:
             self._values |= {v.name: _ALL_INTEGERS for v in machine.variables if isinstance(v.domain, range)}
-        # Keep the expression alive, because an id is unique only among live objects.
-        self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
-        self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}
+        self._shapes = Shapes()
+        self._done: dict[tuple[int, ...], Node] = {}
+        """The grounders of all passes share this: a result stands until a variable that it reads is written."""
+        self._versions: dict[frozenset[tuple[int, Node]], int] = {frozenset(): 0}
+        self._version_of: dict[int, int] = {}
+        """The results of `_version` for the writes of this grounder."""
         self._chains: dict[tuple[object, ...], list[Node]] = {}
         self._written: Mapping[int, Node] = {}
         self.every_clash_enables = False
@@ -45,7 +49,9 @@ class Grounder:
         """A grounder that knows the results of this one, and adds to a copy of its graph."""
         other = copy.copy(self)
         other.graph = self.graph.copy()
-        other._free = self._free.copy()
+        other._shapes = self._shapes.copy()
+        other._versions = self._versions.copy()
+        other._version_of = {}
         other._done = self._done.copy()
         other._chains = self._chains.copy()
         return other
@@ -53,30 +59,26 @@ class Grounder:
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)
-        other._written, other._done, other._chains = {**self._written, **written}, {}, {}
+        other._written, other._version_of, other._chains = {**self._written, **written}, {}, {}
         return other
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
         """Ground ``expr`` with the raw values of ``env``, keyed by symbol uid. ``after`` reads the next state."""
-        key = (id(expr), tuple([env[uid] for uid in self.free(expr)]), after)
+        shape, free, reads = self._shapes.of(expr)
+        key = (shape, after, self._version(reads) if self._written else 0, *[env[uid] for uid in free])
         found = self._done.get(key)
         if found is None:
             found = self._build(expr, env, after)
             self._done[key] = found
         return found
 
-    def free(self, expr: Expr) -> tuple[int, ...]:
-        """The uids of the symbols that ``expr`` depends on."""
-        known = self._free.get(id(expr))
-        if known is None:
-            own = {expr.uid} if isinstance(expr, Symbol) else set()
-            for child in in_scope(expr):
-                own.update(self.free(child))
-            if isinstance(expr, Quantified):
-                own.difference_update(s.uid for s in expr.symbols)
-            known = (expr, tuple(sorted(own)))
-            self._free[id(expr)] = known
-        return known[1]
+    def _version(self, reads: int) -> int:
+        """A number for the values that the step has written so far to the variables ``reads``. 0 is for none."""
+        if (version := self._version_of.get(reads)) is None:
+            bit, variables = self._shapes.bit, self.numbers.variables
+            written = frozenset((cell, new) for cell, new in self._written.items() if bit(variables[cell]) & reads)
+            version = self._version_of[reads] = self._versions.setdefault(written, len(self._versions))
+        return version
 
     def bindings(self, symbols: tuple[Symbol, ...], env: Environment) -> Iterator[Environment]:
         """``env`` extended by every combination of values of ``symbols``."""
