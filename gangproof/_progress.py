@@ -1,4 +1,4 @@
-"""Shows the progress of a long call in a notebook. Elsewhere it does nothing."""
+"""Shows the progress of a long call in a notebook, and lets an interrupt end the call there and in a script."""
 
 from __future__ import annotations
 
@@ -59,9 +59,9 @@ def shows_progress(describe: Callable[..., Status] | None = None) -> Callable[[C
     def decorate(function: Callable[P, R]) -> Callable[P, R]:
         @functools.wraps(function)
         def call(*arguments: P.args, **keywords: P.kwargs) -> R:
-            if not _is_in_kernel() or _IS_SHOWING.get():
+            if _IS_SHOWING.get():
                 return function(*arguments, **keywords)
-            if keywords.get("progress") is not None:
+            if not _is_in_kernel() or keywords.get("progress") is not None:
                 with interruptible(function.__name__):
                     return function(*arguments, **keywords)
             bar = _Bar(function.__name__)

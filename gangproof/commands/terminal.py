@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import codecs
 import json
-import signal
 import sys
 import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from types import FrameType, TracebackType
+from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 import click
 
+from gangproof._interrupts import Interrupts as Interrupts
 from gangproof._progress import states
 from gangproof.commands.messages import print_message
 from gangproof.render.answers import to_json
@@ -58,42 +58,6 @@ class Bar:
         self._written = True
         sys.stderr.write(f"\r\x1b[K{line}")
         sys.stderr.flush()
-
-
-_SIGNALS = (signal.SIGINT, signal.SIGTERM)
-
-
-class Interrupts:
-    """While entered, the first of these ``signals`` sets ``asked``; a second one ends the process as usual."""
-
-    def __init__(self, *signals: signal.Signals) -> None:
-        self._signals = signals or _SIGNALS
-        self.asked = False
-        self._before: dict[int, Any] = {}
-
-    def stop(self) -> bool:
-        """Whether to stop."""
-        return self.asked
-
-    def __enter__(self) -> Interrupts:
-        for number in self._signals:
-            before = signal.getsignal(number)
-            if before is not signal.SIG_IGN:  # nohup and background jobs ignore these signals
-                self._before[number] = before
-                signal.signal(number, self._ask)
-        return self
-
-    def __exit__(self, kind: type[BaseException] | None, value: BaseException | None, tb: TracebackType | None) -> None:
-        self._restore()
-
-    def _ask(self, number: int, frame: FrameType | None) -> None:
-        self.asked = True
-        self._restore()
-
-    def _restore(self) -> None:
-        for number, before in self._before.items():
-            signal.signal(number, before)
-        self._before = {}
 
 
 def print_answer(result: object, shown: str | None = None) -> None:
