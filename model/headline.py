@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from model.drawn import Draws
+from model.main_properties import why_unprovable
 from model.trace import Trace, in_steps
 from model.verdict import (
     AS_WRITTEN,
@@ -129,7 +130,8 @@ def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
     if verdict.draws is not None:
         if kept := [assignment(name, value) for name, value in verdict.draws.not_drawn.items()]:
             yield f"Not drawn: {' '.join(kept)}."
-        yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
+        if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
+            yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
     elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
         covered = _sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
         yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."

@@ -56,6 +56,15 @@ def provable(machine: Machine) -> list[str]:
     return [*supported, *BUILT_IN]
 
 
+def why_unprovable(machine: Machine) -> str | None:
+    """Return what rules out every proof for any size, if one look at ``machine`` shows that."""
+    for action in machine.actions:
+        if action.later_stages:
+            line = action.later_stages[0].at
+            return f"{action.name} uses in_order, then() or local() at {line}, which need a fixed size"
+    return None
+
+
 def theorem_of(machine: Machine) -> list[str]:
     """Return the properties that a bare ``--any`` proves. It is empty if every main one is left to `check`."""
     names = provable(machine)

@@ -20,6 +20,7 @@ from gangproof.render.verdict import (
     warnings_text,
 )
 from model.extent import listed
+from model.headline import finding_text as check_finding_text
 from model.main_properties import MAX_LISTED, provable
 from model.proof import Search
 from model.verdict import Outcome, changed, changes_text
@@ -48,7 +49,7 @@ def proved_text(result: Proved, *, verbose: bool = False) -> str:
     if result.for_any_values and result.outcome is Outcome.HOLDS:  # not wrapped, so that it can be copied
         parts += ["For every size and value:", f"  {result.for_any_values}"]
     parts += slice_text(family, result.refinement) if family else []
-    parts += blocked_text(result)
+    parts += failure_text(result)
     if verbose or result.outcome is Outcome.UNKNOWN:
         parts += searches_text(result)
     if verbose:
@@ -64,12 +65,27 @@ def _paragraphs(sentences: Sequence[str]) -> list[str]:
 def finding_text(result: Proved) -> str:
     """Return what follows the outcome in the headline, without a full stop."""
     claim = one_size_text(result) if result.family is None else claim_text(result.family, result.refinement, result)
+    if result.refusal and result.outcome is Outcome.UNKNOWN:
+        claim = f"nothing can be proved for any size, because {result.refusal.why}"
     caution = caution_text(result)
     return f"{claim}. {caution}" if caution else claim
 
 
+def failure_text(result: Proved, *, in_python: bool = False) -> Iterator[str]:
+    """Yield where the proof fails. If none was tried, yield what the search found, and how to search further."""
+    if result.refusal is None:
+        yield from blocked_text(result, in_python=in_python)
+    elif result.outcome is Outcome.UNKNOWN:
+        search = result.refusal.search
+        found = f"{search.outcome.name}: {check_finding_text(search)}"
+        yield from ("", paragraph(f"`check` with draws was run instead, and says {found}.", indent="  "))
+        yield from ("To search further:", f"  {result.refusal.command}")
+
+
 def reasons(result: Proved) -> Iterator[str]:
     """Yield why properties are unknown or vacuous, and the reservations about a main one that holds."""
+    if result.refusal and result.outcome is Outcome.UNKNOWN:
+        return  # the headline has the reason
     main = {verdict.name for verdict in result.main_verdicts}
     names: dict[tuple[Outcome, str], list[str]] = {}
     for verdict in result.properties:
@@ -87,7 +103,7 @@ def remarks(result: Proved, *, in_python: bool = False, verbose: bool = False) -
         yield "`check` shows which guard blocks an action. If it need not fire, say so with m.excuse."
     if result.left_out:
         yield f"Left out (use `{'check' if in_python else 'gangproof check'}`): {_left_out_text(result)}."
-        if result.family is not None and set(provable(result.family.machine)).intersection(result.left_out):
+        if result.family and not result.refusal and set(provable(result.family.machine)) & set(result.left_out):
             option = "the option only" if in_python else "--only"
             yield f"To prove one of those, name it with {option}" + (
                 ", or in m.main." if result.family.machine.main_marks else "."

@@ -35,7 +35,6 @@ def proof(result: Proved) -> Iterator[Block]:
     from gangproof.render import proved
     from gangproof.render.any_size import effort_text, slice_text
     from gangproof.render.counterexample import command_text, searches_text
-    from gangproof.render.proof import blocked_text
 
     family = result.family
     subject = f"the slice of {family.full.name}" if family and family.full else with_subject(result.spec, result.about)
@@ -49,7 +48,7 @@ def proof(result: Proved) -> Iterator[Block]:
     yield from proved.warnings_of(result)
     yield from _preformatted(changes_text(result.changes))
     yield from _preformatted(slice_text(family, result.refinement) if family else ())
-    yield from _preformatted(blocked_text(result, in_python=True))
+    yield from _preformatted(proved.failure_text(result, in_python=True))
     yield from _properties([claim for claim in result.properties if claim.outcome in (Outcome.HOLDS, Outcome.VIOLATED)])
     if lemmas := dict.fromkeys(lemma.source or lemma.text for claimed in result.claimed for lemma in claimed.lemmas):
         table = Table(("lemma",), [(text,) for text in lemmas], limit=None)

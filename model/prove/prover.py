@@ -22,6 +22,7 @@ from model.language.terms.properties import BUILT_IN, NO_FAULT, ONE_WRITE
 from model.limits import LENGTH, MAX_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
 from model.lowering.trivial import unless_trivial
+from model.main_properties import why_unprovable
 from model.proof import Blocked, Claimed, Lemma, Method, Proof
 from model.prove.bounded import Search
 from model.prove.claims import Claim, claims, premises
@@ -143,7 +144,8 @@ class _Prover:
     def _refuse(self, name: str) -> None:
         for p in self._machine.properties:
             if p.name == name:
-                unless = " without --any or --any-size" if p.kind.is_liveness else ""
+                needs_any = p.kind.is_liveness and not why_unprovable(self._machine)
+                unless = " without --any or --any-size" if needs_any else ""
                 raise SpecError(f"{name} is of kind {p.kind.value}, which cannot be proved{unless}; use `check`", p.at)
         raise KeyError(
             f"{self._machine.name} has no property {name!r}; it has {', '.join(c.name for c in self._claims)}"

@@ -11,7 +11,7 @@ from gangproof.api.options.arguments import value_text
 from gangproof.api.specs import Instance
 from gangproof.errors import UserError
 from model.language.terms.parameters import takes_any_keyword
-from model.main_properties import provable, theorem_of
+from model.main_properties import provable, theorem_of, why_unprovable
 from model.proof import Claimed, Proof, Search
 from model.verdict import Verdict
 from specs._support.families import SpecFamily
@@ -42,12 +42,20 @@ def command_for_any_values(instance: Instance, only: Sequence[str]) -> str:
         machine = instance.for_any_values(()).machine
     except UserError:
         return ""
+    if why_unprovable(machine):
+        return ""
     if not (set(provable(machine.with_auxiliary())).issuperset(only) and (only or theorem_of(machine))):
         return ""
     if not isinstance(instance.spec, str):
         return "any_values=True"
     selection = ["--only", ",".join(only)] if only else []
     return shlex.join(["gangproof", "prove", *instance.words, "--any", *selection])
+
+
+def command_for_draws(instance: Instance, only: Sequence[str], draws: int) -> str:
+    """Return the `check` of the properties ``only`` in so many drawn sets."""
+    selection = {"only": ",".join(only)} if only else {}
+    return _call("check", instance, instance.values, {"draws": draws, **selection})
 
 
 def check_command(instance: Instance, verdict: Verdict) -> str:
