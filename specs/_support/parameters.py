@@ -104,9 +104,11 @@ def check_known(by_name: Mapping[str, object], name: str) -> None:
 
 def shown(value: Any) -> Any:
     """Convert a value for JSON: enum members to their value, tuples to lists."""
+    if is_open(value):
+        return value
     if isinstance(value, enum.Enum):
         return value.value
-    return [shown(v) for v in value] if isinstance(value, tuple) and not is_open(value) else value
+    return [shown(v) for v in value] if isinstance(value, tuple) else value
 
 
 def check_size(name: str, value: int, least: int = 1, most: int = 1000) -> None:

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
 from model.language.python.checking import begins_checking_loop
-from model.language.python.errors import spec_line
+from model.language.python.errors import is_language, spec_line
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sizes import READ, SET_ASIDE, Opaque, Record, Size, Term, Use
 
@@ -99,9 +99,12 @@ class OpenItems(Opaque):
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:
+        if not is_language(sys._getframe(1).f_code):
+            self._record.examined.add(self._name)
         return type(self._value)
 
     def __bool__(self) -> bool:
+        self._record.examined.add(self._name)
         if self._count is None or SET_ASIDE.get() is not None:
             return super().__bool__()
         return self._is_parameter or bool(self._count > 0)
@@ -115,6 +118,7 @@ class OpenItems(Opaque):
     def _iterate(self, carried: Iterable[Any], any_item: object) -> Iterator[Any]:
         """A loop that only checks the items runs once, for an arbitrary one. The caller is an ``__iter__``."""
         record = self._record
+        record.examined.add(self._name)
         is_followed = self._count is not None and SET_ASIDE.get() is None and not record.is_probing
         if is_followed and begins_checking_loop(sys._getframe(2)) and record.catching() is None:
             return iter([any_item] if self else [])
