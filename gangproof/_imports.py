@@ -8,18 +8,13 @@ from __future__ import annotations
 
 import functools
 import sys
-import sysconfig
 from collections.abc import Sequence
 from dataclasses import dataclass
 from importlib.machinery import PathFinder
 from pathlib import Path
 from types import ModuleType
-from typing import Final
 
-from gangproof._user_files import INSTALLED, ROOT
-
-_LIBRARIES: Final = (Path(sysconfig.get_path("stdlib")), *(ROOT / name for name in INSTALLED if name != "specs"))
-"""Users do edit the bundled specs of a clone."""
+from gangproof._owners import is_installed, owner_of
 
 
 @dataclass(frozen=True)
@@ -52,7 +47,7 @@ class Imports:
             self._note_loaded(name, start)
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> None:
-        if (spec := PathFinder.find_spec(name, path)) is not None and is_users_file(spec.origin):
+        if (spec := PathFinder.find_spec(name, path)) is not None and is_editable(spec.origin):
             self._count += 1
             self._note(name, Path(str(spec.origin)), self.now())
 
@@ -77,7 +72,7 @@ class Imports:
     def _note_loaded(self, name: str, moment: Moment) -> None:
         module = sys.modules.get(name)
         file = vars(module).get("__file__") if type(module) is ModuleType else None  # a lazy module would load
-        if name != "__main__" and is_users_file(file):
+        if name != "__main__" and is_editable(file):
             self._note(name, Path(str(file)), moment)
 
     def _note(self, name: str, file: Path, moment: Moment) -> None:
@@ -85,11 +80,9 @@ class Imports:
             self._history.setdefault(name, []).append(Import(name, file.absolute(), source, moment))
 
 
-def is_users_file(file: object) -> bool:
-    """Return whether ``file`` is the name of a Python file that belongs to no library."""
-    if not isinstance(file, str) or not file.endswith(".py") or "site-packages" in file or "dist-packages" in file:
-        return False
-    return not file.startswith(tuple(f"{library}/" for library in _LIBRARIES))
+def is_editable(file: object) -> bool:
+    """Return whether ``file`` is a Python file that the user may edit. Users do edit the bundled specs of a clone."""
+    return isinstance(file, str) and file.endswith(".py") and not is_installed(file) and owner_of(file).is_spec
 
 
 def source_in(file: Path) -> bytes | None:

@@ -15,9 +15,7 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Final
 
-INSTALLED: Final = ("gangproof", "model", "reference", "solver_placement", "specs")
-"""This project's packages, which are never treated as siblings of a file, even in the root of a clone."""
-ROOT: Final = Path(__file__).resolve().parents[1]
+from gangproof._owners import PACKAGES, ROOT
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
 """The folder and source of each imported sibling, by its relative path."""
@@ -55,7 +53,11 @@ def with_our_submodules(spec: ModuleSpec) -> ModuleSpec:
     """Keep ``model.language`` importable if ``spec`` is a user's own ``model``, and likewise for our other packages."""
     ours = ROOT / spec.name
     loader = spec.loader
-    if spec.name in INSTALLED and isinstance(loader, SourceFileLoader) and Path(loader.path).resolve().parent != ours:
+    if (
+        spec.name in PACKAGES
+        and isinstance(loader, SourceFileLoader)
+        and Path(loader.path).resolve().parent != ours.resolve()
+    ):
         spec.loader = SourceOnly(spec.name, loader.path)
         spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ours)]
     return spec
@@ -67,9 +69,9 @@ class _Neighbours:
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         found, package = PathFinder.find_spec(name, path, target), name.partition(".")[0]
-        if found is not None and name in INSTALLED:
+        if found is not None and name in PACKAGES:
             return with_our_submodules(found)
-        if found is not None and isinstance(found.loader, SourceFileLoader) and package not in INSTALLED:
+        if found is not None and isinstance(found.loader, SourceFileLoader) and package not in PACKAGES:
             file = Path(found.loader.path)
             if file.with_suffix("").is_relative_to(self._folder / package):
                 found.loader = SourceOnly(name, str(file))

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
+from gangproof._owners import owner_of
 from model.language import Machine, Property
-from model.language.python.marks import is_bundled
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.language.variations.inheritance import Inheritance
 from model.verdict import MainProperty
@@ -77,7 +77,7 @@ def theorem_of(machine: Machine) -> list[str]:
 def _sentence(claim: Property) -> str:
     summary = " ".join(claim.doc.partition("\n\n")[0].split())
     sentence = _END_OF_SENTENCE.split(summary)[0]
-    if is_bundled(claim.at):
+    if owner_of(claim.at.file).is_ours:
         sentence = _CITATION.sub("", sentence)
     # The docstring is that of the original, and may claim more than is checked.
     return f"{sentence} A variation has weakened this.".strip() if claim.is_weakened else sentence

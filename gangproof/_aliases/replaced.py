@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, nullcontext
+from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.advice import duration
@@ -15,6 +16,10 @@ SELECTOR: Final = re.compile(
     r"""\s*device\.driver\s*==\s*["'](?P<driver>[\w.-]+)["']"""
     r"""(\s*&&\s*device\.attributes\[["'](?P=driver)["']\]\.type\s*==\s*["'](?P<type>[\w.-]+)["'])?\s*"""
 )
+
+
+def folder_of(file: str) -> str:
+    return str(Path(file).parent)
 
 
 def before_own_timeout(timers: Sequence[Timer]) -> str:

@@ -6,11 +6,10 @@ import linecache
 import re
 import traceback
 from collections.abc import Iterator
-from types import FrameType
 from typing import Final
 
+from gangproof._owners import owner_of
 from model.language.python.errors import Location
-from model.language.terms.environments import is_library
 
 _MAX_LINES: Final = 4
 """Of the user's calls, the innermost ones."""
@@ -40,14 +39,9 @@ def _places(error: BaseException) -> Iterator[Location]:
     while raised is not None and id(raised) not in seen:
         seen.add(id(raised))
         frames = list(traceback.walk_tb(raised.__traceback__))
-        if raised is not error and frames and _is_users(frames[0][0]):
+        if raised is not error and frames and owner_of(frames[0][0]).is_users:
             break  # the user's own code has handled it
-        yield from (Location(frame.f_code.co_filename, line) for frame, line in frames if _is_users(frame))
+        yield from (Location(frame.f_code.co_filename, line) for frame, line in frames if owner_of(frame).is_users)
         raised = raised.__cause__ or raised.__context__
     if isinstance(at := getattr(error, "at", None), Location):
         yield at
-
-
-def _is_users(frame: FrameType) -> bool:
-    module = frame.f_globals.get("__name__")
-    return not is_library(module) and not str(module).startswith("specs.")

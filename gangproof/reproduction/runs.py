@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof._owners import owner_of
 from gangproof.analysis.verification.budget import Budget
 from gangproof.api.options.arguments import value_text
 from gangproof.reproduction.kubernetes import Kubernetes
@@ -15,7 +16,6 @@ from gangproof.reproduction.yunikorn import YuniKorn
 from model.difference.comparing import edits_between
 from model.explain.scenes import illustrated
 from model.language import Machine
-from model.language.python.marks import BUNDLED
 from model.semantics import Fault, Instance, Semantics, State
 from model.trace import NamedState, Step, Trace, named_state
 
@@ -94,7 +94,7 @@ class Designs:
 
     def is_bundled(self, name: str) -> bool:
         """Return whether a property still means what it does in the bundled spec."""
-        return all(each.at.file.startswith(BUNDLED) for each in self._checked.machine.properties if each.name == name)
+        return all(owner_of(each.at.file).is_ours for each in self._checked.machine.properties if each.name == name)
 
     def continued(self, trace: Trace, *, with_inputs: bool) -> Trace:
         """Let the system go on until it rests or repeats. ``with_inputs``, work also finishes, and arrives if the

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from gangproof._user_files import INSTALLED
+from gangproof._owners import PACKAGES
 from model.language import Machine, SpecError
 from specs._support.loading import SpecLoadError, load_spec, spec_builder, split_name
 
@@ -93,6 +93,6 @@ def _imported(file: Path, content: bytes) -> Iterator[Path]:
             package = Path(*file.parts[: -node.level], *(node.module or "").split("."))
         for alias in node.names:
             module = package.joinpath(*alias.name.split("."))
-            if module.parts[0] not in INSTALLED:
+            if module.parts[0] not in PACKAGES:
                 for each in (module, *module.parents[:-1]):
                     yield from (each.with_suffix(".py"), each / "__init__.py")

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from gangproof._owners import owner_of
 from model.language import Lookup, Machine, Property, PropertyKind, Quantified, Read
 from model.language.data.elements import AtMostOne
-from model.language.python.marks import HOW_TO_MARK, is_bundled
+from model.language.python.marks import HOW_TO_MARK
 from model.language.terms.types import LARGEST
 from model.language.terms.walking import walk
 from model.lowering.ground import Graph, Node
@@ -18,7 +19,13 @@ from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict
 
 def is_audited(claim: Property) -> bool:
     """Return whether ``claim`` is VACUOUS if it checks nothing. A constant is left to `model.language.slips`."""
-    if claim.is_generated or claim.is_auxiliary or claim.is_intended or not claim.must_apply or is_bundled(claim.at):
+    if (
+        claim.is_generated
+        or claim.is_auxiliary
+        or claim.is_intended
+        or not claim.must_apply
+        or owner_of(claim.at.file).is_shipped
+    ):
         return False
     return claim.kind.is_liveness or any(isinstance(each, Read | Lookup | Quantified) for each in walk(claim.condition))
 

@@ -8,10 +8,10 @@ import linecache
 from collections.abc import Sequence
 from types import TracebackType
 
+from gangproof._owners import Owner, owner_of
 from gangproof.errors import UserError
 from model.language import SpecError
 from model.language.python.errors import Location, is_language, nodes_at
-from model.language.terms.environments import is_library, is_ours
 from model.language.terms.sizes import Record, Size, Use
 
 
@@ -28,11 +28,10 @@ def is_crash(error: BaseException) -> bool:
         return True
     if is_language(code):
         return not isinstance(error, ValueError | ZeroDivisionError)
-    module = place.tb_frame.f_globals.get("__name__")
+    owner = owner_of(place.tb_frame)
     has_parameter = any(issubclass(type(value), Size) for value in place.tb_frame.f_locals.values())
-    is_foreign = is_library(module) and not is_ours(module)
-    is_validator = is_foreign and has_parameter and not isinstance(error, LookupError | ArithmeticError)
-    return is_library(module) and not is_validator
+    is_validator = owner is Owner.LIBRARY and has_parameter and not isinstance(error, LookupError | ArithmeticError)
+    return not owner.is_spec and not is_validator
 
 
 def is_rejection(error: BaseException, record: Record) -> bool:

@@ -6,18 +6,14 @@ import os
 import traceback
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Self
+from typing import TYPE_CHECKING, Self
 
+from gangproof._owners import owner_of
 from gangproof.errors import UserError
 from reference.errors import one_line, shorten
 
 if TYPE_CHECKING:
     from reference.validate import Violation
-
-_LIBRARY_FOLDERS: Final = tuple(
-    f"{Path(__file__).resolve().parents[2] / package}{os.sep}"
-    for package in ("gangproof", "reference", "solver_placement")
-)
 
 
 class PolicyError(UserError):
@@ -52,7 +48,7 @@ class InvalidPlacement(PolicyError):
 def user_line(error: BaseException) -> str:
     """Return ``FILE:LINE`` of the innermost frame of the user's code, or of the innermost frame if there is none."""
     frames = traceback.extract_tb(error.__traceback__)
-    own = [each for each in frames if not each.filename.startswith(_LIBRARY_FOLDERS)]
+    own = [each for each in frames if not owner_of(each.filename).is_shipped]
     if own:  # the first is the policy itself, and libraries that it calls are in other folders
         own = [each for each in own if Path(each.filename).parent == Path(own[0].filename).parent]
     own = [each for each in own if not each.filename.startswith("<frozen")] or frames

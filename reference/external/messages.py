@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Final
 
 import cloudpickle
 
-from gangproof._user_files import INSTALLED
+from gangproof._owners import PACKAGES
 
 _LENGTH: Final = struct.Struct("Q")
 NO_SIGPIPE: Final = getattr(socket, "MSG_NOSIGNAL", 0)
@@ -70,9 +70,7 @@ class Portable:
 class _Unpickler(pickle.Unpickler):
     def find_class(self, module: str, name: str) -> Any:
         package = module.partition(".")[0]
-        if not (
-            Portable.may_import or any(package in own for own in (sys.modules, sys.stdlib_module_names, INSTALLED))
-        ):
+        if not (Portable.may_import or any(package in own for own in (sys.modules, sys.stdlib_module_names, PACKAGES))):
             raise ImportError(module)
         return super().find_class(module, name)
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
+from gangproof._owners import owner_of
 from reference.cluster import Application, Cluster, Node, Resources
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
@@ -69,7 +70,8 @@ def simulate(
     if isinstance(scheduler, FollowsControllers):
         workload = replace(workload, jobs=tuple(map(scheduler.follow_controller, workload.jobs)))
     settings = settings or Settings()
-    if isinstance(scheduler, HeuristicScheduler) and _is_bundled(scheduler):
+    # A user's subclass may rely on one change and one call for each pod.
+    if isinstance(scheduler, HeuristicScheduler) and owner_of(type(scheduler)).is_shipped:
         have_own_fates = workload.pod_failures or settings.pod_mtbf_ms or any(j.has_controller for j in workload.jobs)
         scheduler.binds_together = not have_own_fates
     # A heuristic makes no reference cycles, and collections would scan all jobs again and again.
@@ -90,11 +92,6 @@ def is_oversized(app: Application, capacities: Collection[Resources], offered: s
     """Return whether ``app`` needs a pod that asks only for ``offered`` resources, but exceeds all ``capacities``."""
     requests = (group.min_resource for group in app.task_groups if group.min_member)
     return any(offered.issuperset(each) and not any(map(each.fits_in, capacities)) for each in requests)
-
-
-def _is_bundled(scheduler: OnlineScheduler) -> bool:
-    """A user's subclass may rely on one change and one call for each pod."""
-    return type(scheduler).__module__.startswith("reference.")
 
 
 def check_workload(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Final
+
+from gangproof._owners import owner_of
 
 RULES: Final[Mapping[str, str]] = {
     "Y1": "The originator pod starts only after it and all placeholders are allocated.",
@@ -106,9 +107,5 @@ def cited_rules(text: str) -> list[str]:
 
 def description(doc: str, file: str) -> list[str]:
     """Return the first paragraph of ``doc``, then the statement of each rule that it cites if ``file`` is bundled."""
-    return [" ".join(doc.partition("\n\n")[0].split()), *(cited_rules(doc) if is_bundled(file) else [])] if doc else []
-
-
-def is_bundled(file: str) -> bool:
-    """Return whether ``file`` belongs to a bundled spec. In a user's spec, an ID such as T1 means something else."""
-    return Path(file).resolve().is_relative_to(Path(__file__).resolve().parents[1])
+    rules = cited_rules(doc) if owner_of(file).is_ours else []  # in a user's spec, T1 means something else
+    return [" ".join(doc.partition("\n\n")[0].split()), *rules] if doc else []

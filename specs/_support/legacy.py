@@ -8,12 +8,14 @@ import functools
 import gc
 import inspect
 import json
+import sys
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from importlib import import_module
 from pathlib import Path
 from typing import Any, Final, ParamSpec, cast
 
+from gangproof._owners import owner_of
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.machine.versions import Release
@@ -186,4 +188,6 @@ def _call_text(spec: Callable[..., Machine], given: dict[str, Any]) -> str:
 
 def has_legacy(function: Callable[..., Machine]) -> bool:
     """Return whether ``function`` is a bundled spec that has changed since version 0.1."""
-    return str(function.__module__).startswith("specs.") and LEGACY in inspect.signature(function).parameters
+    return (
+        owner_of(sys.modules.get(function.__module__, {})).is_ours and LEGACY in inspect.signature(function).parameters
+    )

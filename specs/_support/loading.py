@@ -25,12 +25,12 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from gangproof._owners import forget_owners, owner_of
 from gangproof._streams import redirected
 from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
 from model.language import Location, Machine, SpecError, Variation
 from model.language.python.errors import explained
-from model.language.python.marks import BUNDLED
 from model.language.terms.parameters import converted_arguments, note_call, takes_any_keyword
 from model.language.variations.variation import UNNAMED
 from specs._support.designs import varied_design, why_no_variation
@@ -280,6 +280,7 @@ def _load_file(path: Path) -> ModuleType:
     if loader is None or loader.loader is None:
         raise SpecLoadError(f"{path}: not a Python file")
     module = importlib.util.module_from_spec(loader)
+    forget_owners()
     linecache.checkcache(str(path.absolute()))  # the language's checks read the source
     sys.modules[name] = module  # type hints are resolved through it
     try:
@@ -304,7 +305,7 @@ def _run(spec: str, function: Callable[..., Machine], values: Mapping[str, Any])
             error.add_advice(advice)
         raise
     except BaseException as error:
-        if not str(function.__module__).startswith("specs."):  # the user's function may raise anything
+        if not owner_of(sys.modules.get(function.__module__, {})).is_shipped:  # the user's function may raise anything
             message = _located(error, inspect.getsourcefile(inspect.unwrap(function)) or spec)
             advice = advice_on_missing_size(function, error)
             raise SpecLoadError(f"{message}. {advice}" if advice else message) from None
@@ -329,7 +330,7 @@ def _finished(spec: str, function: Callable[..., Machine], values: Mapping[str, 
     warn_of_unread(function, values)
     written = inspect.unwrap(function)
     machine.note_spec(written)
-    if machine.rebuild and inspect.isfunction(written) and not written.__code__.co_filename.startswith(BUNDLED):
+    if machine.rebuild and inspect.isfunction(written) and not owner_of(written).is_ours:
         machine.rebuild = functools.partial(rebuild, lambda: _call(spec, with_frozen_variations(function), values))
     if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
         machine.name = function.__name__

@@ -11,9 +11,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from gangproof._imports import is_users_file
+from gangproof._owners import owner_of
 from gangproof._streams import redirected
-from model.language.python.marks import BUNDLED
 from model.language.terms.environments import Environment, spec_frames
 from specs.registry import SpecFunction
 
@@ -45,7 +44,7 @@ def reloaded(function: SpecFunction, *, is_imported: bool) -> SpecFunction:
 def _may_run_again(names: Mapping[str, Any]) -> bool:
     file = names.get("__file__", "")
     is_plain_module = names.get("__name__") != "__main__" and "__path__" not in names
-    return is_plain_module and is_users_file(file) and not file.startswith(BUNDLED) and file not in _scripts
+    return is_plain_module and file.endswith(".py") and owner_of(file).is_users and file not in _scripts
 
 
 def _renewed(imported: object, loaded: dict[str, ModuleType]) -> object:

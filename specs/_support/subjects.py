@@ -8,17 +8,15 @@ from pathlib import Path
 from typing import Any, Final
 
 from gangproof._cells import cell_label
+from gangproof._owners import owner_of
 from model.language import Machine, Variation
 from model.language.machine.versions import EARLIER
-from model.language.python.marks import BUNDLED
 from model.language.variations.inheritance import unchanged
 from specs._support.designs import selects_a_variation
 from specs._support.editions import EDITION, of_edition
 from specs._support.parameters import shown
 from specs.registry import SOURCE_DESIGNS
 
-_OUR_FOLDERS: Final = (*BUNDLED, str(Path(__file__).parents[2] / "gangproof" / "api"))
-"""`gangproof.vary` creates a machine too."""
 _DOCUMENT: Final = "the design document"
 _MODELLED: Final = {
     ("yunikorn", "current"): "the code of YuniKorn near 1.9.0",
@@ -49,7 +47,7 @@ def subject_of(machine: Machine) -> str:
     files = [code.co_filename for code, _ in machine._audit.scopes.values()]
     if call is not None and inspect.isfunction(function := inspect.unwrap(call.func)):
         files.insert(0, function.__code__.co_filename)
-    if own := [file for file in files if not file.startswith(_OUR_FOLDERS)]:
+    if own := [file for file in files if not owner_of(file).is_ours]:
         is_file = own[-1].endswith(".py") and cell_label(own[-1]) is None
         return f"your file {Path(own[-1]).name}" if is_file else "your own spec"
     if machine.bundled and machine.bundled.is_frozen:

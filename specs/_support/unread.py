@@ -14,9 +14,9 @@ from types import CodeType
 from typing import Final
 
 from gangproof._cells import CellRun, current_notebook
+from gangproof._owners import owner_of
 from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
-from model.language.python.marks import BUNDLED
 from specs._support.editions import EDITION
 from specs._support.legacy import LEGACY
 
@@ -27,7 +27,7 @@ _OWN_DECORATORS: Final = ("model.language.", "specs._support.")
 def warn_of_unread(function: Callable[..., object], values: Mapping[str, object]) -> None:
     """Warn of each of ``values`` that ``function`` declares and never reads."""
     written = inspect.unwrap(function, stop=_may_read_arguments)
-    if not values or not inspect.isfunction(written) or written.__code__.co_filename.startswith(BUNDLED):
+    if not values or not inspect.isfunction(written) or owner_of(written).is_shipped:
         return
     for name in _unread_parameters(written.__code__):
         if name in values and name not in (EDITION, LEGACY):  # our decorators read these two

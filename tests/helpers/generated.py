@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import gangproof
+from gangproof._owners import CHECKSUMS
 from gangproof.rankings.figure import dot_plot
 from gangproof.render.answers.schemas import schemas
 from specs.registry import SLICED
@@ -25,6 +26,7 @@ Job = tuple[Path, Callable[[str], str]]
 
 def jobs(max_states: int) -> Iterator[Job]:
     """Yield the cheapest first. A file may have several."""
+    yield CHECKSUMS, lambda _: derived.checksums()
     for file, schema in schemas():
         yield file, lambda _, schema=schema: schema
     api_reference = runpy.run_path(str(ROOT / "docs" / "site" / "api_reference.py"))

@@ -41,6 +41,7 @@ LEAVES = {
     "gangproof._imports",
     "gangproof._interrupts",
     "gangproof._notebook",
+    "gangproof._owners",
     "gangproof._progress",
     "gangproof._streams",
     "gangproof._user_files",

@@ -18,7 +18,7 @@ from types import CodeType
 from typing import TypeAlias
 
 from gangproof._cells import Notebook
-from gangproof._imports import Import, Imports, Moment, is_users_file, source_in
+from gangproof._imports import Import, Imports, Moment, is_editable, source_in
 from gangproof._user_files import SourceOnly
 from model.language.python.source import remember
 
@@ -38,7 +38,7 @@ def edited_files(scopes: Scopes, built: Moment, notebook: Notebook) -> Iterator[
         elif isinstance(values.get("__loader__"), SourceOnly) and module not in built.loaded:
             # gangproof reads FILE.py:FUNCTION again in each call, but the notebook may have imported its modules.
             modules.update(_imported_by("".join(remember(code)), str(values.get("__package__") or "")))
-        elif is_users_file(code.co_filename):
+        elif is_editable(code.co_filename):
             modules.add(module)
             if _is_replaced(code, imports.history(module)):
                 yield Path(code.co_filename)

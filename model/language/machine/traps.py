@@ -12,13 +12,13 @@ import itertools
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
+from gangproof._owners import owner_of
 from model.language.data.base import Handle
 from model.language.data.elements import ElementArray
 from model.language.data.records import Record
 from model.language.python import bytecode
 from model.language.python.blocks import is_read
-from model.language.python.errors import Location, SpecError, folder_of, nodes_at
-from model.language.python.marks import BUNDLED
+from model.language.python.errors import Location, SpecError, nodes_at
 from model.language.python.redirection import code_of
 from model.language.terms.expressions import Expr
 from model.language.terms.indexing import ComputedElement
@@ -40,7 +40,7 @@ def check_code(
     ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts. The
     arguments of a helper, unlike those of a body, may be Python's own values.
     """
-    if body.__code__.co_filename.startswith(BUNDLED):
+    if owner_of(body.__code__).is_shipped:
         return []
     for i in _assignments(body.__code__):
         instruction = bytecode.instructions(body.__code__)[i]
@@ -95,7 +95,6 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
             values[name] = cell.cell_contents
         except ValueError:  # the name has no value yet
             values.pop(name, None)
-    folder = folder_of(top.co_filename)
     todo = [(top, values)]
     while todo:
         code, around = todo.pop()
@@ -111,9 +110,8 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
             owner, held = None, visible.get(name)
             for attribute in attributes:
                 owner, held = held, static_attribute(held, attribute)
-            if isinstance(held, FunctionType) and id(code_of(held)) not in seen:
-                if folder_of(code_of(held).co_filename) == folder:
-                    yield from _codes(held, seen, owner)
+            if isinstance(held, FunctionType) and id(code_of(held)) not in seen and owner_of(held).is_users:
+                yield from _codes(held, seen, owner)
 
 
 @bytecode.per_code

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import TYPE_CHECKING
 
-from model.language.python.marks import is_bundled
+from gangproof._owners import owner_of
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -27,7 +27,8 @@ def is_recent(machine: Machine, kind: str, name: str) -> bool:
 
     ``kind`` is variables, actions or properties.
     """
-    if machine.rebuild is None or not any(each.name == name and is_bundled(each.at) for each in getattr(machine, kind)):
+    namesakes = (part for part in getattr(machine, kind) if part.name == name)
+    if machine.rebuild is None or not any(owner_of(part.at.file).is_ours for part in namesakes):
         return False
     old = next(filter(None, map(machine.rebuild, reversed(Release))), None)
     return old is not None and all(each.name != name for each in getattr(old, kind))

@@ -17,11 +17,11 @@ from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 
 from gangproof._cells import cell_label
+from gangproof._owners import Owner, owner_of
 from gangproof.errors import UserError
 
 LANGUAGE = str(Path(__file__).parents[1]) + os.sep
 INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
-_LIBRARY = str(Path(enum.__file__).parent) + os.sep
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,12 +116,6 @@ def is_language(code: CodeType) -> bool:
     return code.co_filename.startswith(LANGUAGE)
 
 
-@functools.lru_cache(maxsize=1_000)
-def folder_of(file: str) -> str:
-    """Return the folder of a source file. Functions in a spec's folder count as its helpers."""
-    return str(Path(file).parent)
-
-
 def user_frame(frame: FrameType) -> FrameType:
     """``frame``, or the nearest caller that is the user's."""
     while frame.f_code.co_filename.startswith(INSIDE) and frame.f_back is not None:
@@ -136,18 +130,11 @@ def line_of(frame: FrameType) -> Location:
 
 
 def spec_line(frame: FrameType) -> Location:
-    """The current line of the nearest caller outside this package and the standard library."""
+    """The current line of the nearest caller outside the language and the libraries."""
     found: FrameType | None = frame
-    while found is not None and _file_of(found).startswith((LANGUAGE, _LIBRARY)):
+    while found is not None and owner_of(found) in (Owner.MODEL, Owner.LIBRARY):
         found = found.f_back
     return line_of(found or frame)
-
-
-def _file_of(frame: FrameType) -> str:
-    """The methods that `dataclass` generates have no file, but that of their module."""
-    file = frame.f_code.co_filename
-    of_module = str(frame.f_globals.get("__file__"))
-    return of_module if file == "<string>" and of_module.startswith(LANGUAGE) else file
 
 
 STANDING: ContextVar[Location | None] = ContextVar("the line that new expressions get", default=None)
@@ -178,11 +165,10 @@ def definition(code: CodeType) -> Location:
 
 
 def raised_at(traceback: TracebackType | None) -> Location | None:
-    """The innermost line of ``traceback`` outside this package and the standard library."""
+    """The innermost line of ``traceback`` outside the language and the libraries."""
     found = None
     while traceback is not None:
-        code = traceback.tb_frame.f_code
-        if not is_language(code) and not code.co_filename.startswith(_LIBRARY):
+        if owner_of(traceback.tb_frame.f_code) not in (Owner.MODEL, Owner.LIBRARY):
             found = Location(traceback.tb_frame.f_code.co_filename, traceback.tb_lineno)
         traceback = traceback.tb_next
     return found

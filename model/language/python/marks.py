@@ -2,26 +2,16 @@
 
 from __future__ import annotations
 
-import os
 import re
-from pathlib import Path
 from types import CodeType
 
-from model.language.python.errors import LANGUAGE, Location
+from model.language.python.errors import Location
 from model.language.python.source import remember
-
-BUNDLED = tuple(f"{Path(LANGUAGE).parents[1] / name}{os.sep}" for name in ("model", "specs"))
-"""The project's tests check the specs in these folders, which spares every run the time."""
 
 INTENDED = re.compile(r"#\s*intended\b", re.IGNORECASE)
 HOW_TO_MARK = "If this is deliberate, end the line with '# intended'"
 
 _MAX_HEADER_LINES = 20
-
-
-def is_bundled(at: Location) -> bool:
-    """Return whether ``at`` is a line of the project's own specs."""
-    return at.file.startswith(BUNDLED)
 
 
 def is_header_marked(code: CodeType, line: int) -> bool:

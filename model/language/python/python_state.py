@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import CellType, CodeType, FunctionType
 from typing import NamedTuple
 
+from gangproof._owners import Owner, owner_of
 from model.language.python import bytecode
-from model.language.python.errors import folder_of
 
 Namespace = Mapping[str, object]
 
@@ -107,13 +107,12 @@ def _values_in(container: object) -> list[object]:
 
 
 class Snapshot:
-    """The mutable objects that some code names, directly or through the helpers in the folder of ``file``."""
+    """The mutable objects that some code names, directly or through its helpers."""
 
-    def __init__(self, file: str) -> None:
+    def __init__(self) -> None:
         self.watched: list[Watched] = []
         self.sources: list[str] = []
         """The names of iterators and random generators. Each use gives another value, but no change can be seen."""
-        self._folder = folder_of(file)
         self._seen: set[tuple[int, int]] = set()
 
     def add_names(self, names: Iterable[str], attributes: tuple[str, ...], namespaces: Sequence[Namespace]) -> None:
@@ -127,9 +126,9 @@ class Snapshot:
     def add(self, name: str, value: object, attributes: tuple[str, ...], owner: Namespace) -> None:
         """Add ``value``. If it is a method, ``owner`` has the attributes of its object."""
         kind = type(value)
-        if kind.__module__.startswith("model.") or isinstance(value, (type, int, str)):
+        if isinstance(value, (type, int, str)) or owner_of(kind) is Owner.MODEL:
             return
-        if isinstance(value, FunctionType) and folder_of(value.__code__.co_filename) != self._folder:
+        if isinstance(value, FunctionType) and not owner_of(value).is_users:
             return
         # Another function may use other attributes of the same object. A helper uses its own, whoever calls it.
         is_helper = isinstance(value, FunctionType) and "self" not in _usage_of_function(value.__code__).variables

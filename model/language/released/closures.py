@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from types import CellType, CodeType, FunctionType, MethodType
 from typing import Any
 
-from model.language.python.marks import BUNDLED
+from gangproof._owners import owner_of
 
 
 @dataclass(eq=False)
@@ -24,7 +24,7 @@ class _Held:
 
 def held(value: object, done: dict[int, _Held] | None = None) -> object:
     """Return ``value`` in a form that `restored` accepts. Only a user's function needs another form."""
-    if not isinstance(value, FunctionType) or value.__code__.co_filename.startswith(BUNDLED):
+    if not isinstance(value, FunctionType) or owner_of(value.__code__).is_ours:
         return value
     done = {} if done is None else done
     if id(value) in done:

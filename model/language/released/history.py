@@ -17,10 +17,10 @@ from dataclasses import dataclass, field, replace
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from gangproof._owners import owner_of
 from gangproof.errors import check_call
 from model.language.machine.versions import Release
 from model.language.python.errors import SpecError
-from model.language.python.marks import BUNDLED, is_bundled
 from model.language.released.closures import held, identity, restored
 from model.language.released.wording import wording_of
 from model.language.storage.digest import digest
@@ -145,7 +145,7 @@ def _names_in_state(machine: Machine) -> dict[str, object]:
     found: dict[str, object] = {
         name: values[name]
         for name, each in helpers.items()
-        if isinstance(each, FunctionType) and each.__code__.co_filename.startswith(BUNDLED)
+        if isinstance(each, FunctionType) and owner_of(each.__code__).is_ours
     }
     for variable in machine.variables:
         if isinstance(variable.domain, enum.EnumType):
@@ -161,7 +161,7 @@ def _succeed(variation: Variation, today: Machine) -> None:
     """Let the variables of ``today`` stand for those of the same name."""
     by_name = {each.name: each for each in variation.variables}
     for each in (*today.variables, *getattr(today, "_replaced", ())):
-        if is_bundled(each.at) and by_name.get(each.name, each) is not each:
+        if owner_of(each.at.file).is_ours and by_name.get(each.name, each) is not each:
             variation._successors[id(each)] = by_name[each.name]
 
 
@@ -175,7 +175,7 @@ def _names(machine: Machine) -> set[tuple[str, object]]:
 
 def _key(part: Any) -> tuple[str, bool]:
     """A user's part may have the name of a bundled one, which then gives way."""
-    return part.name, hasattr(part, "at") and is_bundled(part.at)
+    return part.name, hasattr(part, "at") and owner_of(part.at.file).is_ours
 
 
 @dataclass(frozen=True)

@@ -18,9 +18,9 @@ from collections.abc import Iterator, Mapping
 from types import BuiltinFunctionType, CodeType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, Final
 
+from gangproof._owners import owner_of
 from model.language.data.base import Derived
 from model.language.machine.machine import Machine
-from model.language.python.marks import BUNDLED
 from model.language.python.source import source_of
 from model.language.storage.lineage import shape_of
 from model.language.terms.components import Action
@@ -59,7 +59,7 @@ class _Reader:
         self._mentioned: set[str] = set()
         # ``new.state`` also offers the names of the user's own functions.
         self._namespaces: list[Mapping[str, object]] = [
-            names for code, names in machine._audit.scopes.values() if not code.co_filename.startswith(BUNDLED)
+            names for code, names in machine._audit.scopes.values() if not owner_of(code).is_ours
         ]
 
     def attributes(self) -> Iterator[str]:
@@ -161,9 +161,7 @@ class _Reader:
             return True
         bundled = self._machine.bundled
         assert bundled is not None
-        scopes = (
-            names for code, names in bundled.machine._audit.scopes.values() if code.co_filename.startswith(BUNDLED)
-        )
+        scopes = (names for code, names in bundled.machine._audit.scopes.values() if owner_of(code).is_ours)
         return any(names.get(function.__name__) is function for names in scopes)
 
 
@@ -171,7 +169,7 @@ def _is_pure(module: str | None) -> bool:
     """A user's own module may be called ``model`` or ``specs`` too."""
     package = str(module).partition(".")[0]
     if package in ("model", "specs"):
-        return str(getattr(sys.modules.get(str(module)), "__file__", "")).startswith(BUNDLED)
+        return module in sys.modules and owner_of(sys.modules[str(module)]).is_ours
     return package in _PURE
 
 

@@ -20,9 +20,10 @@ from dataclasses import dataclass, field, replace
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING
 
+from gangproof._owners import owner_of
 from model.language.python.bytecode import is_module_code, line_at
 from model.language.python.errors import Location, SpecError
-from model.language.python.marks import BUNDLED, HOW_TO_MARK, INTENDED
+from model.language.python.marks import HOW_TO_MARK, INTENDED
 from model.language.python.origins import Site
 from model.language.python.source import remember, source_of
 from model.language.slips.cells import Cells, has_ended_its_cell
@@ -148,7 +149,7 @@ class Audit:
     def note_functions(self, functions: Iterable[tuple[CodeType, Mapping[str, object]]]) -> None:
         """Record a body and its helpers."""
         for code, values in functions:
-            if not code.co_filename.startswith(BUNDLED):
+            if not owner_of(code).is_shipped:
                 remember(code)
                 self.functions[id(code)] = code, values
                 self._add(Notes(functions=frozenset([id(code)])))
@@ -156,7 +157,7 @@ class Audit:
     def note_body(self, recording: Recording, sites: list[Site], result: object) -> None:
         """Record what a body has built, and what of that it has lost."""
         self._found = None
-        if not all(site.call.code.co_filename.startswith(BUNDLED) for site in sites):
+        if not all(owner_of(site.call.code).is_shipped for site in sites):
             from model.language.slips.lost import unused_sites
 
             lost = unused_sites(sites, recording.expressions(result))
@@ -180,13 +181,13 @@ class Audit:
 
     def _warnings(self, machine: Machine) -> tuple[str, ...]:
         codes = [code for code, _ in (*self.scopes.values(), *self.functions.values())]
-        if all(code.co_filename.startswith(BUNDLED) for code in codes):
+        if all(owner_of(code).is_shipped for code in codes):
             return ()
         lines = {code.co_filename: remember(code) for code in codes}
         found: dict[Location, str] = {}
         for at, problem in self._findings(machine):
             is_marked = INTENDED.search("".join(lines.get(at.file, ())[at.line - 1 : at.line]))
-            if not is_marked and not at.file.startswith(BUNDLED):
+            if not is_marked and not owner_of(at.file).is_shipped:
                 found.setdefault(at, f"{at}: {problem}. {HOW_TO_MARK}.")
         return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
 
@@ -196,7 +197,7 @@ class Audit:
 
         names = Names()
         for code, values in (*self.functions.values(), *self.scopes.values()):
-            if not code.co_filename.startswith(BUNDLED) and (source := source_of(code)) is not None:
+            if not owner_of(code).is_shipped and (source := source_of(code)) is not None:
                 names.add(source, code, values)
         yield from (found for name, found in self.failed.items() if not has_ended_its_cell(self.errors[name]))
         for action in machine.actions:

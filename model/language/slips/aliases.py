@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, MappingView
 from types import CodeType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
 
+from gangproof._owners import Owner, owner_of
 from model.language.data.base import Handle
 from model.language.machine.traps import operand_before, static_attribute
 from model.language.python import bytecode
@@ -151,7 +152,7 @@ class _Finder:
 
 
 def _attributes(value: object) -> dict[str, object]:
-    if type(value).__module__.startswith("model."):
+    if owner_of(type(value)) is Owner.MODEL:
         return {}
     slots = {name: getattr(value, name, None) for name in getattr(type(value), "__slots__", ())}
     return {**getattr(value, "__dict__", {}), **slots}

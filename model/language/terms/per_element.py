@@ -12,6 +12,7 @@ import sys
 from collections.abc import Iterator
 from types import FrameType, FunctionType
 
+from gangproof._owners import Owner, owner_of
 from model.language.python import bytecode
 from model.language.python.errors import Location, SpecError, is_diagnostic, line_of
 from model.language.python.origins import ORIGINS
@@ -19,8 +20,8 @@ from model.language.python.python_state import Snapshot, Watched, usage_of_loop
 
 _HINT = "for a value per element use m.constant(name, Sort, [...])"
 _ABSENT = object()
-_TRUSTED = ("model", "logging", "pdb", "bdb")
-"""The language, loggers and debuggers, which build no part of a spec from a text."""
+_TRUSTED = ("logging", "pdb", "bdb")
+"""Loggers and debuggers, which build no part of a spec from a text."""
 
 
 def refuse_text(what: str) -> None:
@@ -39,9 +40,7 @@ def refuse_text(what: str) -> None:
 
 
 def _is_trusted(frame: FrameType) -> bool:
-    # A user's own model.py has no package, and is not trusted.
-    module = frame.f_globals.get("__name__", "")
-    return module != "model" and module.partition(".")[0] in _TRUSTED
+    return owner_of(frame) is Owner.MODEL or frame.f_globals.get("__name__", "").partition(".")[0] in _TRUSTED
 
 
 class LoopState:
@@ -53,7 +52,7 @@ class LoopState:
     def __init__(self, frame: FrameType, sort: str) -> None:
         self._sort = sort
         self._at = line_of(frame)
-        self._snapshot = Snapshot(self._at.file)
+        self._snapshot = Snapshot()
         if _is_trusted(frame):
             return
         _, start = bytecode.executing(frame)
@@ -84,7 +83,7 @@ class ActionState:
     def __init__(self, body: FunctionType, at: Location) -> None:
         self._action = body.__name__
         self._at = at
-        self._snapshot = Snapshot(at.file)
+        self._snapshot = Snapshot()
         self._snapshot.add(body.__name__, body, attributes=(), owner={})
 
     def check(self) -> None:

@@ -9,8 +9,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeAlias, TypeVar
 
+from gangproof._owners import owner_of
 from model.language.python.errors import Location, SpecError, where
-from model.language.python.marks import BUNDLED
 from model.language.terms.expressions import Const, Expr, Lookup, Op, Operand, Read, Symbol, integer, lift
 from model.language.terms.indexing import ComputedElement, Selection
 from model.language.terms.open_values import OpenRange, is_open
@@ -192,7 +192,7 @@ class VariableBase:
     @property
     def domain(self) -> Domain:
         """The values of a cell. A spec that reads an open range could depend on it, so that is a use of its size."""
-        if self._sized_range is not None and not sys._getframe(1).f_code.co_filename.startswith(BUNDLED):
+        if self._sized_range is not None and not owner_of(sys._getframe(1)).is_shipped:
             self._sized_range._used("is read from the machine")
         domain: Domain = vars(self)["domain"]
         return domain

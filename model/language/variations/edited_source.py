@@ -20,12 +20,12 @@ from dataclasses import dataclass
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
+from gangproof._owners import Owner, owner_of
 from model.language.machine.machine import Machine
 from model.language.python.bindings import Captured
-from model.language.python.marks import BUNDLED
 from model.language.storage.digest import digest
 from model.language.terms.amendments import unamended
-from model.language.terms.environments import is_library, spec_frames
+from model.language.terms.environments import spec_frames
 from model.language.terms.parameters import converted_arguments
 from model.language.terms.sizes import SET_ASIDE
 from model.language.variations.outside import modules
@@ -95,14 +95,13 @@ def _call_behind(spec: Machine) -> tuple[FunctionType, Mapping[str, Any]] | None
         code, values = next(iter(spec._audit.scopes.values()))
         function = inspect.unwrap(Stretch(code, values).globals.get(code.co_qualname, len))
         arguments = {name: values.get(name) for name in code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]}
-    is_usable = isinstance(function, FunctionType) and _is_users_file(function.__globals__)
+    is_usable = isinstance(function, FunctionType) and _can_run_again(function.__globals__)
     return (function, arguments) if is_usable else None
 
 
-def _is_users_file(module: Mapping[str, Any]) -> bool:
-    file = module.get("__file__")
+def _can_run_again(module: Mapping[str, Any]) -> bool:
     is_notebook = "_ih" in module
-    return bool(file) and not (is_notebook or str(file).startswith(BUNDLED) or is_library(module.get("__name__")))
+    return bool(module.get("__file__")) and not is_notebook and owner_of(module) is Owner.USER
 
 
 def _meaning(machine: Machine) -> object:
@@ -120,7 +119,7 @@ def _local_values(machine: Machine) -> Iterator[tuple[str, str]]:
         held = [value]
         if isinstance(value, FunctionType):
             held += [Captured(cell, "").values for cell in value.__closure__ or ()]
-        elif not is_library(type(value).__module__):
+        elif owner_of(type(value)).is_spec:
             held.append(getattr(value, "__dict__", None))
         yield name, re.sub(r" at 0x\w+", "", repr(held))
 
@@ -178,7 +177,7 @@ class _EditedFiles:
 
     def _import(self, name: str, *arguments: Any, **keywords: Any) -> ModuleType:
         real = builtins.__import__(name, *arguments, **keywords)
-        if not _is_users_file(vars(real)):
+        if not _can_run_again(vars(real)):
             return real
         if hasattr(real, "__path__"):
             raise ImportError(f"the modules of the package {real.__name__} are not followed")

@@ -14,10 +14,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, FunctionType, MappingProxyType
 from typing import Any, cast
 
+from gangproof._owners import owner_of
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, is_language, where
 from model.language.python.redirection import code_of
-from model.language.terms.environments import Environment, is_library
+from model.language.terms.environments import Environment
 from model.language.terms.open_values import is_open
 from model.language.terms.types import WIDER_ENUMS, domain_type
 from model.language.terms.variables import OneOf, Scalar, VariableBase
@@ -139,7 +140,7 @@ def check_identity(environments: Sequence[Environment]) -> None:
     """Raise SpecError if a body may compare with ``is`` a member that was taken from a wider enum outside it."""
     copies = [member for env in environments for member in env.members if _original(member) is not member]
     for function in (function for env in environments if copies for function in env.functions()):
-        if not is_library(function.__module__) and _uses_is(code_of(function)):
+        if owner_of(function).is_spec and _uses_is(code_of(function)):
             raise SpecError(
                 f"{function.__name__} compares with 'is', but {copies[0]} was taken from the wider enum outside it; "
                 f"compare with ==, or write {copies[0]} inside the function",

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from gangproof._owners import owner_of
 from model.language.machine.machine import Machine
 from model.language.python.errors import Location
-from model.language.python.marks import is_bundled
 from model.language.terms.components import Action
 from model.language.variations.variation import Variation
 
@@ -34,7 +34,7 @@ class Inheritance:
 
     def is_own(self, at: Location) -> bool:
         """Return whether the part at this line belongs to the variation."""
-        return at not in self._lines and not is_bundled(at)
+        return at not in self._lines and not owner_of(at.file).is_ours
 
 
 def unchanged(machine: Machine) -> Machine | None:

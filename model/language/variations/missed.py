@@ -9,13 +9,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from gangproof._owners import owner_of
 from model.language.python import bytecode
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location, SpecError, line_of, where
-from model.language.python.marks import BUNDLED
 from model.language.python.redirection import code_of
 from model.language.terms.amendments import unamended
-from model.language.terms.environments import Environment, is_library, spec_frames
+from model.language.terms.environments import Environment, spec_frames
 from model.language.terms.tracing import OPEN
 from model.language.variations.edited_source import Verified
 from model.language.variations.outside import modules
@@ -42,7 +42,7 @@ def check_earlier_code(
     running = {id(frame.f_code): frame.f_lasti for frame in spec_frames()}
     stretches = [modules.running_statement(Stretch(*caller)) for caller in machine._callers]
     for key, (code, values) in scopes.items():
-        if is_library(Stretch(code, values).globals.get("__name__")):
+        if not owner_of(Stretch(code, values).globals).is_spec:
             continue
         # What the variation has computed since its last change, as in ``before = s.limit()``, is meant to be old.
         offsets = _up_to_change(code, last_changes.get(key, running[key]), running[key]) if key in running else None
@@ -140,7 +140,7 @@ def _check_caches(machine: Variation, targets: Targets, environment: Environment
     # The other functions give the caches their arguments.
     stretches = map(Stretch.of, environment.functions())
     reader = Reader(machine, targets)
-    runs = reader.read(stretch for stretch in stretches if not is_library(stretch.globals.get("__name__")))
+    runs = reader.read(stretch for stretch in stretches if owner_of(stretch.globals).is_spec)
     for run in [*runs, *reader.runs.values()]:
         for use in run.uses() if run.code in caches else ():
             raise SpecError(
@@ -160,8 +160,8 @@ def _top_level_runs(
     packages = {_package(target.__module__) for target in targets if "<locals>" not in target.__qualname__}
     todo = list({id(reader.globals): reader.globals for reader in readers}.values())
     for module in todo:  # which grows
-        name = module.get("__name__")
-        if is_library(name) or (str(module.get("__file__")).startswith(BUNDLED) and _package(name) not in packages):
+        owner = owner_of(module)
+        if not owner.is_spec or (owner.is_shipped and _package(module.get("__name__")) not in packages):
             continue
         statements = modules.statements_of(module, codes.get(id(module)))
         unread = [statement for statement in statements if statement.code.co_filename not in scripts]
@@ -210,7 +210,7 @@ def _built_again(machine: Variation) -> _Build:
         nonlocal has_workers
         is_pool = str(frame.f_globals.get("__name__")).startswith(("concurrent.", "multiprocessing."))
         has_workers |= is_pool or frame.f_code is threading.Thread.start.__code__
-        if OPEN.recording is not None or is_library(frame.f_globals.get("__name__")):
+        if OPEN.recording is not None or not owner_of(frame).is_spec:
             return None
         build.codes.add(id(frame.f_code))
         build.lines.add(line_of(frame))

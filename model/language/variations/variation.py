@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from types import FunctionType, MethodType
 from typing import Any, Self, TypeAlias, TypeVar, overload
 
+from gangproof._owners import owner_of
 from model.language import mutation
 from model.language.machine import checks
 from model.language.machine.machine import Action, Machine
@@ -19,7 +20,6 @@ from model.language.machine.relinking import Relinker
 from model.language.machine.traps import parameters_compared_by_identity
 from model.language.mutation import Edit
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
-from model.language.python.marks import BUNDLED, is_bundled
 from model.language.python.redirection import code_of
 from model.language.released.history import History, keeps_history
 from model.language.terms import partial
@@ -124,7 +124,7 @@ class Variation(Machine):
         key = id(frame.f_code)
         since = self._offsets.get(key, 0)
         self._offsets[key] = frame.f_lasti
-        if self._amendments and key in self._audit.scopes and not frame.f_code.co_filename.startswith(BUNDLED):
+        if self._amendments and key in self._audit.scopes and not owner_of(frame).is_shipped:
             missed.check_stretch(self, self._amended(), Stretch(*self._audit.scopes[key], range(since, frame.f_lasti)))
 
     # ---- actions
@@ -373,7 +373,7 @@ class Variation(Machine):
         stands_alone = amendments.helpers[functions[0]].stands_alone
         self._record(f"the replacement of {name}", f"helper {name}", is_replaceable=True, replaces=stands_alone)
         self._idle.pop(frozenset(functions), None)
-        if not is_bundled(where()) and self._has_same_parts(before):
+        if not owner_of(where().file).is_shipped and self._has_same_parts(before):
             note = f"{where()}: the replacement of {name} changes no action or property"
             self._idle[frozenset(functions)] = Note(note)
 
@@ -381,9 +381,9 @@ class Variation(Machine):
         now = [*self.actions, *self._claims()]
         return len(now) == len(before) and not any(differ(self, old, new) for old, new in zip(before, now, strict=True))
 
-    def _is_users(self) -> bool:
+    def _needs_checking(self) -> bool:
         """Whether a user's code has made some part. The project's tests check the bundled variations."""
-        return not all(code.co_filename.startswith(BUNDLED) for code, _ in self._audit.scopes.values())
+        return not all(owner_of(code).is_shipped for code, _ in self._audit.scopes.values())
 
     def _is_frozen(self) -> bool:
         """On a frozen spec, a variation must give what it gave in that release, or its stored files would not open."""
@@ -401,7 +401,7 @@ class Variation(Machine):
         """Raise SpecError if a change would miss a use of ``targets``. ``enums`` is given if they gain members."""
         offsets = self._offsets.copy()
         self._note_scope()
-        if not self._is_users() or self._is_frozen():
+        if not self._needs_checking() or self._is_frozen():
             return
         try:
             missed.check_earlier_code(self, targets, self._environments(), offsets, Verified())
@@ -444,7 +444,7 @@ class Variation(Machine):
             self._replace_variable(old, new)
 
     def _check_is_current(self, parts: Iterable[Action | Property], *, are_new: bool = True) -> None:
-        for part in parts if self._amendments and self._is_users() else ():
+        for part in parts if self._amendments and self._needs_checking() else ():
             if isinstance(part, Action) or not part.is_generated:
                 check_is_current(part, self._amendments)
             if self._is_frozen():
@@ -485,7 +485,7 @@ class Variation(Machine):
         )
 
     def _needs_a_case(self, claim: Property) -> bool:
-        return claim.must_apply and not (claim.name in self._added and is_bundled(claim.at))
+        return claim.must_apply and not (claim.name in self._added and owner_of(claim.at.file).is_ours)
 
     def _edit_claims(
         self, names: Names, change: Callable[[Property], Property], description: str, *, is_additive: bool = True

@@ -8,11 +8,12 @@ import sys
 from types import CodeType, TracebackType
 from typing import Any, TypeVar, overload
 
+from gangproof._owners import owner_of
 from model.language.python import bytecode
 from model.language.python.blocks import Names
 from model.language.python.errors import SpecError, line_of, user_frame, where
 from model.language.python.leaving import skips_code, way_out_of_block
-from model.language.python.marks import is_bundled, is_header_marked
+from model.language.python.marks import is_header_marked
 from model.language.python.origins import current_site
 from model.language.terms.expressions import After, Const, Expr, Operand, Symbol, boolean, lift
 from model.language.terms.sorts import Sort, is_sort
@@ -60,7 +61,7 @@ class when:
         conditions = tuple(current.conditions)
         # A literal False is a parameter that has switched the block off.
         is_off = any(isinstance(each, Const) and not each.raw for c in conditions for each in operands(c, "&"))
-        is_audited = not (is_off or is_bundled(self._at) or is_header_marked(code, self._at.line))
+        is_audited = not (is_off or owner_of(self._at.file).is_shipped or is_header_marked(code, self._at.line))
         block = Block(
             conditions, tuple(current.loops), self._at, outer.at if outer else None, is_audited, current.stage
         )

@@ -4,8 +4,10 @@ import csv
 import importlib
 import io
 import itertools
+import json
 import re
 
+from gangproof._owners import CHECKSUMS, checksum
 from model.explore import explore
 from model.export.graph import merged_graphs
 from model.query import read_query
@@ -130,3 +132,10 @@ def with_sizes(folder, max_states, table):
         counts = {"states": covered.distinct_states, "transitions": covered.transitions, "depth": covered.depth}
         writer.writerow(row | counts | {"answer": answer(verdict)})
     return renewed.getvalue()
+
+
+def checksums() -> str:
+    """The text of specs/checksums.json."""
+    files = {file.relative_to(CHECKSUMS.parent).as_posix(): file for file in CHECKSUMS.parent.rglob("*.py")}
+    sums = {name: checksum(file) for name, file in sorted(files.items()) if not name.startswith("_")}
+    return json.dumps(sums, indent=0) + "\n"

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 import gangproof
-from gangproof import Outcome
-from model.language import SpecError, slips
+from gangproof import Outcome, _owners
+from model.language import SpecError
 from specs.registry import SHIPPED, mutants
+from tests.helpers.specs import derived
 
 SPEC = """
 import contextlib, dataclasses, enum, itertools
@@ -322,17 +324,26 @@ def test_a_function_that_a_notebook_defines_after_a_check_is_found() -> None:
     assert len(names["m"].warnings) == 1
 
 
+@pytest.fixture
+def as_if_edited(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    monkeypatch.setattr(_owners, "_checksums", dict)
+    _owners.forget_owners()
+    yield
+    _owners.forget_owners()
+
+
+def test_the_checksums_of_the_bundled_specs_are_current() -> None:
+    assert _owners.CHECKSUMS.read_text() == derived.checksums(), "run: make generated ONLY=checksums"
+
+
 @pytest.mark.extended(cases=4)
 @pytest.mark.parametrize("spec", SHIPPED)
-def test_the_bundled_specs_pass_the_checks_that_a_run_skips(spec: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("model.language.machine.traps.BUNDLED", slips.BUNDLED[:1])
+def test_the_bundled_specs_pass_the_checks_that_a_run_skips(spec: str, as_if_edited: None) -> None:
     assert gangproof.machine(spec).actions
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("spec", SHIPPED)
-def test_the_bundled_specs_have_no_slips(spec: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(slips, "BUNDLED", slips.BUNDLED[:1])
-    monkeypatch.setattr("model.language.machine.traps.BUNDLED", slips.BUNDLED)
+def test_the_bundled_specs_have_no_slips(spec: str, as_if_edited: None) -> None:
     scopes = {repr(dict(each.parameters)): each for each in mutants(spec)}
     assert [text for each in scopes.values() for text in each.base().warnings] == []

@@ -14,9 +14,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, cast
 
+from gangproof._owners import owner_of
 from model.language.python.bytecode import is_module_code
 from model.language.python.source import remember, source_of
-from model.language.terms.environments import Directory, is_library, names_in
+from model.language.terms.environments import Directory, names_in
 from model.language.variations.outside.operations import operations
 from model.language.variations.outside.runs import Run, Stretch
 
@@ -34,7 +35,7 @@ class Statement(NamedTuple):
         if not isinstance(node, ast.FunctionDef | ast.ClassDef) or not callable(module.get(node.name)):
             return self.code
         origins = [module.get(_first_name(decorator)) for decorator in node.decorator_list]
-        are_foreign = all(isinstance(origin, ModuleType) and is_library(origin.__name__) for origin in origins)
+        are_foreign = all(isinstance(origin, ModuleType) and not owner_of(origin).is_spec for origin in origins)
         return self.undecorated if are_foreign else self.code
 
 

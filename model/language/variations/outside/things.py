@@ -11,9 +11,10 @@ from dataclasses import dataclass, field
 from types import CodeType, FunctionType, MappingProxyType, ModuleType, SimpleNamespace
 from typing import Any, Final, NamedTuple, TypeAlias
 
+from gangproof._owners import Owner, owner_of
 from model.language.python.bindings import Captured
 from model.language.python.redirection import code_of
-from model.language.terms.environments import is_library, wrapped_by
+from model.language.terms.environments import wrapped_by
 
 ITEMS: Final = "<items>"
 """The place for the contents of a container or wrapper, and for the defaults of a function."""
@@ -114,9 +115,10 @@ def role_of(value: Any) -> Role:
         role, module = Role.INSTANCE, kind.__module__
     if module in _LOADERS:
         return Role.LANGUAGE
-    if kind is SimpleNamespace or not is_library(module):
+    owner = owner_of(kind if role is Role.INSTANCE else value)
+    if kind is SimpleNamespace or owner.is_spec:
         return role
-    if module.partition(".")[0] in ("model", "gangproof"):
+    if owner is Owner.MODEL or str(module).partition(".")[0] == "gangproof":
         return Role.LANGUAGE
     if issubclass(kind, _COLLECTIONS + _MAPPINGS):
         return Role.CONTAINER

@@ -7,9 +7,9 @@ import linecache
 from collections.abc import Iterator
 from typing import Final
 
+from gangproof._owners import owner_of
 from model.language.data.mappings import IN_BY_SIZE
 from model.language.python.errors import Location, nodes_at
-from model.language.python.marks import is_bundled
 from model.language.terms.sizes import READ, Use
 
 _LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
@@ -33,7 +33,7 @@ _DECLARATIONS: Final = ("variable", "scalar", "change_variable")
 
 def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     """What to do about ``use``. Users cannot edit our own specs."""
-    if is_bundled(use.at):
+    if owner_of(use.at.file).is_shipped:
         return _LEAVE_FIXED
     if corrected := correction(use):
         return corrected
@@ -53,14 +53,14 @@ def advice_on_difference(line: str) -> str:
 
 def brief_reason(use: Use) -> str:
     """Why a parameter stays fixed, with advice only if that is specific."""
-    advice = "" if is_bundled(use.at) else advice_on(use, otherwise="")
+    advice = "" if owner_of(use.at.file).is_shipped else advice_on(use, otherwise="")
     return f"{use}. {advice}" if advice else str(use)
 
 
 def correction(use: Use) -> str | None:
     """If ``use`` is in a range or mapping that lacks `by_size`, then a sentence with the corrected line."""
     line = linecache.getline(use.at.file, use.at.line).encode()  # columns count bytes
-    ranges = [] if is_bundled(use.at) else [*_domains(use.at), *_mapped_lists(use.at)]
+    ranges = [] if owner_of(use.at.file).is_shipped else [*_domains(use.at), *_mapped_lists(use.at)]
     for call in sorted(ranges, key=lambda call: -call.col_offset):
         start, stop = call.col_offset, call.end_col_offset
         line = b"%bby_size(lambda: %b)%b" % (line[:start], line[start:stop], line[stop:])

@@ -14,8 +14,7 @@ from fnmatch import fnmatchcase
 from types import BuiltinFunctionType, CodeType, FrameType, FunctionType, MethodType, ModuleType, WrapperDescriptorType
 from typing import Any, Final
 
-from model.language.python.marks import BUNDLED
-from model.language.terms.environments import is_library, is_ours
+from gangproof._owners import Owner, owner_of
 
 # Each only stores its arguments, raises TypeError, or calls their methods, which a stand-in records.
 _TRANSPARENT: Final = {
@@ -47,20 +46,10 @@ _HIGHER_ORDER: Final = {
     "itertools": "*",
     "types": "GenericAlias",
 }
+_PRODUCT: Final = (Owner.MODEL, Owner.PRODUCT)
 _IMMUTABLE_TYPE: Final = 1 << 8  # in ``__flags__``; a class statement never sets it
 _PROGRAM: Final = (type, ModuleType, FunctionType, CodeType, FrameType)
 """These are no containers, although they refer to the whole program."""
-
-
-def is_users(frame: FrameType) -> bool:
-    """Whether ``frame`` runs neither a library nor a bundled spec."""
-    return not is_library(frame.f_globals.get("__name__")) and not frame.f_code.co_filename.startswith(BUNDLED)
-
-
-@functools.cache
-def is_foreign(module: str | None) -> bool:
-    """Whether ``module`` is Python's or an installed library's."""
-    return is_library(module) and not is_ours(module)
 
 
 @functools.cache
@@ -88,7 +77,7 @@ def with_contents(values: Iterable[Any]) -> list[Any]:
     while pending:
         value = pending.pop()
         kind = type(value)
-        if id(value) not in found and not issubclass(kind, _PROGRAM) and not is_ours(kind.__module__):
+        if id(value) not in found and not issubclass(kind, _PROGRAM) and owner_of(kind) not in _PRODUCT:
             pending += (part for part in gc.get_referents(value) if part is not kind)
         found[id(value)] = value
     return list(found.values())

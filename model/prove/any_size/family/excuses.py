@@ -10,11 +10,11 @@ from collections.abc import Iterable, Iterator
 from types import FrameType
 from typing import Any, Final, NamedTuple
 
+from gangproof._owners import Owner, owner_of
 from model.language import Machine, PropertyKind
 from model.language.python.errors import Location, nodes_at
 from model.language.terms.components import Action
 from model.language.terms.properties import Property
-from model.prove.any_size.family.callees import is_foreign, is_users
 
 PATCHING: Final = threading.RLock()
 """Held while a proof has changed classes or modules, which all threads share."""
@@ -58,7 +58,7 @@ def _noting_field(field: str, slot: Any, readings: list[Reading]) -> property:
     def read(part: Any) -> Any:
         frame = _reader(sys._getframe(1))
         # The bundled specs read excuses only to make others. An excused goal leaves `properties`.
-        if threading.get_ident() == thread and is_users(frame) and (field != "properties" or _has_goals(part)):
+        if threading.get_ident() == thread and owner_of(frame).is_users and (field != "properties" or _has_goals(part)):
             readings.append(Reading(frame.f_code.co_name, field, Location(frame.f_code.co_filename, frame.f_lineno)))
         return vars(part)[field] if slot is None else slot.__get__(part)
 
@@ -83,7 +83,7 @@ def _returns_what_it_reads(frame: FrameType) -> bool:
     module, function = frame.f_globals.get("__name__"), frame.f_code.co_qualname
     if module == "dataclasses" and function.partition(".")[0] in _COPIERS:
         return False
-    return is_foreign(module) or function.endswith(".__repr__")
+    return owner_of(frame) is Owner.LIBRARY or function.endswith(".__repr__")
 
 
 def _only_excuses(at: Location, attribute: str) -> bool:

@@ -8,12 +8,13 @@ from collections.abc import Sequence
 from types import FrameType
 from typing import Any, Final
 
+from gangproof._owners import owner_of
 from model.language import Machine
 from model.language.python import bytecode, stack
-from model.language.python.errors import LANGUAGE
+from model.language.python.errors import is_language
 from model.language.terms.sizes import SET_ASIDE
 from model.language.terms.tracing import OPEN
-from model.prove.any_size.family.callees import compiled_name, is_users
+from model.prove.any_size.family.callees import compiled_name
 
 # In instructions and items, about a tenth of a second.
 _MAX_WORK: Final = 100_000
@@ -52,11 +53,11 @@ class Meter:
         self.calls += 1
         if self._loading is not None:
             return None
-        if frame.f_code.co_filename.startswith(LANGUAGE):
+        if is_language(frame.f_code):
             if frame.f_code is _EACH_CELL:
                 self._charge(1)
             return None
-        is_own = is_users(frame)
+        is_own = owner_of(frame).is_users
         self.has_users_code |= is_own and not _is_generated(frame)
         if bytecode.is_module_code(frame.f_code):  # its work depends on no parameter
             self._loading = frame
