@@ -14,13 +14,16 @@ from dataclasses import dataclass, field
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
 
+from gangproof._owners import owner_of
 from model.language.machine.out_of_date import OutOfDate, cause_of_error, out_of_date
 from model.language.machine.provenance import Provenance
 from model.language.machine.traps import check_code
 from model.language.machine.versions import Release
 from model.language.python.errors import SpecError
+from model.language.python.redirection import code_of
 from model.language.slips import Audit
-from model.language.terms.environments import spec_frames
+from model.language.terms.environments import Environment, spec_frames
+from model.language.terms.identity import tests_identity
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -43,9 +46,11 @@ class SourceRecord:
             values = ChainMap(dict(caller.f_locals), caller.f_globals)
             self._callers.append((caller.f_code, values, range(caller.f_lasti)))
 
-    def _check_code(self, function: FunctionType, variables: Collection[str] = (), *, is_helper: bool = False) -> None:
+    def _check_code(self, function: FunctionType, variables: Collection[str] = ()) -> None:
         scopes = [code for code, _ in self._audit.scopes.values()]
-        self._audit.note_functions(check_code(function, variables, scopes, is_helper=is_helper))
+        self._audit.note_functions(check_code(function, variables, scopes))
+        if not (self._audit.may_test_identity or owner_of(function).is_shipped):
+            self._audit.may_test_identity = Environment(function).may_call_any(_tests_identity)
 
     def _out_of_date(self) -> OutOfDate | None:
         return out_of_date(self._provenance, self._audit.scopes.values())
@@ -85,3 +90,7 @@ class ReleaseRecord:
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
     _former_states: list[object] = field(default_factory=list, init=False)
+
+
+def _tests_identity(function: FunctionType) -> bool:
+    return owner_of(function).is_users and tests_identity(code_of(function))

@@ -1,7 +1,7 @@
 """Finds slips that operator overloading cannot catch, in the bytecode of a body.
 
 ``state[a] is State.NEW`` is always False, and so is ``total == 3`` if ``total`` is an uncalled function. ``state =
-State.NEW`` only sets a local name.
+State.NEW`` only sets a local name. An ``is`` whose operands are not certain is left to `identity`.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from model.language.python.blocks import is_read
 from model.language.python.errors import Location, SpecError, nodes_at
 from model.language.python.redirection import code_of
 from model.language.terms.expressions import Expr
+from model.language.terms.identity import USE_EQUALITY, USE_IS_NONE
 from model.language.terms.indexing import ComputedElement
 from model.language.terms.variables import Table, VariableBase
 from model.language.vocabulary.order import predecessor, successor
@@ -33,12 +34,11 @@ class Namespace:
 
 
 def check_code(
-    body: FunctionType, variables: Collection[str], scopes: Collection[CodeType] = (), *, is_helper: bool = False
+    body: FunctionType, variables: Collection[str], scopes: Collection[CodeType] = ()
 ) -> list[tuple[CodeType, Mapping[str, object]]]:
     """Raise SpecError for a slip in ``body`` or its helpers. Return their code, with the values of its names.
 
-    ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts. The
-    arguments of a helper, unlike those of a body, may be Python's own values.
+    ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts.
     """
     if owner_of(body.__code__).is_shipped:
         return []
@@ -52,22 +52,7 @@ def check_code(
             )
     found = list(_codes(body, set(), None))
     for code, values in found:
-        _Code(code, values, scopes, is_body=code is body.__code__ and not is_helper).check()
-    return found
-
-
-def parameters_compared_by_identity(code: CodeType) -> dict[str, Location]:
-    """Return the parameters that ``code`` compares by ``is`` with anything but None, each with a line."""
-    steps = bytecode.instructions(code)
-    parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
-    found: dict[str, Location] = {}
-    for i in (i for i in _suspects(code) if steps[i].opname == "IS_OP"):
-        right = operand_before(steps, i)
-        left = operand_before(steps, right.start)
-        simple = [steps[operand.start] for operand in (left, right) if len(operand) == 1]
-        if not any(step.opname == "LOAD_CONST" and step.argval is None for step in simple):
-            names = (step.argval for step in simple if step.opname == "LOAD_LOCAL" and step.argval in parameters)
-            found |= dict.fromkeys(names, _location(steps[i], code))
+        _Code(code, values, scopes).check()
     return found
 
 
@@ -179,13 +164,10 @@ def _is_always_an_element(name: str, scopes: Collection[CodeType]) -> bool:
 class _Code:
     """The instructions of one function, and the known values of its names."""
 
-    def __init__(
-        self, code: CodeType, values: Mapping[str, object], scopes: Collection[CodeType], is_body: bool
-    ) -> None:
+    def __init__(self, code: CodeType, values: Mapping[str, object], scopes: Collection[CodeType]) -> None:
         self.code = code
         self.scopes = scopes
         self.values = values
-        self.is_body = is_body
         self.instructions = bytecode.instructions(code)
         self.parameters = code.co_varnames[: code.co_argcount]
 
@@ -197,16 +179,14 @@ class _Code:
                 right = operand_before(self.instructions, i)
                 left = operand_before(self.instructions, right.start)
                 if any(self._is_of_the_state(a, b) or self._is_element(a) for a, b in ((left, right), (right, left))):
-                    at = _location(each, self.code)
-                    raise SpecError("'is' compares Python objects, not values of the state; use == or !=", at)
+                    raise SpecError(USE_EQUALITY, _location(each, self.code))
             elif (each.opname == "COMPARE_OP" and each.argval in ("==", "!=")) or each.opname == "CONTAINS_OP":
                 right = operand_before(self.instructions, i)
                 self._check_called(operand_before(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
                 if self._is_element(operand_before(self.instructions, i)) and not self._is_in(ast.Assert, each):
-                    at = _location(each, self.code)
-                    raise SpecError("'is' compares Python objects, not values of the state; use .is_none()", at)
+                    raise SpecError(USE_IS_NONE, _location(each, self.code))
             elif each.opname == "TEST_TRUTH":
                 self._check_called(operand_before(self.instructions, i), each)
             elif each.opname == "POP_TOP":
@@ -282,25 +262,13 @@ class _Code:
         return is_certain and self._is_element(operand_before(self.instructions, stores[0]))
 
     def _is_of_the_state(self, operand: range, other: range) -> bool:
-        """Whether ``operand`` may be a value of the state or an element, and ``other`` is not None."""
-        last, against = self.instructions[operand.stop - 1], self.instructions[other.start]
-        constant = len(other) == 1 and against.opname == "LOAD_CONST"
+        """Whether ``operand`` is a set, a mapping or the like, or else a variable while ``other`` is not None."""
+        against = self.instructions[other.start]
+        is_none = len(other) == 1 and against.opname == "LOAD_CONST" and against.argval is None
         held, length = self._held(operand)
         if isinstance(held, Handle):  # node[p] is None
             return True
-        if constant and against.argval is None:
-            return False
-        if length == len(operand) and isinstance(held, (Expr, VariableBase, Table)):
-            return True
-        if last.opname == "BINARY_SUBSCR":
-            return not _is_plain(held)
-        if len(operand) == 1 and last.opname == "LOAD_LOCAL" and held is None:
-            loops = self._set_by("FOR_ITER", last.argval)
-            if self._set_by("BINARY_SUBSCR", last.argval) or (loops and self.code.co_name == "<genexpr>"):
-                return True
-            both = against.opname == "LOAD_LOCAL" and len(other) == 1 and against.argval in self.parameters
-            return last.argval in self.parameters and (self.is_body or both)
-        return constant and last.opname in ("CALL", "BINARY_OP", "COMPARE_OP", "UNARY_INVERT")
+        return not is_none and length == len(operand) and isinstance(held, (Expr, VariableBase, Table))
 
     def _held(self, operand: range) -> tuple[object, int]:
         """The value of the ``name.attribute...`` that starts ``operand``, and its number of instructions."""
@@ -313,13 +281,6 @@ class _Code:
             length += 1
         return held, length
 
-    def _set_by(self, operation: str, name: str) -> bool:
-        """Whether the local ``name`` is set from the result of ``operation`` somewhere."""
-        return any(
-            store.opname == "STORE_LOCAL" and store.argval == name and value.opname == operation
-            for value, store in itertools.pairwise(self.instructions)
-        )
-
 
 def operand_before(instructions: list[bytecode.Instruction], stop: int) -> range:
     """The instructions that push the value on top of the stack just before ``stop``."""
@@ -328,12 +289,6 @@ def operand_before(instructions: list[bytecode.Instruction], stop: int) -> range
         i -= 1
         height += instructions[i].effect
     return range(i, stop)
-
-
-def _is_plain(held: object) -> bool:
-    """Whether ``held``, of which a subscript is taken, is a container of plain Python values."""
-    items = held.values() if isinstance(held, dict) else held if isinstance(held, (list, tuple)) else None
-    return items is not None and not any(isinstance(each, (Expr, VariableBase, Table)) for each in items)
 
 
 def _location(instruction: bytecode.Instruction, code: CodeType) -> Location:

@@ -35,12 +35,14 @@ _NEVER_FALL_THROUGH: Final = ("RETURN_VALUE", "RETURN_CONST", "RAISE_VARARGS", "
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """An instruction, with the height of the stack before it runs, and the change of that height."""
+    """An instruction, with the height of the stack before it runs, the change of that height, and the
+    offsets of the instructions that can run next."""
 
     opname: str
     argval: Any
     height: int
     effect: int
+    successors: tuple[int, ...]
 
 
 def can_read_stacks() -> bool:
@@ -122,11 +124,14 @@ def steps(code: CodeType) -> dict[int, Step]:
             assert found[instruction.offset].height == height
             continue
         effect = _effect(instruction, jump=False)
-        found[instruction.offset] = Step(instruction.opname, instruction.argval, height, effect)
+        following = []
         if instruction.opcode in dis.hasjrel and instruction.opname != "END_ASYNC_FOR":
-            pending.append((index_at[instruction.argval], height + _effect(instruction, jump=True)))
+            following.append((index_at[instruction.argval], height + _effect(instruction, jump=True)))
         if not instruction.opname.startswith(_NEVER_FALL_THROUGH):
-            pending.append((index + 1, height + effect))
+            following.append((index + 1, height + effect))
+        successors = tuple(instructions[successor].offset for successor, _ in following)
+        found[instruction.offset] = Step(instruction.opname, instruction.argval, height, effect, successors)
+        pending += following
     for offset in sorted(found, reverse=True):
         if found[offset].opname == "EXTENDED_ARG":
             found[offset] = found[offset + 2]

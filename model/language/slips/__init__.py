@@ -64,6 +64,10 @@ class Audit:
     errors: dict[str, SpecError] = field(default_factory=dict, kw_only=True)
     """The errors of ``failed``."""
     cells: Cells = field(default_factory=Cells, kw_only=True)
+    may_test_identity: bool = field(default=False, kw_only=True)
+    """Whether a user's body or helper may run an ``is``. Only then are bodies traced, because that is slow."""
+    unwatched: dict[str, Location] = field(default_factory=dict, kw_only=True)
+    """The bodies whose tracing was disturbed, by name."""
     _notes: dict[str, Notes] = field(default_factory=dict, kw_only=True)
     """By the name of each part that this machine has declared or edited itself, and under "" for all else."""
     _owner: str = field(default="", kw_only=True)
@@ -80,7 +84,18 @@ class Audit:
 
     def snapshot(self) -> Audit:
         """Return this audit as it is now."""
-        fields = ("scopes", "functions", "lost", "reached", "failed", "aliases", "errors", "cells", "_notes")
+        fields = (
+            "scopes",
+            "functions",
+            "lost",
+            "reached",
+            "failed",
+            "aliases",
+            "errors",
+            "cells",
+            "unwatched",
+            "_notes",
+        )
         return replace(self, **{name: getattr(self, name).copy() for name in fields}, _found=None)
 
     @property
@@ -107,6 +122,7 @@ class Audit:
 
     def forget(self, name: str) -> None:
         """Drop the findings of the part ``name``, which is replaced or removed, as when its cell runs again."""
+        self.unwatched.pop(name, None)
         if (old := self._notes.pop(name, None)) is not None:
             unused = old.functions - self._all_notes().functions
             self.functions = {key: each for key, each in self.functions.items() if key not in unused}
@@ -192,6 +208,7 @@ class Audit:
         return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:
+        from model.language.python.watching import WHY_INCOMPLETE
         from model.language.slips import dead_code, lost, misread, trivial, undeclared
         from model.language.slips.names import Names
 
@@ -202,6 +219,8 @@ class Audit:
         yield from (found for name, found in self.failed.items() if not has_ended_its_cell(self.errors[name]))
         for action in machine.actions:
             yield from self.aliases.get(action.name, ())
+        for name, at in self.unwatched.items():
+            yield at, f"{name} could not be checked for a wrong 'is', because {WHY_INCOMPLETE}"
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():

@@ -13,10 +13,9 @@ from dataclasses import dataclass, field, replace
 from types import FunctionType, GeneratorType, MethodType
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from model.language.python.errors import Location, SpecError, definition, where
+from model.language.python.errors import SpecError, definition, where
 from model.language.python.redirection import BORROWING, copy_of, redirected
 from model.language.terms.environments import Environment
-from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import WIDER_ENUMS
 
 if TYPE_CHECKING:
@@ -44,8 +43,6 @@ class Replacement:
     own_signature: inspect.Signature
     earlier: Replacement | FunctionType
     environment: Environment
-    compared_by_identity: Mapping[str, Location]
-    """The parameters that it compares with ``is``, which only works for Python's own values."""
 
     def with_earlier(self) -> list[Replacement]:
         """Return this replacement, and those before it."""
@@ -77,9 +74,7 @@ class Amendments:
         """Return the functions that were given as replacements."""
         return {replacement.written for latest in self.helpers.values() for replacement in latest.with_earlier()}
 
-    def with_helper(
-        self, helper: FunctionType | MethodType, function: FunctionType, compared_by_identity: Mapping[str, Location]
-    ) -> Amendments:
+    def with_helper(self, helper: FunctionType | MethodType, function: FunctionType) -> Amendments:
         """Return these amendments, and ``function`` in place of ``helper``."""
         plain = plain_function(helper)
         with BORROWING:  # another thread may have redirected the helper
@@ -105,7 +100,6 @@ class Amendments:
             own_signature=own,
             earlier=_as_old(earlier or plain),
             environment=Environment(function),
-            compared_by_identity=compared_by_identity,
         )
         return Amendments({**self.helpers, plain: replacement}, self.enums)
 
@@ -251,9 +245,6 @@ def _call(target: Replacement | FunctionType, /, *arguments: Any, **keywords: An
     known = OrderedDict({OLD: _Old(functools.partial(_call, target.earlier, *owner)), **given.arguments})
     call = inspect.BoundArguments(target.own_signature, known)
     call.apply_defaults()  # which also drops the arguments that the function does not take
-    for name, at in target.compared_by_identity.items():
-        if isinstance(call.arguments[name], NoPythonValue):
-            raise SpecError("'is' compares Python objects, not values of the state; use == or !=", at)
 
     # A replacement keeps the values of its names. If it has not used them yet, the new ones may be meant.
     # A body that is read again has itself set the names back.

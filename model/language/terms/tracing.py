@@ -10,7 +10,7 @@ import enum
 import itertools
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
@@ -21,6 +21,7 @@ from model.language.python.errors import ERRORS, Location, SpecError, explained,
 from model.language.python.origins import ORIGINS, STAGE, Origins, Site, current_site
 from model.language.terms.amendments import reader, redirected_helpers
 from model.language.terms.expressions import Expr, Symbol, read_here
+from model.language.terms.identity import call_checked
 from model.language.terms.sizes import SET_ASIDE
 from model.language.terms.walking import conjunction, walk
 
@@ -300,7 +301,7 @@ def record(
     tokens = ORIGINS.set(origins), ERRORS.set(errors), STAGE.set(recording.stages[0])
     try:
         with redirected_helpers() as recording.passed:
-            result = body(*arguments)
+            result = _run(name, lambda: body(*arguments), machine)
         for each in errors:
             if each.was_caught:
                 raise SpecError(f"{each.message} (the spec caught this error, and went on)", each.at)
@@ -321,6 +322,15 @@ def record(
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result
+
+
+def _run(name: str, body: Callable[[], object], machine: Machine | None) -> object:
+    if machine is None or not machine._audit.may_test_identity:
+        return body()
+    result, is_complete = call_checked(body)
+    if not is_complete:
+        machine._audit.unwatched[name] = where()
+    return result
 
 
 def outside_by_size(use: str) -> None:

@@ -17,7 +17,6 @@ from model.language.machine import checks
 from model.language.machine.machine import Action, Machine
 from model.language.machine.out_of_date import Note
 from model.language.machine.relinking import Relinker
-from model.language.machine.traps import parameters_compared_by_identity
 from model.language.mutation import Edit
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
 from model.language.python.redirection import code_of
@@ -359,13 +358,12 @@ class Variation(Machine):
         plain = plain_function(helper)
         functions = functions_to_replace(self, plain, name, body, self._environments())
         amendments = self._amendments
-        compared = parameters_compared_by_identity(code_of(body))
         for function in functions:
             bound = MethodType(function, helper.__self__) if isinstance(helper, MethodType) else function
-            amendments = amendments.with_helper(bound, body, compared)
+            amendments = amendments.with_helper(bound, body)
         # Earlier code is read with the values that its names have now.
         self._begin_amending({plain, *functions, *successors_by_name(functions)})
-        self._check_code(body, is_helper=True)
+        self._check_code(body)
         before: list[Action | Property] = [*self.actions, *self._claims()]
         self._amend(amendments, functions)
         self._changes.append(Change("helper", helper.__name__, at=definition(code_of(functions[0]))))

@@ -10,6 +10,7 @@ from typing import Final
 from gangproof._owners import owner_of
 from model.language.data.mappings import IN_BY_SIZE
 from model.language.python.errors import Location, nodes_at
+from model.language.python.watching import WHY_INCOMPLETE
 from model.language.terms.sizes import READ, Use
 
 _LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
@@ -33,6 +34,8 @@ _DECLARATIONS: Final = ("variable", "scalar", "change_variable")
 
 def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
     """What to do about ``use``. Users cannot edit our own specs."""
+    if WHY_INCOMPLETE in use.what:
+        return "Run the proof in a process without them"
     if owner_of(use.at.file).is_shipped:
         return _LEAVE_FIXED
     if corrected := correction(use):

@@ -472,7 +472,7 @@ def test_a_spec_without_source_keeps_its_proof(write: Write) -> None:
 UNSEEN = {
     "thread": "import threading\nthreading.Thread(target=int).start()",
     "another thread": "import concurrent.futures\nconcurrent.futures.ThreadPoolExecutor().submit(int)",
-    "tracing ended": "import sys\nsys.settrace(None)",
+    "has disturbed Python's tracing": "import sys\nsys.settrace(None)",
 }
 
 
