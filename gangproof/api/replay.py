@@ -12,7 +12,8 @@ from typing import Any
 
 from gangproof._notebook import Viewed
 from gangproof.api.options.arguments import StrPath, fields_of
-from gangproof.api.specs import Spec, current_machine, header, takes_parameters
+from gangproof.api.specs import Instance, Spec, current_machine, header, takes_parameters
+from gangproof.errors import UserError
 from model.errors import FileError, QueryError
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
@@ -20,8 +21,11 @@ from model.export.itf import trace_of_itf
 from model.language import Machine
 from model.language.machine.versions import EARLIER, earlier_spec_warning
 from model.language.released.carried import stored_forms
+from model.parameters.points import format_values
+from model.parameters.tuples import is_numeric
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
+from model.verdict import changed
 from specs._support.subjects import subject_of
 
 
@@ -40,9 +44,49 @@ class Replay(Replayed, Viewed):
 
 @takes_parameters
 def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: object) -> Replay:
-    """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec."""
+    """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec.
+
+    If it is no run at the default sizes, it is checked at the numbers that it stores, apart from those that you give.
+    """
     built = current_machine(spec, **parameters)
     itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
+    resized = _at_stored_sizes(spec, itf) if isinstance(spec, Instance) else None
+    if resized is None:
+        return _replay_in_any_release(built, itf)
+    with contextlib.suppress(FileError):
+        if (result := _replay_in_any_release(built, itf)).problem is None:
+            return result
+    result = _replay_in_any_release(resized, itf)
+    sizes = format_values(changed(resized.parameters, built.parameters))
+    return replace(result, warnings=(*result.warnings, f"replayed at the sizes that the trace stores: {sizes}"))
+
+
+def _at_stored_sizes(instance: Instance, itf: object) -> Machine | None:
+    """Return the machine at the numbers in the trace, if they differ and the spec accepts them.
+
+    A bool or an enum is not taken over, because a run of one design is often replayed against another.
+    """
+    stored = _meta(itf).get("parameters")
+    if not isinstance(stored, Mapping):
+        return None
+    sizes = {}
+    for name, own in instance.machine.parameters.items():
+        value = stored.get(name, own)
+        numbers = tuple(value) if isinstance(value, list) else value
+        if value != own and name not in instance.values and is_numeric(numbers):
+            sizes[name] = numbers
+    try:
+        return instance.given(keywords={**instance.values, **sizes}).machine if sizes else None
+    except UserError:
+        return None
+
+
+def _meta(itf: object) -> Mapping[str, Any]:
+    meta = itf.get("#meta") if isinstance(itf, Mapping) else None
+    return meta if isinstance(meta, Mapping) else {}
+
+
+def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
     try:
         result = _replay(built, itf)
     except FileError:
@@ -63,9 +107,8 @@ def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
 
 
 def _earlier_forms(built: Machine, itf: object) -> Iterator[tuple[Machine, str]]:
-    meta = itf.get("#meta") if isinstance(itf, Mapping) else None
     try:
-        yield from stored_forms(built, meta.get("carried") if isinstance(meta, Mapping) else None)
+        yield from stored_forms(built, _meta(itf).get("carried"))
     except ValueError:
         raise FileError("the trace carries a machine that this version of gangproof cannot read") from None
 

@@ -28,7 +28,8 @@ def command(spec: str, parameters: tuple[str, ...], trace: Path, as_json: bool) 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
     FILE is in the Informal Trace Format (ITF), from `gangproof check --trace-format itf` or from another tool. If it
-    names no actions, any action that leads to the next state is accepted.
+    names no actions, any action that leads to the next state is accepted. The sizes that the trace stores apply,
+    unless you give others.
 
     Exit status: 0 a valid run, 1 not a run, 2 bad input.
     """
