@@ -18,8 +18,8 @@ from model.verdict import (
     with_subject,
 )
 
-_MAX_PARAMETERS = 8
-"""Of a spec with more, a headline shows only those that differ from their defaults."""
+_MORE_DRAWS = 4
+"""The factor to suggest if the draws ran out of work."""
 
 
 def finding_text(verdict: Verdict) -> str:
@@ -35,22 +35,28 @@ def _draws_text(verdict: Verdict, draws: Draws) -> str:
     first = verdict.leading_violation
     where = ""
     if first is not None and (part := verdict.scope_of(first)) is not None:
-        numbers = (item for item in part.verdict.parameters.items() if type(item[1]) in (int, list))
-        shown = dict(numbers) if len(verdict.parameters) <= _MAX_PARAMETERS else {}
-        sizes = " ".join(assignment(name, value) for name, value in (shown | part.verdict.changed_parameters).items())
+        sizes = " ".join(assignment(name, value) for name, value in part.verdict.changed_parameters.items())
         where = f", at {sizes}" if sizes else ""
         if any(p.name == first.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
             where += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
-        if not first.is_known:
-            return where
     elif verdict.outcome is Outcome.HOLDS:
         where = f", in {_sets(len(verdict.scopes), 'declared')} of sizes"
-    if not draws.explored:
+    if draws.undeclared:
+        findings = "; ".join(violation.finding for violation in draws.undeclared)
+        opening = "But" if first is None else "Also,"
+        where += f". {opening} {findings}. That is not counted, because no scope has such a value"
+    if first is not None and not first.is_known:
+        return where
+    if not (draws.explored or draws.screened):
         return f"{where}. No other set was explored, so this is no proof"
-    cut = f"{draws.cut_short:,} {'was' if draws.cut_short == 1 else 'were'} cut short"
+    fault = "other fault" if first or draws.undeclared else "fault"
+    extent = _sets(draws.explored, "drawn")
+    if draws.cut_short:
+        extent += f" ({draws.cut_short:,} cut short)"
+    if draws.screened:
+        extent += f" and {_sets(draws.screened, 'screened')}"
     stuck = ", but see below for a stuck run that is not counted" if draws.remark else ""
-    fault = "fault" if first is None else "other fault"
-    return f"{where}. No {fault} in {_sets(draws.explored, 'drawn')}, of which {cut}{stuck}. This is no proof"
+    return f"{where}. No {fault} in {extent}{stuck}. This is no proof"
 
 
 def _sets(count: int, kind: str) -> str:
@@ -120,10 +126,23 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
         yield f"{only} leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
     if verdict.see_also:
         yield verdict.see_also
-    if verdict.draws is not None and verdict.draws.remark:
-        yield verdict.draws.remark
+    if verdict.draws is not None:
+        yield from _remarks_on_draws(verdict.draws, in_python)
     if verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
+
+
+def _remarks_on_draws(draws: Draws, in_python: bool) -> Iterator[str]:
+    if draws.remark:
+        yield draws.remark
+    if draws.undeclared:
+        yield "To make such a violation count, declare its values with `m.scope`. To exclude them, raise ValueError."
+    searched = f"Only {draws.explored:,} of {draws.asked:,} sets were searched in full"
+    if draws.ran_out_of == "work":
+        more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
+        yield f"{searched}, because this spec is costly to build or to search. {more} allows more work."
+    elif draws.ran_out_of == "sets":
+        yield f"{searched}, because the draws found no others that the spec accepts. More need further parameters."
 
 
 def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:

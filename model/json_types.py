@@ -2,7 +2,7 @@
 
 # No postponed annotations: on Python 3.14, msgspec cannot resolve those that another module inherits.
 from collections.abc import Mapping
-from typing import Any, Literal, TypeAlias, TypedDict
+from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 OutcomeJson: TypeAlias = Literal["holds", "violated", "unknown", "vacuous"]
 StateJson: TypeAlias = Mapping[str, Any]
@@ -226,10 +226,20 @@ class InductionFailureJson(TypedDict):
     parameters: dict[str, int | list[int]]
 
 
+class UndeclaredViolationJson(TypedDict):
+    """The properties are violated at these other parameters, which have a 0 or a switch that no scope has."""
+
+    properties: list[str]
+    parameters: dict[str, Any]
+    command: str
+
+
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
     not_drawn names the parameters with one value in all of them. remark is about a stuck run that may be no fault.
+    screened counts further sets, which were searched without a full build of the spec. ran_out_of says why fewer were
+    explored than asked for. The undeclared violations do not change the verdict.
     """
 
     asked: int
@@ -237,6 +247,9 @@ class DrawsJson(TypedDict):
     cut_short: int
     not_drawn: list[str]
     remark: str | None
+    screened: NotRequired[int]
+    ran_out_of: NotRequired[Literal["work", "sets"] | None]
+    undeclared: NotRequired[list[UndeclaredViolationJson]]
 
 
 class SearchJson(TypedDict):

@@ -79,6 +79,8 @@ class PropertyVerdict(Displayed):
     note: str | None = None
     is_known: bool = field(default=False, kw_only=True, repr=False, compare=False)
     """Whether it is a violation that the spec marks with ``known_violation``."""
+    missing_actions: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    """For a stuck run at sizes that a search has chosen, the actions that fire at the given sizes but not there."""
     doc: str = field(default="", kw_only=True, repr=False, compare=False)
     file: str = field(default="", kw_only=True, repr=False, compare=False)
     """The docstring of a property with a trace, and where it is declared. A result is printed without its machine."""
@@ -172,12 +174,13 @@ def leading_violation(
 ) -> PropertyVerdict | None:
     """Return the violation to show first, which is that of a ``main`` property if there is one.
 
-    An ``inherited`` or a known one must not hide what the user has broken.
+    An ``inherited`` or a known one must not hide what the user has broken. Nor must a cluster in which nothing fits.
     """
     leading = {name for claim in main for name in claim.parts}
 
     def rank(result: PropertyVerdict) -> tuple[object, ...]:
-        return result.name in inherited, result.is_known, result.name not in leading, trace_rank(result)
+        hides_others = result.name in inherited, result.is_known, bool(result.missing_actions)
+        return *hides_others, result.name not in leading, trace_rank(result)
 
     return min(_counterexamples(results), key=rank, default=None)
 

@@ -58,7 +58,8 @@ def verdict_text(machine: Machine | None, verdict: Verdict, shown: str | None = 
         values = verdict.unseen.values if verbose or verdict.strict else ()
         parts += unseen_text(replace(verdict.unseen, blocked=tuple(blocked), values=values))
     parts += vacuity_text(verdict.vacuity) if verdict.vacuity is not None else []
-    return "\n".join([*parts, *warnings_text(verdict.warnings)])
+    in_headline = [violation.warning for violation in verdict.draws.undeclared] if verdict.draws else []
+    return "\n".join([*parts, *warnings_text([text for text in verdict.warnings if text not in in_headline])])
 
 
 def summary_text(verdict: Verdict) -> str:
@@ -76,6 +77,9 @@ def _scope_text(verdict: Verdict, result: PropertyVerdict | None) -> list[str]:
 
 def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:
     parts = [heading(verdict.spec, parameters, verdict.about), paragraph(headline(verdict), indent="  ")]
+    if verdict.draws and verdict.draws.undeclared:
+        parts.append("To repeat what is not counted:")  # not wrapped, so that they can be copied
+        parts += [f"  {violation.command}" for violation in verdict.draws.undeclared]
     if verdict.scopes and not verdict.draws:
         parts += ["", table(["scope", "verdict", "states", "what it tests"], verdict.scope_rows)]
     return parts

@@ -91,6 +91,7 @@ class Finder:
                 continue
             self._visited.append((point, frozenset(left)))
             machine = built(self.build, point)
+            self.spent += cost_to_build(machine) if machine else 0
             earlier = len(self.searches)
             for found in self.visit(machine, point, left, max_states) if machine else ():
                 self.searches[earlier:] = [found.search]  # that of the walks includes the one before it
@@ -105,7 +106,6 @@ class Finder:
         self._tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
         reduced = machine.without_slips()
         reduced.properties = [claim for claim in machine.properties if claim.name in left or claim.is_generated]
-        self.spent += cost_to_build(machine)
         cost = SearchCost(reduced)
         states = max(1, min(max_states, cost.states_within(max_states / _STATES_PER_UNIT)))
         is_affordable = cost.to_compile <= _MAX_TO_COMPILE and states >= min(max_states, _MIN_STATES)

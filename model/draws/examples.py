@@ -8,6 +8,7 @@ from typing import Final
 from model.draws.space import Space
 from model.language.terms.components import Scope
 from model.parameters.points import Point, value_of
+from model.parameters.tuples import changed
 
 _UNEQUAL: Final = (1, 2, 1)
 _SCARCE: Final = (3, 2, 1)
@@ -89,6 +90,28 @@ def other_values(space: Space, names: Collection[str], numbers: Sequence[int]) -
                 # A large limit matters only beside a demand that reaches it.
                 alike = {value.name: amount + 1 for value in space.values}
                 yield space.point(dict.fromkeys(space.sizes, 1) | alike | {name: amount})
+
+
+def flipped(space: Space) -> Iterator[Point]:
+    """One switch has another value, as a feature gate does that is turned off."""
+    for name, switch in space.switches.items():
+        for other in switch.others:
+            yield {**space.given, name: other}
+
+
+def zeros(space: Space) -> Iterator[Point]:
+    """One value is 0, which often means "not set": beside the given values, beside ones, and for one element."""
+    widened = space.widened()
+    positive = [value for value in space.values if value.least > 0]
+    for value in positive:
+        yield widened.point({value.name: 0})
+    ones = {value.name: 1 for value in positive}
+    for value in positive:
+        yield widened.point(ones | {value.name: 0})
+    for value in positive:
+        if value.length is not None:
+            items = changed(space.given, {}, {value.name: value.length})[value.name]
+            yield widened.point({value.name: (0, *items[1:])})
 
 
 def _few(space: Space) -> dict[str, int]:

@@ -1,49 +1,56 @@
-"""Visits drawn points, decides which of their violations are faults, and shrinks those.
-
-Nobody has chosen a drawn point, so it may be a cluster in which no gang fits, and in which every design is stuck. A
-stuck run is therefore a fault only if each action fires that fires at the given point. A `known_violation` never is.
-"""
+"""Builds and searches drawn points one by one, and shrinks a fault. `faults` says which violations count."""
 
 from __future__ import annotations
 
+import contextlib
+import copy
 import functools
 import itertools
 from collections import deque
-from collections.abc import Collection, Container, Iterable, Iterator
+from collections.abc import Callable, Collection, Container, Iterable, Iterator
 from dataclasses import replace
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from model.deadline import OutOfTime
 from model.draws import examples
 from model.draws.counterexamples import Finder, Found
-from model.draws.shrinking import shrunk
+from model.draws.declarations import Declarations, declarations_at
+from model.draws.faults import promises_progress, with_missing_actions
+from model.draws.search_cost import cost_to_build
+from model.draws.shrinking import OutOfWork, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
 from model.extent import listed
 from model.language import Machine, PropertyKind
 from model.language.machine.out_of_date import Note
-from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
-from model.language.terms.walking import walk
-from model.parameters.points import Build, Point, format_values
+from model.language.terms.properties import BUILT_IN
+from model.parameters.points import Point, format_values
 from model.parameters.rejections import is_crash, original_error
-from model.verdict import MainProperty, leading_violation
+from model.verdict import PropertyVerdict
 
-_COST_TO_REJECT: Final = 0.005
-"""In units of `search_cost`. It ends the search of a spec that rejects nearly everything."""
-_WORK_TO_SHRINK: Final = 3.0
-"""About forty points of a spec of one page."""
+T = TypeVar("T")
+
+_COST_TO_DECLARE: Final = 0.0025
+"""To draw a point, and to call the spec's function until it has its tables or has rejected them.
+
+Like all costs here it is in units of `search_cost`. It ends the search of a spec that rejects nearly everything."""
+WORK_TO_SHRINK: Final = 3.0
+"""About fifty points of a spec of one page."""
 _FIRST_EXAMPLES: Final = 7
 """With two limits, these are all the examples for the first sort, which is usually the gangs."""
 _MAX_ELEMENTS: Final = 200
 """A spec may mention a number of elements at which it would take minutes to build."""
 
+Shortcut = Callable[[Point], tuple[PropertyVerdict, ...] | None]
+"""Returns the likely violations at a point without building it, or None if it cannot tell."""
+
 
 class DrawnSearch:
-    """Searches the space that `space_of` gives for ``asked`` and ``fixed``, with ``max_states`` at each point.
+    """Searches the space that `space_of` gives for ``asked``, ``fixed`` and ``own``, with ``max_states`` at each point.
 
-    ``fired`` are the actions that fire at the given point. If a proof claims the whole space, pass None: every
-    violation is then a fault.
+    ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
+    violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
     """
 
     def __init__(
@@ -51,16 +58,24 @@ class DrawnSearch:
         finder: Finder,
         *,
         max_states: int,
-        fired: Collection[str] | None,
+        fired: Collection[str],
+        is_claimed: bool = False,
         asked: Collection[str] | None = None,
         fixed: Collection[str] = (),
+        own: Collection[str] = (),
     ) -> None:
-        self._finder: Final = finder
-        self._max_states: Final = max_states
-        self._fired: Final = fired
-        self._machine: Final = finder.build(**finder.given).finish()
+        self.finder: Final = finder
+        self.max_states: Final = max_states
+        self.fired: Final = fired
+        self._is_claimed: Final = is_claimed
+        self.machine: Final = finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
-        self.space: Final = space_of(functools.partial(_on_trial, finder.build), finder.given, asked, fixed)
+        declared = self.declarations(finder.given)
+        self._declares_first: Final = declared is not None and (
+            (list(declared.sorts), len(declared.tables)) == (list(self.machine.sorts), len(self.machine.tables))
+        )
+        """Whether the spec has all its sorts and tables before its first action."""
+        self.space: Final = space_of(self._on_trial, finder.given, asked, fixed, own)
         self.crash: Note | None = None
         """A warning about the first point at which the spec's function has failed without rejecting it."""
         self._stuck: Found | None = None
@@ -69,9 +84,9 @@ class DrawnSearch:
     @functools.cached_property
     def numbers(self) -> list[int]:
         """The numbers that the spec mentions, without its given values, which most machines contain."""
-        names = [claim.name for claim in self._machine.properties]
-        computed = (n for n in thresholds_in(self._machine, names, ()) if n not in self.space.given.values())
-        return sorted({*numbers_in_source(self._machine), *computed}, reverse=True)
+        names = [claim.name for claim in self.machine.properties]
+        computed = (n for n in thresholds_in(self.machine, names, ()) if n not in self.space.given.values())
+        return sorted({*numbers_in_source(self.machine), *computed}, reverse=True)
 
     @functools.cached_property
     def points(self) -> Iterator[Point]:
@@ -84,43 +99,63 @@ class DrawnSearch:
         return itertools.chain(itertools.islice(small, _FIRST_EXAMPLES), in_turns(large, drawn, small, drawn))
 
     def visit(self, points: Iterable[Point], names: Container[str] | None, count: int, work: float) -> Iterator[Found]:
-        """Yield the result at up to ``count`` of ``points``, within ``work``. Its violations are the faults among the
-        properties ``names``, or among all."""
-        end = self._finder.spent + work
+        """Yield the results of `search` at up to ``count`` of ``points``, within ``work``."""
+        end = self.finder.spent + work
         for point in points:
-            if (key := tuple(point.values())) in self._visited:
-                continue
-            self._visited.add(key)
-            if (machine := self._built(point)) is not None:
-                count -= 1
-                yield from self._faults(machine, point, names)
-            if count <= 0 or self._finder.spent >= end:
+            results = self.search(point, names)
+            count -= any(found.search.states for found in results)
+            yield from results
+            if count <= 0 or self.finder.spent >= end:
                 return
 
-    def shrunk(self, found: Found, main: Iterable[MainProperty] = ()) -> Found:
-        """Return the smallest point found with the leading fault, at which the same actions fire.
+    def search(self, point: Point, names: Container[str] | None) -> list[Found]:
+        """Return the result of a search at ``point``, and that of any walks, or nothing if it is rejected or not new.
 
-        Without the actions, a deadlock would shrink to a cluster in which nothing fits.
+        Their violations are the faults among the properties ``names``, or among all.
         """
-        leading = leading_violation(found.violations, main=main)
-        assert leading is not None
-        end = self._finder.spent + _WORK_TO_SHRINK
-        results: dict[tuple[object, ...], Found | None] = {tuple(found.point.values()): found}
+        if (key := tuple(point.values())) in self._visited:
+            return []
+        self._visited.add(key)
+        return self._faults(point, names)
 
-        def fault_at(point: Point) -> Found | None:
-            try:
-                machine = self._built(point) if self._finder.spent < end else None
-                other = machine and next(self._faults(machine, point, found.violated), None)
-            except OutOfTime:  # the fault stands, at the smallest point so far
-                return None
-            return other if other and leading.name in other.violated and not _missing(found.fired, other) else None
+    def shrunk(
+        self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK, shortcut: Shortcut | None = None
+    ) -> Found:
+        """Return the simplest point found with ``fault``, which is one of the violations in ``found``.
+
+        A stuck run must not lose further actions, or it would shrink to a cluster in which nothing fits.
+        """
+        end = self.finder.spent + work
+        checked = {tuple(found.point.values()): found}
+        answers = dict.fromkeys(checked, True)
+
+        def has_fault(violations: Iterable[PropertyVerdict]) -> bool:
+            alike = (violation for violation in violations if violation.name == fault.name)
+            return any(set(violation.missing_actions) <= set(fault.missing_actions) for violation in alike)
+
+        def is_confirmed(point: Point) -> bool:
+            for other in self._faults(point, None):
+                if has_fault(other.violations):
+                    checked[tuple(point.values())] = other
+                    return True
+            return False
 
         def still_fails(point: Point) -> bool:
-            if (key := tuple(point.values())) not in results:
-                results[key] = fault_at(point)
-            return results[key] is not None
+            if (key := tuple(point.values())) not in answers:
+                if self.finder.spent >= end:
+                    raise OutOfWork
+                try:
+                    likely = shortcut(point) if shortcut else None
+                    answers[key] = is_confirmed(point) if likely is None else has_fault(likely)
+                except OutOfTime:  # the fault stands, at the simplest point so far
+                    raise OutOfWork from None
+            return answers[key]
 
-        return results[tuple(shrunk(self.space, found.point, still_fails).values())] or found
+        simplest = shrunk(self.space, found.point, still_fails)
+        with contextlib.suppress(OutOfTime):
+            if tuple(simplest.values()) in checked or is_confirmed(simplest):
+                return checked[tuple(simplest.values())]
+        return found
 
     @property
     def remark(self) -> Note | None:
@@ -129,68 +164,87 @@ class DrawnSearch:
             return None
         return Note(
             f"Not counted: a run with {format_values(found.search.parameters)} violates {listed(found.violated)}. No "
-            f"run there fires {listed(_missing(self._fired or (), found))}, so perhaps no gang fits. If your design "
-            "should work at those sizes, this is a fault: `check` shows it there."
+            f"run there fires {listed(found.violations[0].missing_actions)}, so perhaps no gang fits. To make it "
+            "count, state how runs end, with `m.terminal` or a liveness property."
         )
 
-    def _built(self, point: Point) -> Machine | None:
-        self._finder.deadline.check()
-        self._finder.spent += _COST_TO_REJECT
+    def declarations(self, point: Point) -> Declarations | None:
+        """What the spec declares at ``point`` before its first action, or None if it rejects the point."""
+        self.finder.deadline.check()
+        self.finder.spent += _COST_TO_DECLARE
+        return declarations_at(self.finder.build, point)
+
+    def built(self, point: Point) -> Machine | None:
+        """The machine at ``point``, or None if the spec rejects it."""
+        self.finder.deadline.check()
+        self.finder.spent += _COST_TO_DECLARE
         if any(point.get(size, 0) > _MAX_ELEMENTS for size in self.space.sizes):
             return None
         try:
-            return self._finder.build(**point).finish()
+            machine = self.finder.build(**point).finish()
         except OutOfTime:
             raise
         except Exception as error:  # noqa: BLE001 - the user's function may raise anything
-            if self.crash is None and is_crash(error) and not isinstance(original_error(error), ValueError):
-                sizes = format_values(self._finder.changes(point))
+            # The author need not have thought of a 0, so a division by it says nothing.
+            is_worth_telling = self.crash is None and not self.space.undeclared(point)
+            if is_worth_telling and is_crash(error) and not isinstance(original_error(error), ValueError):
+                sizes = format_values(self.finder.changes(point))
                 self.crash = Note(f"not explored: the spec fails with {sizes}: {error}")
             return None
+        self.finder.spent += cost_to_build(machine)
+        return machine
 
-    def _faults(self, machine: Machine, point: Point, names: Container[str] | None) -> Iterator[Found]:
+    def _on_trial(self, /, **values: Any) -> Machine:
+        """The build for `space_of`. That passes tuples for numbers, so any error is a refusal.
+
+        Of other tuples it asks only whether they are accepted and which sorts they resize, which needs no bodies.
+        """
+        changes = self.finder.changes(values)
+        if not changes:
+            return self.machine
+        if self._declares_first and all(type(self.finder.given[name]) is tuple for name in changes):
+            if (declared := declarations_at(self.finder.build, values)) is None:
+                raise ValueError("rejected")
+            machine = copy.copy(self.machine)
+            machine.sorts = dict(declared.sorts)
+            return machine
+        try:
+            machine = self.finder.build(**values)
+        except OutOfTime:
+            raise
+        except Exception as error:
+            raise ValueError(str(error)) from error
+        self.finder.spent += cost_to_build(machine)
+        return machine
+
+    def _faults(self, point: Point, names: Container[str] | None) -> list[Found]:
+        if (machine := self.built(point)) is None:
+            return []
         claims = [claim.name for claim in machine.properties if claim.kind is not PropertyKind.SOMETIMES]
         wanted = [name for name in (*claims, *BUILT_IN) if names is None or name in names]
-        for found in self._finder.visit(machine, point, wanted, self._max_states):
-            faults = [violation for violation in found.violations if violation.name in wanted]
-            if self._fired is not None:
-                faults = [violation for violation in faults if violation.name not in machine.known_violations]
-                stuck = [violation for violation in faults if is_about_being_stuck(machine, violation.name)]
-                if stuck and _missing(self._fired, found):
-                    faults = [violation for violation in faults if violation not in stuck]
-                    if self._stuck is None or len(found.fired) > len(self._stuck.fired):
-                        self._stuck = replace(found, violations=tuple(stuck))
-            yield replace(found, violations=tuple(faults))
+        results = []
+        for found in self.finder.visit(machine, point, wanted, self.max_states):
+            violations = (violation for violation in found.violations if violation.name in wanted)
+            found = replace(found, violations=with_missing_actions(violations, machine, found.fired, self.fired))
+            results.append(found if self._is_claimed else self._without_excused(found))
+        return results
+
+    def _without_excused(self, found: Found) -> Found:
+        faults = [violation for violation in found.violations if violation.name not in found.machine.known_violations]
+        if not promises_progress(found.machine):
+            stuck = tuple(violation for violation in faults if violation.missing_actions)
+            faults = [violation for violation in faults if not violation.missing_actions]
+            is_best = self._stuck is None or len(found.fired) > len(self._stuck.fired)
+            if stuck and is_best and not self.space.undeclared(found.point):
+                self._stuck = replace(found, violations=stuck)
+        return replace(found, violations=tuple(faults))
 
 
-def in_turns(*sources: Iterator[Point]) -> Iterator[Point]:
-    """Yield one point of each source, again and again."""
+def in_turns(*sources: Iterator[T]) -> Iterator[T]:
+    """Yield one item of each source, again and again."""
     waiting = deque(sources)
     while waiting:
         source = waiting.popleft()
-        if (point := next(source, None)) is not None:
+        if (item := next(source, None)) is not None:
             waiting.append(source)
-            yield point
-
-
-def _on_trial(build: Build, /, **values: Any) -> Machine:
-    """`space_of` passes tuples for numbers, so any error is a refusal."""
-    try:
-        return build(**values)
-    except OutOfTime:
-        raise
-    except Exception as error:
-        raise ValueError(str(error)) from error
-
-
-def _missing(fired: Collection[str], found: Found) -> list[str]:
-    return [action.name for action in found.machine.actions if action.name in fired and action.name not in found.fired]
-
-
-def is_about_being_stuck(machine: Machine, name: str) -> bool:
-    """Whether a property asks for progress, as an invariant that uses ``any_enabled`` does too."""
-    claim = next((claim for claim in machine.properties if claim.name == name), None)
-    if claim is None:
-        return name == DEADLOCK_FREE
-    meanings = (part.stands_for for part in walk(claim.condition))
-    return not claim.kind.is_universal or any(meaning and meaning.but is not None for meaning in meanings)
+            yield item

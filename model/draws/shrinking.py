@@ -1,43 +1,91 @@
-"""Has Hypothesis shrink a failing point.
+"""Has Hypothesis shrink a failing point: first to few elements, then to the given values, and then to low numbers.
 
-Hypothesis shrinks only what it has generated, and the point may be an example or a scope. So it gets a strategy for the
-points up to the failing one, which nearly always gives that very point. For ``quota=7`` it draws a number up to 99, and
-takes 7 for every greater one. From there the shrinker lowers the numbers, and drops elements.
+Hypothesis shrinks only what it has generated, and the point may be an example or a scope. So it gets a strategy whose
+every choice is from a list that ends with what the failing point has, and which nearly always takes that last entry.
+For ``quota=7`` with a default of 4, the list is 4, 1, 2, 3, 4, 5, 6, 7. The shrinker then moves towards the front.
 """
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
-from typing import Any, Final
+from collections.abc import Callable, Sequence
+from typing import Any, Final, TypeVar
 
 from hypothesis import strategies as st
 
 from model.draws.running import find
-from model.draws.space import Space
+from model.draws.space import Space, Value
 from model.parameters.points import Point, value_of
+from model.parameters.tuples import items_of
+
+T = TypeVar("T")
 
 _MAX_TRIES: Final = 300
 """To generate the failing point. These cost no search."""
-_LEAST_RANGE: Final = 99
+_ODDS: Final = 100
+"""That a choice takes its last entry. A point of fifty choices then comes up within a few tries."""
+_MAX_ALIKE: Final = 3
+_MAX_LISTED: Final = 12
+"""Below a greater number, only the low numbers and its halves are tried. Each try is a search."""
+
+
+class OutOfWork(BaseException):
+    """Ends the shrinking. Hypothesis would take an ordinary exception for a failure, and shrink that."""
 
 
 def shrunk(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:
-    """Return the smallest point found that ``still_fails``, which must give one answer for each point."""
-    return find(_up_to(space, failing), still_fails, examples=_MAX_TRIES) or failing
+    """Return the simplest point found that ``still_fails``, which gives one answer for a point or raises OutOfWork."""
+    start = space.widened().point({}, failing)
+    failures: list[Point] = []
+
+    def is_example(point: Point) -> bool:
+        # Hypothesis tries random points before the failing one, which would use up the searches that shrinking needs.
+        if not (failures or point == start) or not still_fails(point):
+            return False
+        if point not in failures:
+            failures.append(point)
+        return True
+
+    try:
+        return find(_up_to(space, start), is_example, examples=_MAX_TRIES) or failing
+    except OutOfWork:
+        return failures[-1] if failures else failing
 
 
 @st.composite
 def _up_to(draw: st.DrawFn, space: Space, failing: Point) -> Point:
-    def number(least: int, most: int) -> int:
-        return min(most, draw(st.integers(least, max(_LEAST_RANGE, 10 * most))))
-
-    kept = {size: [number(0, 1) for _ in range(value_of(size, failing))] for size in space.sizes}
-    changes: dict[str, Any] = {size: max(1, sum(flags)) for size, flags in kept.items()}
+    changes: dict[str, Any] = {}
+    for name in space.switches:
+        changes[name] = _mostly_last(draw, [space.given[name], failing[name]])
+    kept = {size: [_mostly_last(draw, [False, True]) for _ in range(value_of(size, failing))] for size in space.sizes}
+    changes |= {size: max(1, sum(flags)) for size, flags in kept.items()}
     for value in space.values:
-        if isinstance(failing[value.name], tuple):
-            items = tuple(number(value.least, item) for item in failing[value.name])
+        own, given = items_of(failing[value.name]), space.given[value.name]
+        pairs = zip(itertools.cycle(items_of(given)), own)
+        # The given value is the simplest, and then one number for all elements.
+        alike = range(value.least, min(max(own), _MAX_ALIKE) + 1) if len(set(own)) > 1 else ()
+        whole = _mostly_last(draw, [given, *alike, None])
+        items = tuple(_mostly_last(draw, _simpler(value, default, item)) for default, item in pairs)
+        if whole is not None:
+            changes[value.name] = whole
+        elif isinstance(failing[value.name], tuple):
             changes[value.name] = tuple(itertools.compress(items, kept.get(str(value.length), ()))) or items
         else:
-            changes[value.name] = number(value.least, failing[value.name])
-    return space.point(changes, failing)
+            changes[value.name] = items[0]
+    return space.widened().point(changes, failing)
+
+
+def _simpler(value: Value, default: int, item: int) -> list[int]:
+    """The numbers to try in place of ``item``, the simplest first, and then ``item``."""
+    if item == default:
+        return [item]
+    low = range(value.least, min(item, value.least + _MAX_LISTED))
+    halves = (item >> shift for shift in range(item.bit_length(), 0, -1))
+    return [default, *low, *(half for half in halves if low.stop <= half < item), item]
+
+
+def _mostly_last(draw: st.DrawFn, options: Sequence[T]) -> T:
+    if len(options) == 1:
+        return options[0]
+    position = draw(st.sampled_from(range(_ODDS * len(options))))
+    return options[min(position, len(options) - 1)]

@@ -1,9 +1,10 @@
-"""The numeric parameters of a spec that a search may change, found by calling its function with other values."""
+"""The parameters of a spec that a search may change, found by calling its function with other values."""
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
 from model.draws.search_cost import SearchCost
@@ -36,16 +37,28 @@ class Value:
 
 
 @dataclass(frozen=True, slots=True)
-class Space:
-    """The points that differ from ``given`` in ``sizes`` and ``values``. The tuples in ``lengths`` follow their size.
+class Switch:
+    """A parameter that may select another design: a bool, an enum, or a number such as ``failures=0``."""
 
-    The values are in ascending order of their given numbers, so a demand usually comes before the limit on it.
+    others: tuple[object, ...]
+    """The values to try besides the given one."""
+    declared: tuple[object, ...]
+    """Those that the default or a scope has."""
+
+
+@dataclass(frozen=True, slots=True)
+class Space:
+    """The points that differ from ``given`` in ``sizes``, ``values`` and ``switches``.
+
+    The tuples in ``lengths`` follow their size. The values are in ascending order of their given numbers, so a demand
+    usually comes before the limit on it.
     """
 
     given: Point
     sizes: tuple[str, ...]
     values: tuple[Value, ...]
     lengths: Lengths
+    switches: Mapping[str, Switch] = field(default_factory=dict)
 
     @property
     def names(self) -> set[str]:
@@ -55,6 +68,16 @@ class Space:
     def greatest(self, name: str) -> int:
         """The given number of a size or a value, or the greatest item of its tuple."""
         return max(items_of(value_of(name, self.given)))
+
+    def widened(self) -> Space:
+        """This space, with 0 for every value."""
+        return replace(self, values=tuple(replace(value, least=min(0, value.least)) for value in self.values))
+
+    def undeclared(self, point: Point) -> list[str]:
+        """The parameters with a 0 or a switch at ``point`` that the spec's author may not have meant."""
+        zeros = (value.name for value in self.values if min(items_of(point[value.name])) < value.least)
+        flipped = (name for name, switch in self.switches.items() if point[name] not in switch.declared)
+        return [*flipped, *zeros]
 
     def point(self, changes: Point, base: Point | None = None) -> dict[str, Any]:
         """Return ``base``, or the given point, with ``changes``. Tuples are repeated or cut, and numbers bounded."""
@@ -70,11 +93,13 @@ class Space:
         return point
 
 
-def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: Collection[str]) -> Space:
-    """Return the space of all sizes and the values in ``asked``, without the ``fixed`` parameters.
+def space_of(
+    build: Build, given: Point, asked: Collection[str] | None, fixed: Collection[str], own: Collection[str] = ()
+) -> Space:
+    """Return the space of all sizes and the values in ``asked``, or of all values, without the ``fixed`` parameters.
 
-    None asks for every value but the switches. A switch is one number that is 0 by default and in every scope, as in
-    ``failures=0``. Another value would select another design.
+    One number that is 0 by default and in every scope is a switch, unless it is asked for. The space has only the
+    switches among ``own``, the parameters of the user's function. Those of a bundled spec are known to select faults.
     """
     machine = build(**given).finish()
     numbers = [name for name, value in given.items() if type(value) is int]
@@ -87,14 +112,20 @@ def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: C
     mentioned = numbers_in_source(machine)
 
     values = []
+    switches = {}
     for name, default in given.items():
-        if not is_numeric(default) or default == () or name in (*sizes, *kept):
+        if name in (*sizes, *kept) or (asked is not None and name not in asked):
             continue
-        if asked is not None and name not in asked:
+        if isinstance(default, bool | enum.Enum):
+            choices = list(type(default)) if isinstance(default, enum.Enum) else [False, True]
+            others = tuple(choice for choice in choices if choice is not default)
+            switches[name] = Switch(others, declared=(default, *_in_scopes(machine, name, choices)))
+        if not is_numeric(default) or default == ():
             continue
         declared = _declared_numbers(machine, name, default)
         length = tied.get(name) or _length(build, given, name, sizes, tied)
         if asked is None and max(declared) <= 0 and length is None:
+            switches[name] = Switch(others=(1,), declared=tuple(declared))
             continue
         is_unrolled = name in neighbours and SearchCost(neighbours[name]).to_compile > cost
         limit = _MAX_UNROLLED if is_unrolled else _MAX_VALUE
@@ -104,7 +135,13 @@ def space_of(build: Build, given: Point, asked: Collection[str] | None, fixed: C
 
     values.sort(key=lambda value: max(items_of(given[value.name])))
     lengths = {**tied, **{value.name: value.length for value in values if value.length}}
-    return Space(given, tuple(name for name in sizes if name not in kept), tuple(values), lengths)
+    return Space(
+        given,
+        sizes=tuple(name for name in sizes if name not in kept),
+        values=tuple(values),
+        lengths=lengths,
+        switches={name: switch for name, switch in switches.items() if name in own and switch.others},
+    )
 
 
 def _neighbour(build: Build, given: Point, name: str) -> Machine | None:
@@ -116,6 +153,16 @@ def _neighbour(build: Build, given: Point, name: str) -> Machine | None:
 def _declared_numbers(machine: Machine, name: str, default: int | tuple[int, ...]) -> list[int]:
     declared = [default, *(scope.parameters.get(name) for scope in machine.scopes)]
     return [item for value in declared if isinstance(value, int | tuple) for item in items_of(value)]
+
+
+def _in_scopes(machine: Machine, name: str, choices: Collection[object]) -> list[object]:
+    """The ``choices`` that a scope gives to ``name``. It may give a member of an enum by its text."""
+    words = {_word(scope.parameters[name]) for scope in machine.scopes if name in scope.parameters}
+    return [choice for choice in choices if words & {_word(choice), _word(getattr(choice, "value", choice))}]
+
+
+def _word(value: object) -> str:
+    return str(value.name if isinstance(value, enum.Enum) else value).lower()
 
 
 def _length(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | int | None:

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from hypothesis import strategies as st
 
-from model.draws.running import find
+from model.draws.running import distinct_points
 from model.draws.space import Space, Value
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import items_of
@@ -19,27 +19,11 @@ _MAX_SMALL_SCALE: Final = 4
 """Above this a sort gets at most two elements, or the search would be cut short."""
 _BATCH: Final = 9
 """After ten examples Hypothesis mostly varies earlier ones. That suits cheap tests, but a point costs a search."""
-_MAX_IDLE_BATCHES: Final = 3
-"""If so many in a row bring no new point, a small space is exhausted."""
 
 
 def drawn_points(space: Space, numbers: Sequence[int]) -> Iterator[Point]:
     """Yield distinct points. ``numbers`` are those that the spec mentions."""
-    strategy = _points(space, numbers)
-    points: dict[tuple[object, ...], Point] = {}
-
-    def collect(point: Point) -> bool:
-        points.setdefault(tuple(point.values()), point)
-        return False
-
-    idle = 0
-    for seed in itertools.count():
-        known = len(points)
-        find(strategy, collect, examples=_BATCH, seed=seed)
-        yield from list(points.values())[known:]
-        idle = idle + 1 if len(points) == known else 0
-        if idle == _MAX_IDLE_BATCHES:
-            return
+    return distinct_points(_points(space, numbers).map(lambda point: [point]), _BATCH)
 
 
 @st.composite

@@ -110,7 +110,7 @@ class Exploration:
       run. Raises CheckpointError if it is unusable.
     - ``spill``: a directory for states that do not fit in memory. Raises SpillError if it is unusable.
     - ``any_traces``: accept any shortest trace instead of one that changes few cells.
-    - ``lowering``: replaces `lower`, to share work between similar machines.
+    - ``lowering``, ``compiling``: replace `lower` and `Native`, to share work between similar machines.
     """
 
     def __init__(
@@ -131,6 +131,7 @@ class Exploration:
         any_traces: bool = False,
         lowering: Callable[[Machine], Program] = lower,
         time_spent: float = 0.0,
+        compiling: Callable[[PackedProgram], Native] = Native,
     ) -> None:
         for name, value in (("max_states", max_states), ("max_memory", max_memory), ("time_limit", time_limit)):
             if value is not None and value < 0:
@@ -139,7 +140,7 @@ class Exploration:
         started = time.perf_counter()
         machine, notes = (machine, ()) if resume is None else machine_to_resume(resume, machine)
         self.program: PackedProgram = pack(machine, symmetry=symmetry, lowering=lowering)
-        native = Native(self.program)
+        native = compiling(self.program)
         compiled = time.perf_counter()
         limits = Limits(max_memory, max_states, time_limit, stop_at_first, spent=time_spent)
         disk = None if spill is None else Spill(spill, native.shards)

@@ -109,6 +109,8 @@ class Program:
     possible: tuple[tuple[str, Node], ...]
     live: tuple[LiveClaim, ...]
     has_ranges: bool = field(default=True, kw_only=True)
+    initial_endings: tuple[tuple[int, ...], ...] = field(default=((),), kw_only=True)
+    """For the explorer, each initial state occurs once with each of these values in its last cells."""
 
     @property
     def actions(self) -> int:

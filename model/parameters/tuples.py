@@ -72,8 +72,10 @@ def _at_other_size(
         return
     count = value_of(size, point)
     groups = (group for taken in range(len(tuples) + 1) for group in itertools.combinations(tuples, taken))
-    for group in itertools.islice(groups, _MAX_TRIES):
-        for length in (count + 1, count - 1):
+    tried = list(itertools.islice(groups, _MAX_TRIES))
+    # Growing comes first. With ``zip``, a size can shrink although one of its tuples does not.
+    for length in (count + 1, count - 1):
+        for group in tried:
             other = changed(point, {size: length}, dict.fromkeys(group, size))
             if value_of(size, other) == length and (machine := built(build, other)):
                 yield group, machine

@@ -1,30 +1,36 @@
-"""``check --draws``: adds the search of drawn sizes and values to the verdict of the declared ones."""
+"""``check --draws``: adds what `model.draws` finds at other sizes and values to the verdict of the declared ones.
+
+If a declared scope already has a fault, that is only shrunk. Otherwise a campaign of draws looks for one. The simplest
+set with the fault becomes one more scope, so that the verdict, its trace and its command work as for any scope.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+import inspect
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final
 
 from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
 from model.deadline import Deadline, OutOfTime
-from model.drawn import Draws
+from model.drawn import Draws, UndeclaredViolation
+from model.draws.campaign import Campaign, Fault
 from model.draws.counterexamples import Finder, Found
-from model.draws.search import DrawnSearch, is_about_being_stuck
+from model.draws.faults import with_missing_actions
+from model.draws.search import DrawnSearch
 from model.explore.search.limits import FIRST_VIOLATION
+from model.language.machine.out_of_date import Note
 from model.language.terms.components import Scope
 from model.language.terms.properties import BUILT_IN
 from model.proof import Search
-from model.verdict import Outcome, ScopeVerdict, Verdict
+from model.verdict import Outcome, ScopeVerdict, Verdict, changed, leading_violation
 from specs._support.families import ordinary_family
 
 _MAX_STATES: Final = 20_000
 """At one drawn set. Many small searches find more faults than a few large ones."""
 _MAX_STATES_AT_A_FAULT: Final = 1_000_000
-_WORK_PER_DRAW: Final = 0.2
-"""In units of `search_cost`. A spec of one page needs less than half of this, and a large one gets fewer draws."""
-_LEAST_WORK: Final = 5.0
+_IF_NOTHING_FITS: Final = "If your design is not meant for these sizes, raise ValueError for them."
 
 
 def with_draws(
@@ -35,55 +41,21 @@ def with_draws(
     deadline: Deadline,
     tell: Callable[[str], None],
 ) -> Verdict:
-    """Add up to ``count`` draws to ``verdict``, whose scopes are the instances ``scoped``. The defaults come first.
-
-    The search ends at the first fault. The smallest set found with that fault becomes one more scope.
-    """
-    parts = [_with_command(part, instance) for part, instance in zip(verdict.scopes, scoped, strict=True)]
+    """Add up to ``count`` draws to ``verdict``, whose scopes are the instances ``scoped``. The defaults come first."""
+    parts = [
+        replace(part, command=check_command(instance, part.verdict))
+        for part, instance in zip(verdict.scopes, scoped, strict=True)
+    ]
     verdict = replace(verdict, scopes=tuple(parts), draws=Draws(count))
     if verdict.what_to_run or verdict.coverage.budget == FIRST_VIOLATION:
         return verdict
-    instance = scoped[0]
-    family = ordinary_family(instance)
-    finder = Finder(family.build, family.parameters, deadline, tell, takes_walks=False)
-    search = DrawnSearch(finder, max_states=_MAX_STATES, fired=parts[0].verdict.coverage.fired, fixed=instance.values)
-    found = _declared_fault(verdict, scoped)
-    searches = []
-    try:
-        work = max(_LEAST_WORK, count * _WORK_PER_DRAW)
-        for result in () if found else search.visit(search.points, _selected(verdict), count, work):
-            searches.append(result.search)
-            if result.violations:
-                found = result
-                break
-            deadline.check()
-    except OutOfTime as why:
-        verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
-
-    remark: str | None = search.remark
-    if found is not None:
-        is_stuck = all(is_about_being_stuck(found.machine, name) for name in found.violated)
-        remark = (
-            "If your design is not meant for these sizes, raise ValueError for them." if searches and is_stuck else None
-        )
-        smallest = search.shrunk(found, verdict.main)
-        if searches or smallest is not found:
-            verdict = _with_fault(verdict, smallest, instance, explore)
-    varied = {name for drawn in searches for name in drawn.parameters}
-    draws = Draws(
-        count,
-        explored=len(searches),
-        cut_short=sum(not drawn.is_complete for drawn in searches),
-        not_drawn={name: value for name, value in verdict.parameters.items() if name not in varied},
-        remark=remark,
-    )
-    crashes = [search.crash] if search.crash else []
-    coverage = replace(verdict.coverage, seconds=max(0.0, deadline.spent - verdict.coverage.compile_seconds))
-    return replace(verdict, draws=draws, coverage=coverage, warnings=(*verdict.warnings, *crashes))
-
-
-def _selected(verdict: Verdict) -> Collection[str] | None:
-    return {*(result.name for result in verdict.properties), *BUILT_IN} if verdict.selected else None
+    drawing = _Drawing(scoped[0], parts[0].verdict, explore, deadline, tell)
+    if (declared := _declared_fault(verdict, scoped)) is not None:
+        verdict = drawing.shrink(verdict, declared)
+    else:
+        verdict = drawing.draw(verdict, count)
+    seconds = max(0.0, deadline.spent - verdict.coverage.compile_seconds)
+    return replace(verdict, coverage=replace(verdict.coverage, seconds=seconds))
 
 
 def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | None:
@@ -94,29 +66,105 @@ def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | Non
     instance = scoped[verdict.scopes.index(part)]
     coverage = part.verdict.coverage
     search = Search(instance.values, coverage.distinct_states, coverage.complete)
-    return Found(part.machine, ordinary_family(instance).parameters, search, (leading,), coverage.fired)
+    expected = verdict.scopes[0].verdict.coverage.fired
+    violations = with_missing_actions([leading], part.machine, coverage.fired, expected)
+    return Found(part.machine, ordinary_family(instance).parameters, search, violations, coverage.fired)
 
 
-def _with_fault(verdict: Verdict, found: Found, instance: Instance, explore: Callable[..., Verdict]) -> Verdict:
-    """Check the point as the plain command does. Only its violations count, because nobody has declared it.
+class _Drawing:
+    """The draws around ``instance``, whose own verdict is ``given``. ``explore`` checks a machine as `check` does."""
 
-    The user's limits do not apply, since they could lose the fault.
-    """
-    there = explore(
-        found.machine,
-        max_states=_MAX_STATES_AT_A_FAULT,
-        max_memory=None,
-        symmetry=False,
-        stop_at_first=False,
-        stop=None,
-    )
-    scope = Scope("drawn", "The smallest sizes found with this fault.", found.search.parameters)
-    drawn = instance.given(keywords={**instance.values, **found.search.parameters})
-    part = _with_command(ScopeVerdict(scope, there, found.machine), drawn)
+    def __init__(
+        self,
+        instance: Instance,
+        given: Verdict,
+        explore: Callable[..., Verdict],
+        deadline: Deadline,
+        tell: Callable[[str], None],
+    ) -> None:
+        self._instance: Final = instance
+        self._given: Final = given
+        self._explore: Final = explore
+        family = ordinary_family(instance)
+        finder = Finder(family.build, family.parameters, deadline, tell, takes_walks=False)
+        own = () if instance.bundled else inspect.signature(inspect.unwrap(instance.written)).parameters
+        self._search: Final = DrawnSearch(
+            finder, max_states=_MAX_STATES, fired=given.coverage.fired, fixed=instance.values, own=own
+        )
+
+    def shrink(self, verdict: Verdict, declared: Found) -> Verdict:
+        """Add a simpler set with the ``declared`` fault, if there is one."""
+        simplest = self._search.shrunk(declared, declared.violations[0])
+        return verdict if simplest is declared else _with_scope(verdict, self._checked(simplest, verdict))
+
+    def draw(self, verdict: Verdict, count: int) -> Verdict:
+        """Add what a campaign of ``count`` draws finds."""
+        names = {*(result.name for result in verdict.properties), *BUILT_IN} if verdict.selected else None
+        campaign = Campaign(self._search, names, verdict.main, count)
+        try:
+            campaign.run()
+        except OutOfTime as why:
+            verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
+        counted, others = campaign.faults()
+        undeclared = tuple(self._undeclared(fault, verdict) for fault in others)
+
+        remark: str | None = self._search.remark
+        if counted is not None:
+            verdict = _with_scope(verdict, self._checked(counted.found, verdict))
+            remark = _IF_NOTHING_FITS if counted.violation.missing_actions else None
+        varied = campaign.varied
+        draws = Draws(
+            count,
+            explored=len(campaign.searched),
+            cut_short=sum(not search.is_complete for search in campaign.searched),
+            not_drawn={name: value for name, value in verdict.parameters.items() if name not in varied},
+            remark=remark,
+            screened=campaign.screened,
+            ran_out_of=None if counted else campaign.ran_out_of,
+            undeclared=undeclared,
+        )
+        warnings = [Note(violation.warning) for violation in undeclared]
+        if self._search.crash:
+            warnings.append(self._search.crash)
+        return replace(verdict, draws=draws, warnings=(*verdict.warnings, *warnings))
+
+    def _undeclared(self, fault: Fault, verdict: Verdict) -> UndeclaredViolation:
+        part = self._checked(fault.found, verdict)
+        assert part.command is not None
+        return UndeclaredViolation(
+            properties=tuple(dict.fromkeys([fault.violation.name, *fault.found.violated])),
+            parameters=changed(part.verdict.parameters, self._given.parameters),
+            command=part.command,
+        )
+
+    def _checked(self, found: Found, verdict: Verdict) -> ScopeVerdict:
+        """Check the point as the plain command does, but without the user's limits, which could lose the fault."""
+        there = self._explore(
+            found.machine,
+            max_states=_MAX_STATES_AT_A_FAULT,
+            max_memory=None,
+            symmetry=False,
+            stop_at_first=False,
+            stop=None,
+        )
+        marked = with_missing_actions(there.properties, found.machine, there.coverage.fired, self._search.fired)
+        # The plain command does not know which actions are missing, so it may lead with another run.
+        plain = leading_violation(there.properties, main=verdict.main)
+        wanted = leading_violation(marked, main=verdict.main)
+        shown = wanted.name if wanted and plain and wanted.name != plain.name else None
+        drawn = self._instance.given(keywords={**self._instance.values, **found.search.parameters})
+        return ScopeVerdict(
+            Scope("drawn", "The simplest set found with this fault.", found.search.parameters),
+            replace(there, properties=marked),
+            found.machine,
+            command=check_command(drawn, there, shown),
+        )
+
+
+def _with_scope(verdict: Verdict, part: ScopeVerdict) -> Verdict:
+    """Only the violations of ``part`` count, because nobody has declared it."""
     results = {result.name: result for result in verdict.properties}
-    results |= {p.name: p for p in there.properties if p.outcome is Outcome.VIOLATED and not p.is_known}
+    for result in part.verdict.properties:
+        if result.outcome is Outcome.VIOLATED and not result.is_known:
+            results[result.name] = result
     return replace(verdict, properties=tuple(results.values()), scopes=(*verdict.scopes, part))
-
-
-def _with_command(part: ScopeVerdict, instance: Instance) -> ScopeVerdict:
-    return replace(part, command=check_command(instance, part.verdict))

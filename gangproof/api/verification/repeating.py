@@ -58,12 +58,13 @@ def command_for_draws(instance: Instance, only: Sequence[str], draws: int) -> st
     return _call("check", instance, instance.values, {"draws": draws, **selection})
 
 
-def check_command(instance: Instance, verdict: Verdict) -> str:
-    """Return the plain `check` of ``instance`` that gives ``verdict``."""
+def check_command(instance: Instance, verdict: Verdict, shown: str | None = None) -> str:
+    """Return the plain `check` of ``instance`` that gives ``verdict``, with the trace of the property ``shown``."""
     options: dict[str, object] = {"only": ",".join(dict.fromkeys(verdict.selected))} if verdict.selected else {}
     if not verdict.coverage.complete and verdict.coverage.distinct_states:
         options["max_states"] = verdict.coverage.distinct_states
-    return _call("check", instance, instance.values, options)
+    call = _call("check", instance, instance.values, options)
+    return call if shown is None else _showing(call, instance, shown)
 
 
 def _command(instance: Instance, opened: Mapping[str, object], search: Search, name: str) -> str:
@@ -71,7 +72,10 @@ def _command(instance: Instance, opened: Mapping[str, object], search: Search, n
     verb, options = "check", {} if search.is_complete else {"max_states": search.states}
     if search.walks:
         verb, options = "simulate", {"walks": search.walks, "steps": search.steps}
-    call = _call(verb, instance, values, options)
+    return _showing(_call(verb, instance, values, options), instance, name)
+
+
+def _showing(call: str, instance: Instance, name: str) -> str:
     return f"{call} --property {shlex.quote(name)}" if isinstance(instance.spec, str) else f"{call}[{name!r}]"
 
 

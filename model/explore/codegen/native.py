@@ -101,6 +101,7 @@ class Native:
         self._layout: Final = program.layout
         self._successors: Final = successors_code(program)
         self._workspaces: Final = _Workspaces(self._successors.workspace)
+        self._predicates: Final[dict[tuple[Node, ...], Predicates]] = {}
         self._codes: Final = [self.kernels.code]
         if program.canonical is not None:
             self._codes.append(compile_text(canon_text(program.canonical)))
@@ -127,7 +128,9 @@ class Native:
 
     def predicates_of(self, conditions: Sequence[Node]) -> Predicates:
         """A function that computes up to 64 ``conditions`` of each state as bits, the first in the lowest."""
-        return functools.partial(self.counter_of(conditions, ()), counters=0)
+        if (key := tuple(conditions)) not in self._predicates:
+            self._predicates[key] = functools.partial(self.counter_of(conditions, ()), counters=0)
+        return self._predicates[key]
 
     def counter_of(self, conditions: Sequence[Node], counted: Sequence[tuple[int, Node]]) -> Callable[..., None]:
         """The same with a fourth argument, the address of counters. Each state that satisfies a condition of

@@ -26,14 +26,15 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
         for variable in machine.variables
         for _, one_of in machine.initial_choices(variable)
     ]
-    total = math.prod(map(len, choices))
-    fixed = layout.pack([values[0] for values in choices])
+    least = [values[0] for values in choices]
+    rows = [layout.pack([*least[: len(least) - len(ending)], *ending]) for ending in program.initial_endings]
+    fixed = np.array(rows, np.uint64)
+    total = len(fixed) * math.prod(map(len, choices))
     found, initially = 0, native.predicates_of([program.initially])
     for start in range(0, total, _CHUNK):
         numbers = np.arange(start, min(start + _CHUNK, total), dtype=np.int64)
-        states = np.empty((len(numbers), layout.words), np.uint64)
-        states[:] = fixed
-        stride = 1
+        states = fixed[numbers % len(fixed)]
+        stride = len(fixed)
         # The last cell changes fastest.
         for field, values in zip(reversed(layout.fields), reversed(choices), strict=True):
             if len(values) > 1:

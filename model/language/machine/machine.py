@@ -9,6 +9,7 @@ import inspect
 import itertools
 import sys
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from types import FunctionType
 from typing import Any, ClassVar, Self, TypeVar, cast, overload
@@ -46,6 +47,9 @@ U = TypeVar("U")
 V = TypeVar("V")
 F = TypeVar("F", bound=Callable[..., Any])
 H = TypeVar("H")
+
+BEFORE_A_BODY = ContextVar[Callable[["Machine"], None] | None]("BEFORE_A_BODY", default=None)
+"""Gets the machine before an action or a property is read. It raises if only the declarations are wanted."""
 
 
 @dataclass(eq=False, repr=False)
@@ -144,6 +148,8 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
     @contextlib.contextmanager
     def _declaring(self, kind: str, body: Any) -> Iterator[None]:
         """Remember a declaration that fails, in case the spec catches the error and goes on without it."""
+        if (before := BEFORE_A_BODY.get()) is not None:
+            before(self)
         name = getattr(body, "__name__", "")
         try:
             with self._advising(name), self._transaction():

@@ -56,6 +56,11 @@ PAIRWISE = (GATE, "all_(pods[k] + need[j] <= quota for k in Job)")
 PLAIN_RANGE = ("by_size(lambda: range(quota + 1))", "range(quota + 1)")
 MUST_START = ("require(~done[j])", "require(pods[j] > 0)")
 ONE_SIZE = ("int | tuple[int, ...]", "int")
+RECURS = [
+    ("    @m.terminal\n    def all_done():\n        return all_(done[j] for j in Job)\n", ""),
+    ("        done[j] = True\n", ""),
+]
+"""Jobs start again for ever, and the spec says nothing about progress."""
 NEVER_DONE = (
     "    m.main(",
     "    @m.always\n    def never_done():\n        return all_(~done[j] for j in Job)\n\n    m.main(",
@@ -86,7 +91,7 @@ def test_a_fault_is_shrunk_and_its_command_repeats_it(edited, capsys, tmp_path):
     assert gangproof.check(spec, draws=5, jobs=2).outcome is Outcome.HOLDS
     status, told, _ = answer(capsys, "check", spec, "--draws", "20", "--html", "run.html", "--junit", "run.xml")
     assert (status, told["trace_scope"]) == (1, "drawn")
-    assert told["scopes"][-1]["parameters"] == {"jobs": 3, "size": 1, "quota": 2}
+    assert told["scopes"][-1]["parameters"] == {"jobs": 3, "size": 2, "quota": 4}
     assert answer(capsys, *shlex.split(told["command"])[1:])[1]["trace"] == told["trace"]
     assert "job3" in (tmp_path / "run.html").read_text()
     assert told["command"] in (tmp_path / "run.xml").read_text()
@@ -114,13 +119,73 @@ def test_the_draws_repeat_also_inside_a_test_of_hypothesis(edited):
     inside()
 
 
-def test_a_stuck_run_counts_only_where_every_action_fires(edited):
-    nothing_fits = gangproof.check(edited(MUST_START, ONE_SIZE), draws=10)
-    assert nothing_fits.outcome is Outcome.HOLDS
-    assert "deadlock_free" in nothing_fits.draws.remark
+def test_a_stuck_run_with_missing_actions_counts_only_if_the_spec_promises_progress(edited):
+    silent = gangproof.check(edited(MUST_START, ONE_SIZE, *RECURS), draws=10)
+    assert silent.outcome is Outcome.HOLDS
+    assert "deadlock_free" in silent.draws.remark
+    promised = gangproof.check(edited(MUST_START, ONE_SIZE), draws=10)
+    assert promised.outcome is Outcome.VIOLATED
+    assert promised.leading_violation.missing_actions == ("start", "leave")
+
+
+def test_the_search_goes_on_to_a_stuck_run_in_which_every_action_fires(edited):
     one_is_left = gangproof.check(edited(MUST_START), draws=10)
     assert one_is_left.leading_violation.name == "deadlock_free"
     assert one_is_left.scopes[-1].verdict.coverage.fired == {"start", "leave"}
+
+
+def test_a_cluster_in_which_nothing_fits_comes_after_every_other_violation(edited):
+    spec = edited(MUST_START, ONE_SIZE, PAIRWISE, ("m.main(within_quota)", 'm.main("deadlock_free", within_quota)'))
+    assert gangproof.check(spec, draws=20).leading_violation.name == "within_quota"
+    proof = gangproof.prove(spec, any_values=True)
+    assert (proof.leading_violation.name, proof["deadlock_free"].verdict.outcome) == ("within_quota", Outcome.VIOLATED)
+
+
+def test_a_drawn_trace_replays_at_its_sizes_unless_others_are_given(edited):
+    spec = edited(PAIRWISE)
+    assert run(["check", spec, "--draws", "20", "--trace-format", "itf", "--trace", "run.json"]) == 1
+    replayed = gangproof.replay(spec, "run.json")
+    assert (replayed.problem, replayed.parameters["jobs"]) == (None, 3)
+    assert gangproof.replay(spec, "run.json", quota=3).step == 2
+    assert gangproof.replay(edited(), "run.json").step == 3
+
+
+GATED = [
+    ("quota: int = 4", "quota: int = 4, is_checked: bool = True"),
+    (GATE, f"({GATE}) if is_checked else need[j] <= quota"),
+]
+UNSET = (GATE, f"({GATE}) | (need[j] <= 2 if quota == 0 else False)"), ("range(quota + 1)", "range(quota + 3)")
+
+
+@pytest.mark.parametrize(
+    ("edits", "name", "value"), [(GATED, "is_checked", False), (UNSET, "quota", 0)], ids=["switch", "zero"]
+)
+def test_a_fault_that_needs_an_undeclared_value_is_named_but_counts_only_with_a_scope(
+    edited, capsys, edits, name, value
+):
+    spec = edited(*edits)
+    status, told, _ = answer(capsys, "check", spec, "--draws", "30")
+    (violation,) = told["draws"]["undeclared"]
+    assert (status, violation["properties"], violation["parameters"][name]) == (0, ["within_quota"], value)
+    assert run(shlex.split(violation["command"])[1:]) == 1
+    with pytest.warns(UserWarning, match="within_quota"):
+        assert violation["command"] in headline(assert_holds(spec, draws=30))
+
+    # The scope itself has no fault, so only the draws can find one.
+    scope = ("    return m\n", f'    m.scope("odd", "It has the value.", jobs=1, {name}={value})\n    return m\n')
+    counted = gangproof.check(edited(*edits, scope), draws=30)
+    assert counted.outcome is Outcome.VIOLATED
+    assert counted.scopes[-1].scope.name == "drawn"
+
+
+def test_a_given_switch_is_not_flipped(edited):
+    assert gangproof.check(edited(*GATED), draws=5, is_checked=True).draws.undeclared == ()
+
+
+def test_only_searched_sets_are_counted(edited):
+    few = ("    m = Machine", "    if (size, quota) != (3, 4) or jobs > 3:\n        raise ValueError\n    m = Machine")
+    draws = gangproof.check(edited(few), draws=20).draws
+    assert (draws.explored, draws.screened, draws.ran_out_of) == (2, 0, "sets")
 
 
 def test_draws_turn_no_other_verdict_into_a_pass(edited):
@@ -166,7 +231,7 @@ def test_the_run_of_a_main_property_comes_first(edited):
 
 def test_a_proof_draws_three_small_gangs(edited):
     found = gangproof.prove(edited(PAIRWISE), any_values=True)["within_quota"]
-    assert found.found_by.parameters == {"jobs": 3, "size": 1, "quota": 2}
+    assert found.found_by.parameters == {"jobs": 3, "size": 2}
 
 
 @pytest.mark.parametrize("limit", ["4", "(quota + 1 if quota > 131072 else quota)"])
@@ -178,7 +243,7 @@ def test_a_number_that_cannot_be_open_is_searched_unless_it_is_given(edited, lim
 
 
 def test_a_proof_warns_of_a_stuck_run_that_it_does_not_count(edited):
-    spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, 3'), ONE_SIZE)
+    spec = edited(PLAIN_RANGE, MUST_START, ('need", Job, size', 'need", Job, 3'), ONE_SIZE, *RECURS)
     proof = gangproof.prove(spec, any_values=True, only="deadlock_free")
     assert proof.outcome is not Outcome.VIOLATED
     assert any("deadlock_free" in warning for warning in proof.warnings)
