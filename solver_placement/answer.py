@@ -10,6 +10,7 @@ from fractions import Fraction
 from reference.cluster import Cluster, Placement
 from reference.validate import Violation
 from solver_placement.classes.problem import Unsound
+from solver_placement.objectives.amount import counted_resource
 
 
 class Status(enum.Enum):
@@ -63,6 +64,16 @@ class Phase:
         """Whether the value is the weight of admitted gangs, in all or at one priority."""
         return self.name.partition(" ")[0] in ("admission", "priority")
 
+    @property
+    def resource(self) -> str | None:
+        """The resource of the objective ``amount``, whose value is in base units. None for other objectives."""
+        return counted_resource(self.name)
+
+    @property
+    def counts_starts(self) -> bool:
+        """Whether the value says how much starts, as a weight or as an amount."""
+        return self.counts_weight or self.resource is not None
+
 
 @dataclass(frozen=True, slots=True)
 class Solution:
@@ -98,10 +109,11 @@ class Solution:
 
     @property
     def gap(self) -> Fraction:
-        """(bound - weight) / bound. If the weight is not an objective, the gap of the first unproven phase."""
+        """(bound - weight) / bound. If the weight is not what counts, the gap of the first unproven phase."""
         if self.status is Status.OPTIMAL:
             return Fraction(0)
-        if self.phases and not any(phase.counts_weight for phase in self.phases):
+        counted = next((phase for phase in self.phases if phase.counts_starts), None)
+        if self.phases and not (counted and counted.counts_weight):
             return next((phase.gap for phase in self.phases if not phase.proven), Fraction(0))
         return gap(self.objective.weight, self.bound)
 

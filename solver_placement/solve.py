@@ -35,6 +35,7 @@ from solver_placement.methods.counting import is_optimal, pooled_weight
 from solver_placement.methods.found import Found
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search, search_on
+from solver_placement.objectives.amount import Weighed, counted_resource, weighed_by, with_resource, without_resource
 from solver_placement.objectives.names import OBJECTIVES
 
 if TYPE_CHECKING:
@@ -195,7 +196,8 @@ def solve(
     - ``fewest_nodes=False`` skips the second phase, so a proven weight is OPTIMAL.
     - ``tie_break_limit`` is the most seconds for each search of a final objective ``nodes``.
     - ``objectives`` are names from ``OBJECTIVES``, highest priority first. With ``moves``, running pods may move.
-      Of plans that are equal in all objectives, the result is the least harmful.
+      Of plans that are equal in all objectives, the result is the least harmful. ``amount`` counts the scarce
+      resource, unless `with_resource` has named another.
     - ``launch`` allows new nodes of the cluster's node types, by default at the lowest cost. ``max_launches``
       limits those above the types' minima.
     - ``watch`` receives progress and can stop the search.
@@ -225,7 +227,7 @@ def solve(
     began = time.monotonic()
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives, max_launches)
-    names = _objectives(objectives, bool(offered.types))
+    names = with_resource(_objectives(objectives, bool(offered.types)), cluster)
     if watch:
         watch.max_weight = pooled_weight(offered.cluster, offered.cluster.applications)
     effort = Effort(
@@ -269,7 +271,7 @@ def solve(
 
 def _objectives(names: Sequence[str], launching: bool) -> tuple[str, ...]:
     """Validate the objectives, or return the defaults if none is named."""
-    if unknown := sorted(set(names) - {*OBJECTIVES, HARM}):
+    if unknown := sorted(set(without_resource(names)) - {*OBJECTIVES, HARM}):
         raise InputError(f"the objective {', '.join(unknown)}", f"some of {', '.join(OBJECTIVES)}")
     return tuple(names) or (("admission", "cost", "nodes") if launching else DEFAULT)
 
@@ -295,6 +297,10 @@ def _search(
 ) -> Answer:
     """Search in topology domains where that suits the problem, and go on with the counted classes if it may help."""
     cluster, found = offered.cluster, None
+    resource = counted_resource(names[0])
+    only_amount = set(names[1:]) <= {"cost", "nodes"} and not first
+    if resource and only_amount and (weighed := weighed_by(cluster, resource)):
+        return _by_weight(offered, weighed, names, method, starts, effort)
     is_large = len(cluster.nodes) * len(cluster.applications) > FEW_PAIRS
     is_plain = names[0] == "admission" and not (first or offered.types or "moves" in names)
     if is_plain and (method == "search" or (method == "auto" and is_large)) and _may_need_domains(cluster):
@@ -312,6 +318,26 @@ def _search(
     if names == DEFAULT and others:
         others = [replace(others[0], bound=max(others[0].bound, found.phases[1].bound))]
     return placement, (replace(weight, bound=min(weight.bound, found.phases[0].bound)), *others)
+
+
+def _by_weight(
+    offered: Offer, weighed: Weighed, names: Sequence[str], method: str, starts: Sequence[Placement], effort: Effort
+) -> Answer:
+    """Solve for a first objective ``amount`` as the admitted weight."""
+    cluster = weighed.cluster
+    effort.watch.max_weight = pooled_weight(cluster, cluster.applications)
+    if not names[1:]:
+        effort = replace(effort, fewest_nodes=False)
+    objectives = ("admission", *names[1:]) if names[1:] else DEFAULT
+    placement, (weight, *others) = _search(
+        replace(offered, cluster=cluster), frozenset(), objectives, method, starts, effort
+    )
+    weight = _within_pool(cluster, weight)
+    amount = Phase(names[0], weight.sense, weight.value * weighed.unit, weight.bound * weighed.unit)
+    # These gangs may well fit. The solver's own reason would name a weight that the input does not have.
+    weightless = {gang.name for gang in cluster.applications if not gang.weight}
+    pending = {gang: left_out(proven=False) if gang in weightless else why for gang, why in placement.pending.items()}
+    return replace(placement, pending=pending), (amount, *others)
 
 
 def _may_need_domains(cluster: Cluster) -> bool:

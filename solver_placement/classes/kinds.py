@@ -20,7 +20,7 @@ class Detail:
 
     Gangs, task groups and nodes are merged only if their tags are equal. ``grow`` allows pods beyond a gang's minimum,
     and gangs of weight 0. ``topologies`` gives the levels for scoring preferred topology. Running pods in ``lifted``
-    free their nodes but still count against their queues.
+    free their nodes but still count against their queues. The gangs in ``required`` may start although they weigh 0.
     """
 
     gang_tag: Callable[[Application], Hashable] = lambda app: None
@@ -29,6 +29,7 @@ class Detail:
     grow: bool = False
     topologies: Sequence[Topology] | None = None
     lifted: frozenset[str] = frozenset()
+    required: frozenset[str] = frozenset()
 
     def levels(self, apps: Sequence[Application]) -> set[tuple[str, ...]]:
         """Return the labels of every level at which one of ``apps`` chooses a domain."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 
 from reference.cluster import Application, Cluster, Constraints, Queue, Reason, ReasonCode, Resources, TaskGroup, total
 from reference.cluster.amounts import resource_name, show
@@ -22,9 +22,16 @@ UNLIMITED = 2**62
 
 
 def find_hopeless(
-    cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
+    cluster: Cluster,
+    kinds: Sequence[NodeKind],
+    accounts: Accounts,
+    weightless: bool = False,
+    required: Container[str] = (),
 ) -> dict[str, str]:
-    """Return the reason for each gang that cannot be admitted. ``weightless`` allows gangs of weight 0."""
+    """Return the reason for each gang that cannot be admitted.
+
+    A gang of weight 0 is one of them, unless it is ``required``, or ``weightless`` allows all such gangs.
+    """
     nodes = _NodeRoom(kinds, cluster.system)
     usage = {
         q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
@@ -33,7 +40,8 @@ def find_hopeless(
     }
     found: dict[str, str] = {}
     for app in cluster.applications:
-        if not (app.weight > 0 or (weightless and not app.weight) or app.queue == NO_QUEUE):
+        may_weigh_nothing = weightless or app.name in required
+        if not (app.weight > 0 or (may_weigh_nothing and not app.weight) or app.queue == NO_QUEUE):
             found[app.name] = f"weight {app.weight}: admitting it is worth nothing"
         elif not app.composites:  # a composite may need only some of its children, so their sum proves nothing
             ask = total(accounts.charge(g.pod_resource) * g.min_member for g in app.task_groups if g.min_member)

@@ -18,8 +18,10 @@ from solver_placement.classes.neighbours import Apart, Even, Tags, rules_of
 from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Pattern
 from solver_placement.classes.reduction import reduce_cluster
+from solver_placement.comparison.scarce_resource import amount_of
+from solver_placement.objectives.amount import AMOUNT, counted_resource, without_resource
 
-GROWING = frozenset({"guaranteed", "fairness", "members", "fragmentation"})
+GROWING = frozenset({AMOUNT, "guaranteed", "fairness", "members", "fragmentation"})
 """Objectives that pods beyond a gang's minimum can improve."""
 
 
@@ -33,6 +35,8 @@ class Question:
 
     def __init__(self, offered: Offer, names: Sequence[str], first: frozenset[str] = frozenset()) -> None:
         self.first = first
+        self.resource = counted_resource(*names)
+        """What the objective ``amount`` counts."""
         self.offered, self.cluster = offered, offered.cluster
         self.movers = movers.movable(self.cluster) if "moves" in names else {}
         lifted = frozenset(pod.name for pod in self.movers.values())
@@ -41,7 +45,7 @@ class Question:
         moving = (movers.as_gang(name, pod, harms.get(pod.name, Harm.NONE)) for name, pod in self.movers.items())
         gangs = (*self.cluster.applications, *moving)
         lowered = as_resources(replace(self.staying, applications=gangs))
-        detail = replace(self._detail(lowered, names), lifted=lifted)
+        detail = replace(self._detail(lowered, names), lifted=lifted, required=first)
         self.problem = problem = reduce_cluster(replace(lowered, running=self.cluster.running), detail)
         nodes = {node.name: node for node in self.cluster.nodes}
         self.groups, self.places = problem.task_groups(), [nodes[node.members[0]] for node in problem.nodes]
@@ -70,7 +74,8 @@ class Question:
             return "priority" in names and app.priority, "fairness" in names and app.namespace, app.name in self.first
 
         def pod_tag(group: TaskGroup) -> Hashable:
-            return tags.pod(group), group.name == movers.GROUP and group.role
+            amount = self.resource and amount_of(self.resource, group.pod_resource)
+            return tags.pod(group), amount, group.name == movers.GROUP and group.role
 
         home: dict[str, Counter[Hashable]] = {node.name: Counter() for node in lowered.nodes}
         for app in lowered.applications[len(self.cluster.applications) :]:
@@ -84,7 +89,7 @@ class Question:
             n.name: (launches.get(n.name), tags.node(n), frozenset(home[n.name].items()), idle.get(n.name))
             for n in lowered.nodes
         }
-        grow = bool(GROWING.intersection(names) or tags.company)
+        grow = bool(GROWING.intersection(without_resource(names)) or tags.company)
         return Detail(gang_tag, pod_tag, node_tags, grow, lowered.topologies if "topology" in names else None)
 
     def pack(self, placement: Placement) -> Packing:

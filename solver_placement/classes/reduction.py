@@ -96,7 +96,7 @@ class _Reduction:
         self._accounts = Accounts(cluster)
         self._by_name = {app.name: app for app in cluster.applications}
 
-        self._hopeless = find_hopeless(cluster, kinds, self._accounts, detail.grow)
+        self._hopeless = find_hopeless(cluster, kinds, self._accounts, detail.grow, detail.required)
         for app in cluster.applications:
             if self._quota.is_evicted(app):
                 self._hopeless[app.name] = Reason("Kueue evicts this Workload", ReasonCode.PREEMPTED)

@@ -36,6 +36,7 @@ from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
 from solver_placement.comparison.yardstick import ObjectiveGap, Standing, Yardstick, decisive
+from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource, without_resource
 from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
@@ -66,7 +67,7 @@ class Studies:
     regrets: bool = False
     losses: bool = False
     resource: str | None = None
-    """That of the losses, by default the scarce one."""
+    """That of the losses and of the objective ``amount``, by default the scarce one."""
     tie_break_limit: float | None = None
     """The most seconds for a final objective ``nodes``."""
     witness_limit: float | None = None
@@ -219,9 +220,10 @@ def compare(
     solver's bound.
     """
     check_sizes(cluster.applications)
-    names = tuple(objectives) or DEFAULT
     deadline = time.monotonic() + time_limit
     studies = studies or Studies()
+    names = with_resource(objectives, cluster, studies.resource) or DEFAULT
+    studies = replace(studies, resource=studies.resource or counted_resource(*names))
     known = {name: (contenders or {}).get(name) or Contender(cluster) for name in policies}
     runs = {name: _run(known[name].cluster, policy) for name, policy in policies.items()}
     yardsticks = {name: Yardstick(known[name].cluster, run.valid_part, names) for name, run in runs.items()}
@@ -312,8 +314,11 @@ def _with_losses(
         if regret.gang in result.placement.pending
         else regret
         for regret in regrets.found
+        if not search.contradicts_order(regret, policy)
     )
-    return replace(result, losses=losses, regrets=replace(regrets, found=found))
+    withheld = sum(regret.cost for regret in regrets.found) - sum(regret.cost for regret in found)
+    regrets = replace(regrets, found=found, unexplained=regrets.unexplained + withheld, has_other_order=bool(withheld))
+    return replace(result, losses=losses, regrets=regrets)
 
 
 def _studied(
@@ -401,7 +406,8 @@ def _run(cluster: Cluster, policy: Policy) -> _Run:
 
 def _packing_witness(cluster: Cluster, search: Search, result: PolicyResult, best: Solution) -> Witness | None:
     """Without the later gangs, a loss by packing is a gap, even if the input has none."""
-    if not (result.losses and result.losses.has_loss and search.objectives[0] in ("admission", "priority")):
+    counts_starts = without_resource(search.objectives)[0] in ("admission", "priority", AMOUNT)
+    if not (result.losses and result.losses.has_loss and counts_starts):
         return None
     part = keep_packing_cause(search, cluster, result.placement, result.losses)
     cost = result.seconds + best.seconds

@@ -40,7 +40,10 @@ class Fitting:
     def __init__(self, repacking: Repacking, room: Room) -> None:
         self._repacking = repacking
         self._room = room
-        self._answers: dict[Hashable, list[tuple[Turn, bool]]] = {}
+        self._answers: dict[int, list[tuple[Turn, bool]]] = {}
+        self._may_fit: dict[tuple[int, Turn, bool], bool] = {}
+        self._kinds: dict[str, int] = {}
+        self._kind_of_shape: dict[Hashable, int] = {}
         self._begun = {pod.application for pod in repacking.cluster.running}
         kueue = repacking.cluster.settings.kueue
         self._workloads = {workload.name: workload for workload in (kueue.workloads if kueue else ())}
@@ -63,7 +66,7 @@ class Fitting:
 
     def solve_at(self, gang: str, turn: Turn, allowance: Allowance) -> bool:
         """Return whether the solver finds room for the gang at this turn."""
-        if not (self._room.may_fit(gang, turn) and (seconds := allowance.take())):
+        if not (self._has_room_in_sum(gang, turn) and (seconds := allowance.take())):
             return False
         cluster, start = self._repacking.question(turn, {gang: 1}, kept_weight=1)
         if (best := self._solve(cluster, start, seconds)) is None:
@@ -81,7 +84,7 @@ class Fitting:
         amounts = {
             gang: amount
             for gang, amount in amounts.items()
-            if amount and self._room.may_fit(gang, end, keeps_shares=keeps_shares)
+            if amount and self._has_room_in_sum(gang, end, keeps_shares=keeps_shares)
         }
         asked = sum(amounts.values())
         if not (amounts and (seconds := allowance.take())):
@@ -123,18 +126,31 @@ class Fitting:
             return None
 
     def _remember(self, gang: str, turn: Turn, has_room: bool) -> None:
-        self._answers.setdefault(self._shape(gang), []).append((turn, has_room))
+        self._answers.setdefault(self._kind(gang), []).append((turn, has_room))
 
     def _known_at(self, gang: str, turn: Turn) -> bool | None:
-        if not self._room.may_fit(gang, turn):
+        if not self._has_room_in_sum(gang, turn):
             return False
         # With affinity or spread, more pods can make room.
         is_monotonic = not any(company(group.neighbours) for group in self._repacking.gangs[gang].task_groups)
-        for other, has_room in self._answers.get(self._shape(gang), ()):
+        for other, has_room in self._answers.get(self._kind(gang), ()):
             easier, harder = (turn, other) if has_room else (other, turn)
             if turn == other or (is_monotonic and easier.is_as_easy_as(harder)):
                 return has_room
         return None
+
+    def _has_room_in_sum(self, gang: str, turn: Turn, *, keeps_shares: bool = True) -> bool:
+        """A long table has thousands of equal gangs, most of which have their turn when nothing starts any more."""
+        key = self._kind(gang), turn, keeps_shares
+        if key not in self._may_fit:
+            self._may_fit[key] = self._room.may_fit(gang, turn, keeps_shares=keeps_shares)
+        return self._may_fit[key]
+
+    def _kind(self, gang: str) -> int:
+        """Return the number of the gang's shape, which is much faster to look up than the shape."""
+        if gang not in self._kinds:
+            self._kinds[gang] = self._kind_of_shape.setdefault(self._shape(gang), len(self._kind_of_shape))
+        return self._kinds[gang]
 
     def _shape(self, gang: str) -> Hashable:
         """Return a value that is equal for gangs that can replace each other."""

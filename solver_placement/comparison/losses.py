@@ -19,7 +19,7 @@ from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, Rules, cause_of
 from solver_placement.comparison.order_price import OrderPrice, order_price
-from solver_placement.comparison.regrets import Regret, regrets_within, with_holders
+from solver_placement.comparison.regrets import Mistake, Regret, regrets_within, with_holders
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.room import Room
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
@@ -111,6 +111,7 @@ class LossSearch:
         passed_over = tuple(gang for gang, answer in answers.items() if answer)
         price = order_price(self._yardstick, best, self.repacking, self._fitting, replace(allowance))
         decisions = dict(self._decisions(passed_over[:_MAX_EXPLAINED], replace(allowance))) if explains else {}
+        decisions = {gang: regret for gang, regret in decisions.items() if not self.contradicts_order(regret, policy)}
         if repacked is None and passed_over and (proof := self._fitting.proofs.get(passed_over[0])):
             repacked = self.repacking.as_whole(proof.solution.placement, proof.turn, passed_over[:1])
         others = [gang for gang in self._placeable if answers.get(gang, False) is False]
@@ -158,14 +159,22 @@ class LossSearch:
         answers: dict[str, bool | None] = dict.fromkeys(self._candidates)
         for_the_first = replace(allowance, calls=max(allowance.calls, _CALLS_FOR_THE_FIRST))
         for_the_others = replace(allowance, calls=allowance.calls - 1)
+        has_first = False
         # A gang that ends over a quota has seldom been passed over.
         for gang in sorted(answers, key=lambda gang: cause_of(self.rules.reason(gang)) in LIMITS):
-            own = for_the_others if True in answers.values() else for_the_first
+            own = for_the_others if has_first else for_the_first
             answers[gang] = self._fitting.fits(gang, self.rules.turns(gang), own)
             if answers[gang] and self._order.is_assumed and gang not in certain:
                 is_late = time.monotonic() > allowance.deadline
                 answers[gang] = None if is_late else self._fails_without_later_gangs(policy, gang)
+            has_first = has_first or bool(answers[gang])
         return answers
+
+    def contradicts_order(self, regret: Regret, policy: Callable[[Cluster], Placement]) -> bool:
+        """Return whether a refusal exists only in the assumed order. In the policy's own, the room may be gone."""
+        if not (self._order.is_assumed and regret.kind is Mistake.REFUSAL):
+            return False
+        return bool(self.rules.turns(regret.gang)) and not self._fails_without_later_gangs(policy, regret.gang)
 
     def _fails_without_later_gangs(self, policy: Callable[[Cluster], Placement], gang: str) -> bool:
         """Test an assumed order. If the policy starts the gang beside the earlier ones, it preferred a later one."""

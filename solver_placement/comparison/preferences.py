@@ -15,6 +15,7 @@ from solver_placement.comparison.optima import Optima
 from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.methods.counting import pooled_weight
+from solver_placement.objectives.amount import counted_resource, weighed_by
 from solver_placement.solve import READS
 
 _MAX_MOVABLE_PODS = 500
@@ -67,29 +68,39 @@ def under_preference(
     return Preference(objectives, standing, ties)
 
 
+def _is_below_pooled_bound(cluster: Cluster, best: Solution, resource: str | None) -> bool:
+    """Return whether more weight, or more of ``resource``, might start if all nodes were one."""
+    if resource is None:
+        return pooled_weight(cluster, cluster.applications) > best.objective.weight
+    if (weighed := weighed_by(cluster, resource)) is None:
+        return True
+    return pooled_weight(weighed.cluster, weighed.cluster.applications) * weighed.unit > best.phases[0].value
+
+
 def helpful_moves(
     cluster: Cluster, placement: Placement, best: Solution, objectives: Sequence[str], seconds: float
 ) -> Moves | None:
     """Return None if moving running pods cannot admit more than ``best`` does."""
     earlier = decisive(objectives)
     movable = sum(not (pod.is_pinned or pod.is_terminating) for pod in (*cluster.running, *cluster.foreign))
-    if not movable or earlier[0] not in ("admission", "priority") or "moves" in objectives:
+    resource = counted_resource(earlier[0])
+    if not movable or not (resource or earlier[0] in ("admission", "priority")) or "moves" in objectives:
         return None
     names = (earlier[0], "moves")
     yardstick = Yardstick(cluster, placement, names)
-    most = pooled_weight(yardstick.cluster, yardstick.cluster.applications)
     if len(best.placement.admitted) == len(yardstick.cluster.applications):
         return None
-    if earlier[0] == "admission" and most <= best.objective.weight:
+    may_gain = _is_below_pooled_bound(yardstick.cluster, best, resource)
+    if earlier[0] != "priority" and not may_gain:
         return None
-    undecided = Moves(names) if most > best.objective.weight else None
+    undecided = Moves(names) if may_gain else None
     if movable > _MAX_MOVABLE_PODS or seconds <= 0:
         return undecided
     try:
         moved = yardstick.solve(time_limit=seconds).accepted()
     except ProblemTooLarge:
         return undecided
-    weights = [phase for phase in moved.phases if phase.counts_weight]
+    weights = [phase for phase in moved.phases if phase.counts_starts]
     if moved.placement.moves and [each.value for each in weights] > [
         each.value for each in best.phases[: len(weights)]
     ]:

@@ -21,9 +21,10 @@ from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
+from solver_placement.objectives.amount import AMOUNT, depend_only_on_admission, without_resource
 from solver_placement.reservations import with_reservations
 
-_SUMS_OVER_GANGS = ("admission", "priority", "topology", "members")
+_SUMS_OVER_GANGS = ("admission", AMOUNT, "priority", "topology", "members")
 """Only these objectives can be split into the part of the fixed gangs and that of the others."""
 
 
@@ -64,6 +65,8 @@ class Regrets:
     order: str = ""
     best_has_moves: bool = False
     """Whether the best placement moves running pods. What only that gains is unexplained."""
+    has_other_order: bool = False
+    """Whether the policy has shown that it does not follow the assumed ``order``. What rests on that is unexplained."""
 
 
 def with_holders(regret: Regret, placement: Placement, holders: tuple[str, ...]) -> Regret:
@@ -102,10 +105,11 @@ def regrets_within(
         return
     phase = standing.open_phase.name
     objectives = decisive(yardstick.objectives)
-    if (objective := phase.partition(" ")[0]) not in objectives:
+    kinds = without_resource(objectives)
+    if (objective := phase.partition(" ")[0]) not in kinds:
         return
-    objectives = objectives[: objectives.index(objective) + 1]
-    if not set(objectives) <= set(_SUMS_OVER_GANGS):
+    objectives = objectives[: kinds.index(objective) + 1]
+    if not set(without_resource(objectives)) <= set(_SUMS_OVER_GANGS):
         return
     search = _Search(yardstick, yardstick.start, order, objectives, phase, allowance)
     try:
@@ -213,7 +217,7 @@ class _Search:
             yield regret(Mistake.REFUSAL, before.loss - after.loss, before.best)
             return
         admitted = before if gang in before.best.admitted else self.solve(before.fixed, gang)
-        if not after.loss <= admitted.loss <= before.loss:
+        if gang not in admitted.best.admitted or not after.loss <= admitted.loss <= before.loss:
             raise _Undecided
         if cost := before.loss - admitted.loss:
             yield regret(Mistake.ADMISSION, cost, Placement((), ()))
@@ -224,7 +228,7 @@ class _Search:
         """Solve for the gangs after the first ``fixed``, of which those in ``admitting`` must start."""
         others = set(self.gangs[fixed:])
         own = _part(self._placement, others)
-        if not own.pending and set(self._objectives) <= {"admission", "priority"}:
+        if not own.pending and depend_only_on_admission(self._objectives, self._cluster):
             return _Rest(fixed, 0, own)
         if not (seconds := self._allowance.take()):
             raise _Undecided

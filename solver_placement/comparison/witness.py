@@ -15,11 +15,14 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 
 from reference.cluster import Application, Cluster, Placement
+from reference.cluster.amounts import show
 from reference.errors import sample
+from reference.manifests.quantity import base_name
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.shrink import on_nodes, passes, with_gangs, without_idle_queues
 from solver_placement.comparison.yardstick import Yardstick, decisive
+from solver_placement.objectives.amount import depend_only_on_admission
 from solver_placement.solve import DEFAULT
 
 Policy = Callable[[Cluster], Placement]
@@ -65,11 +68,14 @@ class Witness:
         admitted = sample(list(self.placement.admitted), _NAMED_GANGS) or "no gang"
         best = sample(list(self.solution.placement.admitted), _NAMED_GANGS)
         end = "This example is minimal." if self.minimal else "The time limit was reached before it was minimal."
-        if self.phase is not None and self.phase.name != "admission":
-            end = f"In {self.phase.name}, that is {self.phase.value} against {self.phase.bound}. {end}"
+        own, optimal = f"weight {self.weight}", f"weight {self.solution.objective.weight}"
+        if (phase := self.phase) and (resource := phase.resource):
+            own, optimal = (f"{resource} {show(base_name(resource), amount)}" for amount in (phase.value, phase.bound))
+        elif phase and phase.name != "admission":
+            end = f"In {phase.name}, that is {phase.value} against {phase.bound}. {end}"
         return (
-            f"With {gangs} and {nodes}, {self.policy} admits {admitted} (weight {self.weight}); the optimum admits "
-            f"{best} (weight {self.solution.objective.weight}). {end}"
+            f"With {gangs} and {nodes}, {self.policy} admits {admitted} ({own}); the optimum admits "
+            f"{best} ({optimal}). {end}"
         )
 
 
@@ -112,7 +118,7 @@ class Search:
         placement = self.policy(cluster)
         names = decisive(self.objectives)
         admits_all = len(placement.admitted) == len(cluster.applications)
-        if (admits_all and set(names) <= {"admission", "priority"}) or validate(cluster, placement):
+        if (admits_all and depend_only_on_admission(names, cluster)) or validate(cluster, placement):
             return False
         yardstick = Yardstick(cluster, placement, names)
         best = yardstick.solve(time_limit=min(self.patience, self.left()), seed=self.seed).accepted()

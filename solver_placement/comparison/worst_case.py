@@ -1,7 +1,7 @@
 """Searches for the workload on which a policy loses most, given the nodes and the shapes of jobs.
 
 Simulated annealing changes a complete placement and the order of submission. Every workload therefore fits, the loss is
-the weight that the policy leaves out, and neither a solver nor an encoding of the policy is needed.
+what the policy leaves out, and neither a solver nor an encoding of the policy is needed.
 """
 
 # float: seconds, and the temperature
@@ -23,6 +23,7 @@ from reference.errors import InputError, series
 from reference.validate import validate
 from solver_placement.classes.problem import Unsound
 from solver_placement.comparison.planted import Planted, Planter, Workload
+from solver_placement.comparison.scarce_resource import needed_by
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import Yardstick, with_guarantees
 
@@ -33,7 +34,7 @@ _ROUND: Final = 1000
 _STARTS: Final = 100
 """A round begins from the best of this many workloads, each of a few shapes."""
 _TEMPERATURE: Final = 0.25
-"""At the start of a round, as a share of the mean weight of a shape."""
+"""At the start of a round, as a share of the mean worth of a shape."""
 
 
 class CannotSearch(InputError):
@@ -42,7 +43,7 @@ class CannotSearch(InputError):
 
 @dataclass(frozen=True, slots=True)
 class WorstWorkload:
-    """``planted`` admits all gangs of ``cluster``, and the policy leaves out the weight ``loss``.
+    """``planted`` admits all gangs of ``cluster``, and the policy leaves out ``loss``, as `worth` counts it.
 
     ``mean_loss`` is that of ``samples`` random workloads that fill the nodes. ``steps`` counts all workloads tried.
     """
@@ -55,13 +56,25 @@ class WorstWorkload:
     steps: int
 
 
+def worth(gang: Application, resource: str | None) -> int:
+    """Return a gang's amount of ``resource``, or without one its weight."""
+    return needed_by(gang, resource) if resource else max(gang.weight, 0)
+
+
 def find_worst_workload(
-    cluster: Cluster, policy: Policy, *, seed: int, steps: int, time_limit: float, progress: Callable[[int, int], None]
+    cluster: Cluster,
+    policy: Policy,
+    *,
+    seed: int,
+    steps: int,
+    time_limit: float,
+    progress: Callable[[int, int], None],
+    resource: str | None = None,
 ) -> WorstWorkload:
     """Return the worst workload found. ``progress`` gets the steps and the largest loss so far. Raises InputError."""
     started = time.monotonic()
     base = _with_shapes(cluster, policy)
-    search = _Search(base, policy, random.Random(seed))
+    search = _Search(base, policy, random.Random(seed), resource)
     losses: list[int] = []
     while not losses or (len(losses) < min(_SAMPLES, steps // 5) and time.monotonic() < started + time_limit / 5):
         losses.append(search.sample())
@@ -126,12 +139,13 @@ def _rules_not_kept(cluster: Cluster) -> Iterator[str]:
 
 
 class _Search:
-    def __init__(self, cluster: Cluster, policy: Policy, chance: random.Random) -> None:
+    def __init__(self, cluster: Cluster, policy: Policy, chance: random.Random, resource: str | None) -> None:
         self._cluster = cluster
         self._policy = policy
         self._chance = chance
         self.planter = Planter(with_guarantees(cluster), chance)
         self._shapes = range(len(cluster.applications))
+        self._worths = [worth(shape, resource) for shape in self.planter.shapes]
         self._losses: dict[int, int] = {}
         self.worst: Workload = ()
         self.worst_loss = 0
@@ -145,7 +159,7 @@ class _Search:
 
     def anneal(self) -> Iterator[None]:
         """Yield before each step, without end."""
-        heat = _TEMPERATURE * max(sum(shape.weight for shape in self.planter.shapes), 1) / len(self._shapes)
+        heat = _TEMPERATURE * max(sum(self._worths), 1) / len(self._shapes)
         while True:
             starts = []
             for _ in range(_STARTS):
@@ -167,7 +181,8 @@ class _Search:
         if key not in self._losses:
             gangs = self.planter.gangs(workload)
             admitted = set(self._policy(replace(self._cluster, applications=gangs)).admitted)
-            loss = self._losses[key] = sum(max(gang.weight, 0) for gang in gangs if gang.name not in admitted)
+            left_out = (own.shape for own, gang in zip(workload, gangs, strict=True) if gang.name not in admitted)
+            loss = self._losses[key] = sum(self._worths[shape] for shape in left_out)
             if workload and (not self.worst or (loss, -len(workload)) > (self.worst_loss, -len(self.worst))):
                 self.worst = workload
                 self.worst_loss = loss

@@ -13,6 +13,8 @@ from reference.validate import validate
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase, Solution
 from solver_placement.classes.launches import Offer
+from solver_placement.comparison.scarce_resource import started_by
+from solver_placement.objectives.amount import counted_resource, with_resource
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
 
@@ -111,7 +113,7 @@ class Yardstick:
     ) -> None:
         self.snapshot = cluster
         self.placement = placement
-        self.objectives = tuple(objectives)
+        self.objectives = with_resource(objectives, cluster)
         placeable = {app.name for app in cluster.applications} - set(placement.released)
         self._refused = {n: why for n, why in placement.pending.items() if n in placeable and is_refusal(why)}
         if self._refused:
@@ -184,13 +186,17 @@ class Yardstick:
             weights[app.priority] += max(app.weight, 0) if app.name in admitted else 0
         if name in ("admission", "priority"):
             return [sum(weights.values())] if name == "admission" else list(weights.values())
+        if resource := counted_resource(name):
+            barred = {app.name for app in apps if app.weight < 0}  # the solver never admits these
+            cells = tuple(cell for cell in self.placement.assignments if cell.application not in barred)
+            return [started_by(self.cluster, Placement(cells, ()), resource)]
         if name == "moves":  # a packing would not show that two equal pods have changed places
             return [len(self.placement.moves)]
         if name == "nodes" and "moves" not in self.objectives:
             return [self.placement.nodes_used()]
         from solver_placement.classes.question import Question
-        from solver_placement.objectives.names import PHASES
+        from solver_placement.objectives.names import goals_of
 
         question = Question(Offer(self.cluster), self.objectives)
         packing = question.pack(self.placement)
-        return [goal.value(packing) for goal in PHASES[name](question)]
+        return [goal.value(packing) for goal in goals_of(name, question)]

@@ -28,6 +28,8 @@ class Goal(ABC):
 
     needs_patterns = False
     """Whether ``express`` is exact only on patterns, and a bound on bins."""
+    unit = 1
+    """What a value of 1 stands for. The solver's numbers stay small if, for example, it does not count single bytes."""
 
     def __init__(self, name: str, sign: int, limit: int) -> None:
         self.name, self.sign, self.limit = name, sign, limit

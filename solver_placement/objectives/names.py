@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import MappingProxyType
 
@@ -10,6 +11,8 @@ from solver_placement.classes.launches import size_resources
 from solver_placement.classes.movers import HARM, NO_QUEUE
 from solver_placement.classes.problem import LARGEST, MAX_UNITS, ProblemTooLarge
 from solver_placement.classes.question import Question
+from solver_placement.comparison.scarce_resource import amount_of
+from solver_placement.objectives.amount import AMOUNT
 from solver_placement.objectives.fragmentation import Fragmentation
 from solver_placement.objectives.goals import Goal, Moves, OverGangs, Price
 from solver_placement.objectives.shares import fairness, guaranteed
@@ -31,6 +34,21 @@ def first_gangs(question: Question) -> Goal:
 def _members(question: Question) -> Iterator[Goal]:
     worth = [sum(k for _, k in gang.pods) if gang.queue != NO_QUEUE else 0 for gang in question.problem.gangs]
     yield OverGangs("members", 1, question, worth)
+
+
+def _amount(question: Question) -> Iterator[Goal]:
+    resource = question.resource
+    assert resource
+    of_pod = [amount_of(resource, group.pod_resource) for group in question.groups]
+    amounts = [
+        sum(of_pod[t] * k for t, k in gang.pods) if gang.queue != NO_QUEUE else 0 for gang in question.problem.gangs
+    ]
+    unit = math.gcd(*amounts) or 1
+    goal = OverGangs(f"{AMOUNT} {resource}", 1, question, [amount // unit for amount in amounts])
+    if goal.limit > LARGEST:
+        raise ProblemTooLarge(f"the gangs ask for {goal.limit * unit} of {resource} in all, which is too much to count")
+    goal.unit = unit
+    yield goal
 
 
 def _cost(question: Question) -> Iterator[Goal]:
@@ -58,6 +76,7 @@ def _harms(question: Question) -> list[Goal]:
 PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
     {
         "admission": lambda q: [OverGangs("admission", 1, q, [gang.weight for gang in q.problem.gangs])],
+        AMOUNT: _amount,
         "priority": _priority,
         "guaranteed": guaranteed,
         "fairness": fairness,
@@ -71,6 +90,12 @@ PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
         HARM: _harms,
     }
 )
+
+
+def goals_of(name: str, question: Question) -> list[Goal]:
+    """Return the phases of an objective. The name of ``amount`` includes its resource."""
+    return list(PHASES[name.partition(" ")[0]](question))
+
 
 OBJECTIVES = tuple(name for name in PHASES if name != HARM)
 """Those that a user may name."""

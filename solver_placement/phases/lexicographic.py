@@ -25,7 +25,7 @@ from solver_placement.engine import MAX_TOTAL, Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
 from solver_placement.formulations.neighbour_rows import total
 from solver_placement.objectives.goals import ExcessLaunches, Goal, OverGangs, OverNodes
-from solver_placement.objectives.names import PHASES, first_gangs
+from solver_placement.objectives.names import first_gangs, goals_of
 from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
 from solver_placement.phases.reweighted import reweighted
@@ -46,6 +46,11 @@ MAX_IN_VAIN = 150
 """A phase ends after this many consecutive windows without improvement."""
 
 TOO_MANY_PATTERNS = "method patterns: the nodes have too many patterns to list; use method nodes or auto"
+
+
+def _as_phase(goal: Goal, score: int, bound: int) -> Phase:
+    factor = goal.sign * goal.unit
+    return Phase(goal.name, "maximise" if goal.sign > 0 else "minimise", factor * score, factor * bound)
 
 
 class Lexicographic:
@@ -70,7 +75,7 @@ class Lexicographic:
             phases.append([first_gangs(question)])
         self.preliminary = len(phases)
         """The number of phases before those of the objectives."""
-        phases += [list(PHASES[name](question)) for name in names]
+        phases += [goals_of(name, question) for name in names]
         self.goals = [goal for each in phases for goal in each]
         self._last = max((phase for phase, goal in enumerate(self.goals) if goal.name != HARM), default=0)
         # Each objective gets twice the time of the next, split among its phases.
@@ -136,10 +141,7 @@ class Lexicographic:
         for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True):
             if score > bound:
                 raise Unsound(f"phase {goal.name}: {abs(score)} was reached, yet the bound is {abs(bound)}")
-        return placement, tuple(
-            Phase(goal.name, "maximise" if goal.sign > 0 else "minimise", goal.sign * score, goal.sign * bound)
-            for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True)
-        )
+        return placement, tuple(map(_as_phase, self.goals, self._scores, self._bounds))
 
     def _all_at_once(self, effort: Effort) -> None:
         """Briefly try one exact model for phases that only count gangs, each outweighing all later ones."""
@@ -159,7 +161,7 @@ class Lexicographic:
         """Report progress, and return whether the phase continues."""
         goal, score, bound = self.goals[self._phase], self._scores[self._phase], self._bounds[self._phase]
         effort.watch.phase = goal.name
-        effort.watch.tell(goal.sign * score, goal.sign * bound)
+        effort.watch.tell(goal.sign * goal.unit * score, goal.sign * goal.unit * bound)
         return score < bound and not effort.reached(score, bound) and effort.left() > 0
 
     def _improve(self, effort: Effort) -> None:

@@ -26,7 +26,7 @@ from tests.helpers.solver_placement.real_amounts import (
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 CHANCE = st.integers(0, 2**32).map(random.Random)
-OVER_GANGS = ("fairness", "guaranteed", "priority", "admission")
+OVER_GANGS = ("fairness", "guaranteed", "priority", "admission", "amount")
 ROOT = QueueTree(Queue("root"))
 
 

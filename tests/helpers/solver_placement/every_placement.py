@@ -42,6 +42,7 @@ from reference.placement_metrics import measure
 from reference.validate import validate
 from reference.validate.gangs import groups_below, whole_gang
 from solver_placement import Status, solve
+from solver_placement.comparison.scarce_resource import amount_of, scarce_resource
 
 HOST = "kubernetes.io/hostname"
 LEAVES = ("root.a.x", "root.a.y", "root.b")
@@ -229,6 +230,9 @@ def scores(cluster: Cluster, launched: Cluster, placement: Placement, names: Seq
         match name:
             case "admission":
                 found.append(sum(app.weight for app in admitted))
+            case "amount":
+                new = total(groups[a.application, a.task_group].pod_resource * a.count for a in placement.assignments)
+                found.append(amount_of(scarce_resource(cluster, Placement((), ())), new))
             case "priority":
                 levels = sorted({app.priority for app in apps.values()}, reverse=True)
                 found += [sum(app.weight for app in admitted if app.priority == level) for level in levels]

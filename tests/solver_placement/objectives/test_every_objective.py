@@ -45,7 +45,7 @@ def check_any(chance: random.Random, methods: Sequence[str]) -> None:
 @settings(max_examples=example_count(10))
 @given(chance=st.randoms(use_true_random=True))
 def test_each_objective(name: str, chance: random.Random) -> None:
-    first = name in ("priority", "guaranteed", "fairness")
+    first = name in ("amount", "priority", "guaranteed", "fairness")
     check(chance, (name, "admission") if first else ("admission", name), (), list(METHODS))
 
 

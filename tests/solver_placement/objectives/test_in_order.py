@@ -159,8 +159,8 @@ def test_what_an_objective_may_be() -> None:
     with pytest.raises(InputError, match="the objective beauty"):
         solve(cluster, objectives=("beauty",))
     assert [p.name for p in solve(cluster, objectives=OBJECTIVES).phases] == [
-        "admission", "priority 0", "guaranteed", "topology", "members", "cost", "moves", "fragmentation", "nodes",
-        "launched nodes",
+        "admission", "amount cpu", "priority 0", "guaranteed", "topology", "members", "cost", "moves", "fragmentation",
+        "nodes", "launched nodes",
     ]  # fmt: skip
 
 
