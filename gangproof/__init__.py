@@ -85,6 +85,7 @@ if TYPE_CHECKING:
     from reference.external.errors import InvalidPlacement, PolicyError
     from reference.framework import Policy
     from reference.framework.context import Context, History
+    from reference.schedulers.packing.scored import by_score
 
 __version__ = "0.9.0"
 
@@ -100,7 +101,7 @@ __all__ = [
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
-    "what_if", "compare_over_time", "fuzz_driver", "worst_case", "rank",
+    "what_if", "compare_over_time", "fuzz_driver", "worst_case", "rank", "by_score",
     "Constraints", "GangStyle", "InterPodConstraints", "Limit", "Operator", "PodAffinityTerm", "Requirement",
     "RunningPod", "SpreadConstraint", "Taint", "TaintEffect", "Toleration", "Topology", "User",
 ]  # fmt: skip
@@ -148,6 +149,7 @@ _MODULES: Final = {
     "reference.cluster.features": ("Feature",),
     "reference.external.errors": ("InvalidPlacement", "PolicyError"),
     "reference.framework": ("Policy",),
+    "reference.schedulers.packing.scored": ("by_score",),
     "reference.framework.context": ("Context", "History"),
 }  # fmt: skip
 

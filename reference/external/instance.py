@@ -74,7 +74,8 @@ def check_options(name: str, target: Target, options: Mapping[str, object], rese
         signature.bind(*arguments, **supplied, **options)
     except TypeError as error:
         how = "called with a cluster" if arguments else "created"
-        raise InputError(f"the policy {name} cannot be {how}: {error}", "") from None
+        hint = "; to make a policy of a score, decorate it with @gangproof.by_score" * ("free" in signature.parameters)
+        raise InputError(f"the policy {name} cannot be {how}: {error}{hint}", "") from None
 
 
 def _takes_context(parameters: Mapping[str, inspect.Parameter], options: Mapping[str, object]) -> bool:

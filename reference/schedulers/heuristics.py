@@ -12,14 +12,21 @@ from reference.framework.online import Bound, Closed
 from reference.framework.options import check_names, parse_fields
 from reference.framework.policy import Policy
 from reference.schedulers.packing.heuristic import HeuristicScheduler, Order
-from reference.schedulers.packing.room import NodeRule
+from reference.schedulers.packing.room import NodeRule, Rule
 from reference.schedulers.result import ScheduleResult
 
 
-def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> Placement:
+def place(
+    cluster: Cluster,
+    rule: Rule,
+    order: Order = Order.FIFO,
+    *,
+    strict: bool = False,
+    scheduler: type[HeuristicScheduler] = HeuristicScheduler,
+) -> Placement:
     """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission."""
-    scheduler = _with_gangs(cluster, rule, order, strict=strict)
-    changes = scheduler.cycle(0)
+    packer = _with_gangs(scheduler(cluster, rule, order, strict=strict), cluster)
+    changes = packer.cycle(0)
     cells = Counter((c.application, c.task_group, c.node) for c in changes if isinstance(c, Bound))
     admitted = {app for app, _, _ in cells}
     closed = {c.application: c.reason for c in changes if isinstance(c, Closed)}
@@ -27,17 +34,16 @@ def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict
     return Placement(
         tuple(Assignment(*cell, count) for cell, count in sorted(cells.items())),
         tuple(sorted(admitted)),
-        {name: closed.get(name) or scheduler.why_pending(name) for name in waiting},
+        {name: closed.get(name) or packer.why_pending(name) for name in waiting},
     )
 
 
 def order_of_gangs(cluster: Cluster, order: Order) -> tuple[str, ...]:
     """Return the gangs in the order in which ``place`` tries them, without those that it rejects."""
-    return _with_gangs(cluster, NodeRule.FIRST_FIT, order, strict=False).waiting_gangs()
+    return _with_gangs(HeuristicScheduler(cluster, NodeRule.FIRST_FIT, order), cluster).waiting_gangs()
 
 
-def _with_gangs(cluster: Cluster, rule: NodeRule, order: Order, *, strict: bool) -> HeuristicScheduler:
-    scheduler = HeuristicScheduler(cluster, rule, order, strict=strict)
+def _with_gangs(scheduler: HeuristicScheduler, cluster: Cluster) -> HeuristicScheduler:
     for node in cluster.nodes:
         scheduler.add_node(node, 0)
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):

@@ -8,6 +8,7 @@ with ties going to the earlier node:
 - best-fit: the smallest sum of the shares of its own capacity that stay free.
 - dot-product: the largest sum of request x free amount, both as shares of the largest node ("Heuristics for Vector Bin
   Packing", Panigrahy and others, 2011).
+- a user's own score, which `scored` makes a policy of.
 
 Shares are rounded down to millionths. They only order nodes, and exact amounts decide whether a pod fits.
 """
@@ -30,7 +31,7 @@ from reference.cluster.resources import dominant_share
 from reference.framework.online import Bound, BoundTogether, Change, Closed, Ending, Released
 from reference.framework.quotas import Quotas
 from reference.framework.serial_numbers import serial_numbers
-from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape, why_no_room
+from reference.schedulers.packing.room import Cell, Room, Rule, Shape, why_no_room
 
 Rank = tuple[Fraction | int, ...]
 
@@ -72,7 +73,7 @@ class HeuristicScheduler:
 
     knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES})
 
-    def __init__(self, cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
+    def __init__(self, cluster: Cluster, rule: Rule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
         self._rule, self._order, self._strict = rule, order, strict
         self.binds_together = False
         """Whether to report the pods of a task group on one node as ``BoundTogether``."""

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import enum
 import itertools
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 import numpy.typing as npt
@@ -46,6 +47,18 @@ class NodeRule(enum.Enum):
     FIRST_FIT = "first-fit"
     BEST_FIT = "best-fit"
     DOT_PRODUCT = "dot-product"
+
+
+@dataclass(frozen=True, slots=True)
+class ScoreRule:
+    """Chooses the node with the highest ``score(request, free, node)``. The amounts are in base units."""
+
+    score: Callable[[Mapping[str, int], Mapping[str, int], Node], Any]
+    value: str = "score"
+    """The name of the rule, as that of a `NodeRule`."""
+
+
+Rule = NodeRule | ScoreRule
 
 
 def why_no_room(app: Application, placed: int) -> Reason:
@@ -226,7 +239,7 @@ class Room:
             self._pools[shape] = known
         return known
 
-    def place(self, rule: NodeRule, shape: Shape) -> list[Cell] | int:
+    def place(self, rule: Rule, shape: Shape) -> list[Cell] | int:
         """Take a node for each member. If one finds none, change nothing and return how many did."""
         if self.is_pool(shape) and self.may_fit(shape):
             cells = [Cell(group, ask, 0, ask.count) for group, ask in enumerate(shape.asks) if ask.count]
@@ -245,7 +258,7 @@ class Room:
             self.release_all(cells)
         return most
 
-    def fits(self, rule: NodeRule, shape: Shape) -> bool:
+    def fits(self, rule: Rule, shape: Shape) -> bool:
         """Return whether ``place`` would succeed."""
         if not self.may_fit(shape):
             return False
@@ -277,7 +290,7 @@ class Room:
         for cell in cells:
             self.release(cell, cell.pods)
 
-    def _place_group(self, rule: NodeRule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
+    def _place_group(self, rule: Rule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
         """Append the group's cells. After a failure they are those of the last domain that was tried."""
         before = len(cells)
         for domain in self._within(ask.topology, (ask,), outer):
@@ -308,12 +321,14 @@ class Room:
         cards = self._cards[node]
         return [(cards[row], amount) for row, amount in ask.amounts if row in cards]
 
-    def _choices(self, rule: NodeRule, ask: Ask, domain: Mask | None) -> Iterable[tuple[int, int]]:
+    def _choices(self, rule: Rule, ask: Ask, domain: Mask | None) -> Iterable[tuple[int, int]]:
         """Return the nodes with room, the best first, and how many pods may go to each in a row."""
         counts = self._counts(ask, domain)
         if rule is NodeRule.FIRST_FIT and len(counts) <= _FEW_NODES:
             return [each for each in enumerate(counts.tolist()) if each[1] > 0]
         places = (counts > 0).nonzero()[0]
+        if isinstance(rule, ScoreRule):
+            return self._by_score(rule, ask, places, counts)
         if rule is NodeRule.DOT_PRODUCT:
             return self._by_product(ask, places, counts)
         if rule is NodeRule.BEST_FIT and len(places) > 1:  # a pod only makes its node a better fit
@@ -361,7 +376,7 @@ class Room:
 
     # --- single pods ---
 
-    def best(self, rule: NodeRule, group: TaskGroup) -> str | None:
+    def best(self, rule: Rule, group: TaskGroup) -> str | None:
         """Return the node that ``rule`` chooses for a member of ``group``, or None if none has room."""
         ask = self._ask(group)
         nodes = (node for node, _ in self._choices(rule, ask, None))
@@ -408,6 +423,27 @@ class Room:
                 scores[best] = sum([(free[r] >> bits) * _MILLION // whole * a for r, bits, whole, a in weights])
             else:
                 scores[best], left = -1, left - 1
+
+    def _by_score(self, rule: ScoreRule, ask: Ask, places: Row, counts: Row) -> Iterator[tuple[int, int]]:
+        """Like ``_by_product``. A pod changes only the score of its own node."""
+        names = list(self._types)
+        request = {names[row]: amount for row, amount in ask.amounts}
+
+        def score(node: int) -> Any:
+            return rule.score(request, dict(zip(names, self._free[:, node].tolist(), strict=True)), self.nodes[node])
+
+        def has_room(node: int) -> bool:
+            return counts[node] > 0 and (node not in self._cards or any(self._steps(ask, node, 1)))
+
+        scores = {node: score(node) for node in places.tolist() if has_room(node)}
+        while scores:
+            best = max(scores, key=scores.__getitem__)
+            yield best, 1
+            counts[best] -= 1
+            if has_room(best):
+                scores[best] = score(best)
+            else:
+                del scores[best]
 
     def _scaled(self) -> tuple[Row, Row]:
         """Return the low bits that each row loses, and the capacities without them."""
