@@ -12,13 +12,15 @@ from typing import TYPE_CHECKING
 from gangproof._progress import shows_progress
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
-from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, reading
+from gangproof.api.clusters.inputs import RAY, Input, JobTable, asks_ray, paths_of, reading
+from gangproof.api.clusters.job_table import Nodes, Table, objectives_for, policy_for, with_table
 from gangproof.api.clusters.setups import Setups, unread_settings
 from gangproof.api.comparison.contenders import (
     Row,
     chosen_policies,
     configured,
     listed_policies,
+    packers_beside,
     ray_configs,
     rows_of,
     with_common_rules,
@@ -27,6 +29,7 @@ from gangproof.api.comparison.decision_order import decision_order
 from gangproof.api.comparison.dropped_rules import DroppedRule, dropped_for_all
 from gangproof.api.comparison.helpful_setting import SettingTrials, try_settings
 from gangproof.api.comparison.pod_replay import PodReplay, replay_running_pods
+from gangproof.api.comparison.rows import comparison_rows
 from gangproof.api.comparison.tie_outcomes import BRIEF, THOROUGH, TieBudget, TieSearch
 from gangproof.api.options.arguments import StrPath, fields_of, with_checked_limits
 from gangproof.api.options.policy_grid import PolicyWithOptions
@@ -47,11 +50,17 @@ from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
-from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
 from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.witness import Policy
 from solver_placement.comparison.yardstick import decisive, fair_objectives
+from solver_placement.objectives.amount import (
+    counted_resource,
+    depend_only_on_admission,
+    with_resource,
+    without_resource,
+)
 from solver_placement.reservations import reservation_caveats
 
 if TYPE_CHECKING:
@@ -67,8 +76,6 @@ _MANY_NODES = 100
 """Above this, the fewest nodes and the smallest case can take all the time that they get."""
 _SIDE_SHARE = 1 / 6
 """The part of the time limit that each of them then gets. At 2,000 nodes, most end within it."""
-_OF_ADMITTED_GANGS = {"admission", "priority"}
-"""The objectives that depend only on which gangs start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +98,8 @@ class Compared:
     """By policy, the replay of the running pods, if they strand a gang."""
     plans: Mapping[str, AdvisedPlan] = field(default_factory=dict, kw_only=True)
     """By bundled policy, the steps that start a stranded gang."""
+    is_of_table: bool = field(default=False, kw_only=True)
+    """Whether gangs come from a table of jobs, which the commands about a real cluster do not read."""
 
     @property
     def unplaceable(self) -> dict[str, str]:
@@ -141,7 +150,7 @@ def _compare_rows(
     rows, caveats, lacking = with_common_rules(rows, (*objectives, *studies.preferences))
     cluster = rows[0].cluster
     runners = {row.label: _Runner(row) for row in rows}
-    only_admission = set(decisive(objectives)) <= _OF_ADMITTED_GANGS and "topology" not in studies.preferences
+    only_admission = depend_only_on_admission(decisive(objectives), cluster) and "topology" not in studies.preferences
     plans: dict[str, AdvisedPlan] = {}
 
     def plan_moves(row: Row, stranding: Stranding) -> None:
@@ -183,7 +192,7 @@ def _compare_rows(
     return Compared(
         cluster,
         replace(found, policies=results, solution=best),
-        objectives,
+        without_resource(objectives),
         tuple(dict.fromkeys(caveats)),
         runs,
         runners,
@@ -246,6 +255,20 @@ class ComparisonReport(Compared, AboutCluster):
     """Like ``compaction``, but no elastic gang may shrink."""
 
     @property
+    def resource(self) -> str:
+        """The resource in which the report says how much starts."""
+        first = self.comparison.policies[0]
+        if first.losses:
+            return first.losses.packing.resource
+        phases = (phase.name for phase in self.comparison.solution.phases)
+        return counted_resource(*phases) or scarce_resource(self.cluster, first.placement)
+
+    @property
+    def rows(self) -> list[dict[str, object]]:
+        """One row for each policy and a last one for the optimum, for ``pandas.DataFrame``."""
+        return comparison_rows(self.comparison, self.clusters, self.resource)
+
+    @property
     def all_refusals(self) -> list[str]:
         """The rules that any placement breaks, each after the name of its row."""
         found = self.comparison
@@ -262,7 +285,7 @@ class ComparisonReport(Compared, AboutCluster):
 @shows_progress()
 @pipes_read_once()
 def compare(
-    cluster: Input,
+    cluster: Input | Table,
     policies: PolicyWithOptions | Sequence[PolicyWithOptions] = (),
     *,
     options: Mapping[str, object] | None = None,
@@ -277,18 +300,26 @@ def compare(
     seed: int = 0,
     regrets: bool = True,
     resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> ComparisonReport | LaunchComparison:
     """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy.
 
     A policy has its own options as ``"volcano:config=tuned.yaml"`` or ``("volcano", {"config": [first, second]})``,
     with a row for each combination. ``seed`` draws the outcomes of random ties. ``regrets=False`` skips the search for
     the decisions that lose, and ``witness=False`` that for the smallest input on which a policy falls short.
-    ``resource`` is that of the packing loss, such as ``gpu``, ``cpu`` or ``memory``; by default the scarce one.
+    ``resource``, such as ``gpu``, is that of the packing loss and of the objective ``amount``. It is by default the
+    scarce one.
+
+    ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
+    ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a table or a cluster. The default objective of a table is ``amount``,
+    and without a cluster, its default policies are kube-scheduler and a few packers.
 
     Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
     """
     policies = listed_policies(policies)
     configs = ray_configs(policies)
+    cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
     if asks_ray(cluster, system, RAY if configs else None):
         from gangproof.api.comparison.launches import compare_files
 
@@ -308,11 +339,16 @@ def compare(
         make_directory(Path(plots))
     with reading(cluster, system, gang_seed, shared_gpus) as loaded:
         setups = Setups(cluster, loaded, system, gang_seed, shared_gpus)
-        rows = rows_of(chosen or [(default_policy(loaded.cluster), {})], options, loaded.cluster)
+        rows = rows_of(chosen or [(policy_for(cluster) or default_policy(loaded.cluster), {})], options, loaded.cluster)
         inputs = [setups.of(row.policy, row.options) for row in rows]
         rows = [configured(row, own.cluster) for row, own in zip(rows, inputs, strict=True)]
+        packers, omissions = packers_beside(rows[0]) if policy_for(cluster) and not chosen else ([], [])
+        rows += packers
+        inputs += [loaded] * len(packers)
         snapshot = rows[0].cluster
-        goals = named or fair_objectives(*(row.cluster for row in rows))
+        resource = None if resource is None else checked_resource(snapshot, resource)
+        goals = named or objectives_for(cluster) or fair_objectives(*(row.cluster for row in rows))
+        goals = with_resource(goals, snapshot, resource)
         preferences = dict.fromkeys(name for row in rows for name in stated_preferences(row.cluster, goals))
         side_limit = time_limit * _SIDE_SHARE if len(snapshot.nodes) > _MANY_NODES else None
         studies = Studies(
@@ -320,7 +356,7 @@ def compare(
             moves=True,
             regrets=regrets,
             losses=True,
-            resource=None if resource is None else checked_resource(snapshot, resource),
+            resource=resource,
             tie_break_limit=None if named else side_limit,
             witness_limit=side_limit,
             spare_seconds=time_limit * _SETTINGS_SHARE,
@@ -331,6 +367,7 @@ def compare(
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
         found = replace(found, comparison=replace(found.comparison, witness_note=note))
+    found = replace(found, caveats=(*found.caveats, *omissions), is_of_table=isinstance(cluster, JobTable))
     for row, own in zip(rows, inputs, strict=True):
         found = replace(found, caveats=(*found.caveats, *unread_settings(own.cluster, own.other_systems, row.policy)))
     for_gangs = _compaction(found, compaction, same_pods=False)

@@ -11,7 +11,9 @@ from typing import Any
 import solver_placement
 from gangproof._progress import shows_progress
 from gangproof.api.clusters.about import AboutCluster
+from gangproof.api.clusters.gang_rows import gang_rows
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, reading
+from gangproof.api.clusters.job_table import Nodes, Table, objectives_for, with_table
 from gangproof.api.comparison.new_nodes import Launches
 from gangproof.api.options.arguments import check_choice, check_limits, fields_of, names_of
 from gangproof.errors import UsageError
@@ -19,7 +21,9 @@ from reference.cluster import Caveat, Cluster
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.scarce_resource import checked_resource, needed_by
 from solver_placement.comparison.yardstick import decisive, with_guarantees
+from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource, without_resource
 from solver_placement.reservations import reservation_caveats
 from solver_placement.solve import DEFAULT, READS, supported_features
 
@@ -48,7 +52,7 @@ def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
     """A preference that some objective reads is left out by the caller's choice, and is not unsupported."""
     for name, features in READS.items():
         if Feature(caveat.subject) in features:
-            earlier = decisive(objectives or DEFAULT)
+            earlier = without_resource(decisive(objectives or DEFAULT))
             names = (name, *earlier) if name == "priority" else (*earlier, name)
             text = f"the objectives leave out the {caveat.subject}: use `--objective {','.join(names)}`"
             return replace(caveat, text=text)
@@ -72,6 +76,11 @@ class Placed(solver_placement.Solution, AboutCluster):
         """What is not modelled."""
         return self.cluster.caveats
 
+    @property
+    def rows(self) -> list[dict[str, object]]:
+        """One row for each waiting gang, for ``pandas.DataFrame``."""
+        return gang_rows(self.snapshot, self.placement)
+
 
 def _place_demand(paths: Sequence[str], **options: Any) -> Placed:
     """Place the demand of a Ray cluster."""
@@ -94,7 +103,7 @@ def _place_demand(paths: Sequence[str], **options: Any) -> Placed:
 
 @shows_progress()
 def place(
-    cluster: Input,
+    cluster: Input | Table,
     time_limit: float = 60.0,
     *,
     method: str = "auto",
@@ -109,13 +118,17 @@ def place(
     launch: bool | None = None,
     watch: solver_placement.Watch | None = None,
     raise_if_invalid: bool = True,
+    resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> Placed:
     """Compute the best placement of the waiting gangs.
 
     ``launch`` adds nodes of the input's node types if that admits more. It is on by default, except for a bare
     `Cluster`, whose placement then names only its own nodes. ``watch`` reports progress and can stop the search.
     Without ``raise_if_invalid``, a placement that fails validation is returned with its ``refusals``.
-    Files for Ray's autoscaler are detected.
+    Files for Ray's autoscaler are detected. A table of jobs, and the ``resource`` of the objective ``amount``, are
+    given as for `compare`.
     """
     check_limits(time_limit=time_limit, steps=steps)
     check_choice("method", method, solver_placement.METHODS)
@@ -132,16 +145,32 @@ def place(
         "watch": watch,
     }
     with pipes_read_once():
+        cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+        if resource is not None and AMOUNT not in (chosen or objectives_for(cluster)):
+            raise UsageError(f"`resource` needs the objective {AMOUNT}; add `objectives` {AMOUNT},nodes")
         if asks_ray(cluster, system):
+            if resource is not None:
+                raise UsageError("`resource` does not apply to Ray's autoscaler")
             result = _place_demand(paths_of(cluster), **options)
         else:
             with reading(cluster, system, gang_seed, shared_gpus) as loaded:
+                options["objectives"] = _objectives(chosen, cluster, loaded.cluster, resource)
                 solution = _solve(loaded.cluster, **options)
             warnings = loaded.warnings_with(solution.cluster.caveats)
             result = Placed(**fields_of(solution), snapshot=loaded.cluster, warnings=warnings)
     if raise_if_invalid:
         result.accepted()
     return result
+
+
+def _objectives(chosen: tuple[str, ...], source: Input, cluster: Cluster, resource: str | None) -> tuple[str, ...]:
+    """The most GPUs alone would start no job of a table that asks only for CPUs, although it has room."""
+    resource = None if resource is None else checked_resource(cluster, resource)
+    names = with_resource(chosen or objectives_for(source), cluster, resource)
+    if chosen or (counted := counted_resource(*names)) is None:
+        return names
+    has_other_gangs = not all(needed_by(gang, counted) for gang in cluster.applications)
+    return (*decisive(names), *["admission"] * has_other_gangs, *["cost"] * bool(cluster.node_types), "nodes")
 
 
 def objectives_of(names: Sequence[str]) -> tuple[str, ...]:

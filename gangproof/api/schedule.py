@@ -12,7 +12,9 @@ from gangproof._progress import shows_progress
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
+from gangproof.api.clusters.gang_rows import gang_rows
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, policy_name, reading
+from gangproof.api.clusters.job_table import Nodes, Table, policy_for, with_table
 from gangproof.api.clusters.setups import CONFIG, Setups, without_config
 from gangproof.api.clusters.usage import Usage, usage
 from gangproof.api.options.arguments import StrPath
@@ -60,6 +62,11 @@ class Scheduled(ScheduleResult, AboutCluster):
         """The resources of each namespace in each queue."""
         return usage(self.snapshot, self.placement)
 
+    @property
+    def rows(self) -> list[dict[str, object]]:
+        """One row for each waiting gang, for ``pandas.DataFrame``."""
+        return gang_rows(self.snapshot, self.placement)
+
 
 @dataclass(frozen=True, slots=True)
 class Autoscaled(Viewed):
@@ -74,7 +81,12 @@ class Autoscaled(Viewed):
 
 @overload
 def schedule(
-    cluster: Cluster | LoadResult, policy: PolicyLike | None = None, *, options: Mapping[str, object] | None = None
+    cluster: Cluster | LoadResult | Table,
+    policy: PolicyLike | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> Scheduled: ...
 @overload
 def schedule(
@@ -85,24 +97,31 @@ def schedule(
     system: str | None = None,
     gang_seed: int = 1,
     shared_gpus: bool = False,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> Scheduled | Autoscaled: ...
 @shows_progress()
 def schedule(
-    cluster: Input,
+    cluster: Input | Table,
     policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
     system: str | None = None,
     gang_seed: int = 1,
     shared_gpus: bool = False,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> Scheduled | Autoscaled:
     """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
 
-    Files with node types and demand of Ray get the policy ``ray`` and return `Autoscaled`.
+    Files with node types and demand of Ray get the policy ``ray`` and return `Autoscaled`. A table of jobs is
+    given as for `compare`.
     """
     policy, options = one_setting(policy, options)
     policy = policy_name(policy, RAY)
     with pipes_read_once():
+        cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+        policy = policy or policy_for(cluster)
         if asks_ray(cluster, system, policy):
             return _autoscale(paths_of(cluster), options)
         with reading(cluster, system, gang_seed, shared_gpus) as loaded:

@@ -18,6 +18,7 @@ from gangproof.commands.options import (
     shared_gpus_option,
     single_option,
     system_option,
+    table_options,
     without_default_limits,
 )
 from gangproof.commands.terminal import Bar, print_result
@@ -29,6 +30,7 @@ UNPROVED = 3
 
 @click.command("compare")
 @cluster_input
+@table_options
 @system_option
 @click.option(
     "--policy",
@@ -38,7 +40,7 @@ UNPROVED = 3
     help="A policy of `gangproof schedule`, FILE.py:NAME, exec:COMMAND, or `all`. May be repeated. "
     "NAME:OPTION=A,B gives it its own options, with a row for each value. NAME:config=FILE replaces a scheduler's "
     "configuration.  "
-    "[default: the cluster's own scheduler]",
+    "[default: the cluster's own scheduler; without a cluster, kubernetes and a few packers]",
 )
 @policy_options
 @click.option(
@@ -50,7 +52,7 @@ UNPROVED = 3
 @single_option(
     "--resource",
     metavar="NAME",
-    help="Measure the packing loss in gpu, cpu, memory or another.  [default: the scarce one]",
+    help="Measure the packing loss and the objective amount in gpu, cpu, memory or another.  [default: the scarce one]",
 )
 @click.option(
     "--time-limit",
@@ -96,14 +98,16 @@ def command(
 ) -> int:
     """Say what a scheduler's choice of nodes loses on INPUT, why, and what to change.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
+    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
 
     A gang is lost if it waits only because running pods fragment the nodes, or because the scheduler packs the other
     waiting gangs badly. For such a loss, the scheduler's placement settings are tried. A table then compares the
     scheduler with the optimum.
 
-    Both sides have the same quotas, user limits and evictions. If gangs differ in priority, the default objective is
-    priority, otherwise admission. For Ray's cluster file and demand, the launched nodes are compared too.
+    Both sides have the same quotas, user limits and evictions. The default objective is amount for a table, and
+    otherwise priority if gangs differ in that, or else admission. For Ray's cluster file and demand, the launched nodes
+    are compared too.
 
     With --samples, each workload is known to fit, and arrives at once on the idle nodes. Policies are ranked by the
     share of --resource that they leave waiting. Without --policy, the scheduler's placement settings and a few packers
@@ -167,7 +171,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
 def _search_worst_case(
     paths: tuple[str, ...], file: str, as_json: bool, policies: tuple[str, ...], **options: Any
 ) -> int:
-    for name in ("objectives", "plots", "compaction", "resource"):
+    for name in ("plots", "compaction"):
         if options.pop(name):
             raise UsageError(f"`{name}` cannot be combined with --worst-case; use it on the file that is written")
     if len(policies) > 1:
@@ -182,5 +186,6 @@ def _search_worst_case(
         )
     print_result(result, as_json)
     if not as_json:
-        click.echo(f"\nWrote {file}. Compare the policy on it to see the decisions that lose.")
+        how = f", with --objective amount --resource {result.resource}," if result.resource else ""
+        click.echo(f"\nWrote {file}. Compare the policy on it{how} to see the decisions that lose.")
     return 0

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, TypeVar
@@ -108,9 +109,37 @@ objective_option = click.option(
     multiple=True,
     callback=lambda context, option, given: _last(context, option, given) or "",
     metavar="NAMES",
-    help="Comma-separated objectives, most important first: admission, priority, guaranteed, fairness, topology, "
-    "members, cost, moves, fragmentation, nodes, size.",
+    help="Comma-separated objectives, most important first: admission, amount, priority, guaranteed, fairness, "
+    "topology, members, cost, moves, fragmentation, nodes, size.",
 )
+
+
+def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
+    columns: dict[str, str] = {}
+    for text in (part for each in given for part in re.split(r",\s*(?=\w+=)", each)):
+        field, _, column = text.partition("=")
+        if not column:
+            raise click.BadParameter(f"{text!r} is not FIELD=COLUMN[:UNIT], such as duration=runtime:s")
+        if columns.setdefault(field, column) != column:
+            raise click.BadParameter(f"{field} is given twice")
+    return columns
+
+
+def column_option(purpose: str) -> Callable[[Command], Command]:
+    """Declare ``--column``, which maps the columns of a table of jobs."""
+    settings: dict[str, Any] = {"metavar": "FIELD=COLUMN[:UNIT]", "help": f"{purpose} May be repeated."}
+    return click.option("--column", "columns", multiple=True, callback=_columns, **settings)
+
+
+def table_options(command: Command) -> Command:
+    """Add ``--nodes`` and ``--column``, for an INPUT that is a table of waiting jobs."""
+    nodes = click.option(
+        "--nodes",
+        multiple=True,
+        metavar="COUNT:SIZE",
+        help="Nodes for a table of jobs without a cluster, such as 16:gpu=8,cpu=96,memory=768Gi. May be repeated.",
+    )
+    return nodes(column_option("Read any table as the jobs, such as with name=job,members=workers,gpus=n.")(command))
 
 
 class Seconds(click.ParamType):  # type: ignore[type-arg]  # not generic in click 8.2

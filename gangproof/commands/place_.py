@@ -16,7 +16,9 @@ from gangproof.commands.options import (
     gang_seed_option,
     objective_option,
     shared_gpus_option,
+    single_option,
     system_option,
+    table_options,
 )
 from gangproof.commands.terminal import Bar, Interrupts, print_result
 
@@ -28,6 +30,7 @@ UNPROVED = 3
 
 @click.command("place")
 @cluster_input
+@table_options
 @system_option
 @click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Time limit in seconds.")
 @click.option(
@@ -40,6 +43,7 @@ UNPROVED = 3
 @click.option("--gap", metavar="GAP", default="0", help="Stop a phase at this optimality gap, such as 0.001 or 0.1%.")
 @click.option("--steps", type=Count(0, 10**9), help="Stop a search after this many steps, for reproducible results.")
 @objective_option
+@single_option("--resource", metavar="NAME", help="The resource of the objective amount.  [default: the scarce one]")
 @click.option("--gang", "gangs", metavar="NAME", multiple=True, help="Place only this gang; repeat for more.")
 @click.option("--seed", type=int, metavar="N", default=0, show_default=True, help="Solver random seed.")
 @shared_gpus_option
@@ -48,10 +52,12 @@ UNPROVED = 3
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Compute the best placement of the waiting gangs of INPUT, and a bound on any other.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
+    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
 
-    By default it admits the most weight, then uses the fewest nodes. Nodes of the cluster's node types are launched
-    if that admits more. No pod is evicted. Ctrl-C ends the search and prints the best placement so far.
+    By default it admits the most weight, or for a table the most of --resource, and then uses the fewest nodes. Nodes
+    of the cluster's node types are launched if that admits more. No pod is evicted. Ctrl-C ends the search and prints
+    the best placement so far.
 
     For Ray's cluster file and demand, it serves the most demand with the cheapest or smallest new nodes.
 
@@ -71,14 +77,17 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
 def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:
     """Solve in another thread, so that this one can handle Ctrl-C and show progress."""
-    from gangproof.api.clusters.inputs import Input, asks_ray, recognising_ray
+    from gangproof.api.clusters.inputs import JobTable, asks_ray, recognising_ray
+    from gangproof.api.clusters.job_table import with_table
     from solver_placement import Watch
 
     # Read here, where Ctrl-C still ends the command: there is no best placement yet.
     with recognising_ray(paths, options["system"]):
-        loaded: Input = paths
-        if not asks_ray(paths, options["system"]):
-            reading = {name: options.pop(name) for name in ("system", "gang_seed", "shared_gpus")}
+        reading = {name: options.pop(name) for name in ("system", "gang_seed", "shared_gpus")}
+        loaded = with_table(paths, options.pop("nodes"), options.pop("columns"), **reading)
+        if asks_ray(loaded, reading["system"]):
+            options |= reading
+        elif not isinstance(loaded, JobTable):
             loaded = gangproof.load(*paths, **reading)
         # The context has what was read from pipes.
         context = contextvars.copy_context()

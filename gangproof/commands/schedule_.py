@@ -15,6 +15,7 @@ from gangproof.commands.options import (
     shared_gpus_option,
     single_option,
     system_option,
+    table_options,
 )
 from gangproof.commands.terminal import print_result
 from reference.framework import policy_names
@@ -22,6 +23,7 @@ from reference.framework import policy_names
 
 @click.command("schedule")
 @cluster_input
+@table_options
 @system_option
 @single_option(
     "--policy",
@@ -37,7 +39,8 @@ from reference.framework import policy_names
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Predict which gangs of INPUT start, where they run, and which pods are evicted for them.
 
-    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
+    INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input. A table
+    of jobs, such as a CSV file with the columns name, members and gpus, needs --nodes or a cluster beside it.
 
     If INPUT has Ray's node types and demand, the answer is one decision of its autoscaler.
 

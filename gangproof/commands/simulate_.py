@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import os
-import re
 from typing import TYPE_CHECKING, Any
 
 import click
 from click.core import ParameterSource
 
 import gangproof
-from gangproof.commands.options import Count, Seconds, policy_options, single_option, system_option
+from gangproof.commands.options import Count, Seconds, column_option, policy_options, single_option, system_option
 from gangproof.commands.terminal import Bar, print_result
 from gangproof.errors import UsageError
 from specs.registry import SHIPPED
@@ -23,17 +22,6 @@ _OF_WALKS = ("walks", "steps", "shown")
 _OF_COMPARISONS = ("seeds", "backend", "workers", "address")
 _OF_CLUSTERS: tuple[str, ...] = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
 _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gantt", *_OF_COMPARISONS)
-
-
-def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
-    columns: dict[str, str] = {}
-    for text in (part for each in given for part in re.split(r",\s*(?=\w+=)", each)):
-        field, _, column = text.partition("=")
-        if not column:
-            raise click.BadParameter(f"{text!r} is not FIELD=COLUMN[:UNIT], such as duration=runtime:s")
-        if columns.setdefault(field, column) != column:
-            raise click.BadParameter(f"{field} is given twice")
-    return columns
 
 
 @click.command("simulate")
@@ -64,14 +52,7 @@ def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[
     metavar="FILE",
     help="Job trace: SWF, sacct, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",
 )
-@click.option(
-    "--column",
-    "columns",
-    multiple=True,
-    metavar="FIELD=COLUMN[:UNIT]",
-    callback=_columns,
-    help="Read any table as the trace, such as with arrival=submit:s,duration=run:min,gpus=n. May be repeated.",
-)
+@column_option("Read any table as the trace, such as with arrival=submit:s,duration=run:min,gpus=n.")
 @click.option(
     "--nodes",
     multiple=True,

@@ -13,7 +13,8 @@ _POLICY = View(
 RANKING = View(
     "RankingAnswer",
     """The policies, best first, on the same random workloads. Each fits, and is one burst onto idle nodes. GPUs and
-    CPUs are in thousandths. ended_by is set if samples or worst cases are missing.""",
-    "resource samples seed shapes fill ended_by dropped_rules caveats warnings release",
+    CPUs are in thousandths. ended_by is set if samples or worst cases are missing. doubts has the jobs about which the
+    real scheduler may decide otherwise than its model, with the reason.""",
+    "resource samples seed shapes fill ended_by doubts dropped_rules caveats warnings release",
     policies=each("policies", _POLICY),
 )

@@ -10,10 +10,12 @@ from fractions import Fraction
 from pathlib import Path
 
 from gangproof._progress import Status, shows_progress
+from gangproof.analysis.start_status import doubts_of, statuses_in_run
 from gangproof.api.clusters.inputs import Input, reading
+from gangproof.api.clusters.job_table import Nodes, Table, policy_for, with_table
 from gangproof.api.clusters.setups import Setups
 from gangproof.api.clusters.simulation_input import check_outputs
-from gangproof.api.comparison.contenders import chosen_policies
+from gangproof.api.comparison.contenders import Row, chosen_policies
 from gangproof.api.options.arguments import StrPath, with_checked_limits
 from gangproof.api.options.policy_grid import PolicyWithOptions
 from gangproof.files import make_directory, write_text
@@ -22,7 +24,7 @@ from gangproof.rankings.results import Ending, RankedPolicy, Ranking, SampleLoss
 from gangproof.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
 from gangproof.rankings.scoring import Disqualified, Scorer
 from gangproof.rankings.worst_inputs import search_worst, worst_files, write_worst
-from gangproof.systems import default_policy
+from gangproof.systems import default_policy, run_scheduler, scheduler_of
 from reference.cluster import Caveat, Effect, Placement
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
@@ -35,7 +37,7 @@ Progress = Callable[[int, int, str], None]
 @shows_progress(lambda done, total, things: Status(f"{done:,} of {total:,} {things}", done, total))
 @pipes_read_once()
 def rank(
-    cluster: Input,
+    cluster: Input | Table,
     policies: PolicyWithOptions | Sequence[PolicyWithOptions] = (),
     *,
     samples: int = 100,
@@ -50,17 +52,22 @@ def rank(
     gang_seed: int = 1,
     shared_gpus: bool = False,
     progress: Progress | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> Ranking:
     """Rank policies by the share of ``resource`` that they leave waiting, on random workloads that would fit.
 
-    Each workload copies gangs of the input, and arrives at once on its idle nodes. Policies are given as for `compare`.
-    The default is the cluster's own scheduler, its placement settings and a few packers. The folder ``worst_case`` gets
-    each policy's worst input, after a search of ``steps`` workloads. After ``time_limit`` or Ctrl-C, the result has the
-    samples so far. ``progress`` gets the number done, their total, and what they count.
+    Each workload copies gangs of the input, and arrives at once on its idle nodes. Policies, and a table of jobs, are
+    given as for `compare`. The default is the cluster's own scheduler, its placement settings and a few packers. The
+    folder ``worst_case`` gets each policy's worst input, after a search of ``steps`` workloads. After ``time_limit`` or
+    Ctrl-C, the result has the samples so far. ``progress`` gets the number done, their total, and what they count.
     """
     chosen = chosen_policies(policies)
-    with _stopping_after(time_limit) as watch, reading(cluster, system, gang_seed, shared_gpus) as loaded:
-        lineup = line_up(chosen, options, loaded, Setups(cluster, loaded, system, gang_seed, shared_gpus))
+    source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    with _stopping_after(time_limit) as watch, reading(source, system, gang_seed, shared_gpus) as loaded:
+        lineup = line_up(
+            chosen, options, loaded, Setups(source, loaded, system, gang_seed, shared_gpus), policy_for(source)
+        )
         idle = lineup.rows[0].cluster
         resource = scarce_resource(idle, Placement((), ())) if resource is None else checked_resource(idle, resource)
         sampler = Sampler(lineup.rows, resource, watch)
@@ -68,8 +75,9 @@ def rank(
             if folder is not None:
                 make_directory(Path(folder))
         files = {} if worst_case is None else worst_files(Path(worst_case), lineup.rows)
-        check_outputs(list(files.values()), cluster)
+        check_outputs(list(files.values()), source)
         scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
+        doubts = _doubts(lineup.rows)
         rounds, ended_by = _play(sampler, scorers, samples, steps if files else 0, seed, progress or (lambda *_: None))
     unranked = [
         RankedPolicy(
@@ -104,12 +112,22 @@ def rank(
         dropped_rules=lineup.dropped_rules,
         caveats=tuple(dict.fromkeys(caveats)),
         warnings=lineup.warnings,
+        doubts=doubts,
     )
     if plots is not None:
         from gangproof.rankings.figure import dot_plot
 
         write_text(Path(plots, "ranking.svg"), dot_plot(ranking))
     return ranking
+
+
+def _doubts(rows: Sequence[Row]) -> dict[str, str]:
+    """Return the doubts of `compare` about the emptied cluster. Only a cluster's own scheduler is a prediction."""
+    for row in rows:
+        if row.cluster.system and row.policy == default_policy(row.cluster):
+            run = run_scheduler(row.cluster, row.policy, row.options)
+            return doubts_of(statuses_in_run(row.cluster, run, scheduler_of(row.policy, row.options)))
+    return {}
 
 
 def _play(

@@ -12,7 +12,7 @@ from typing import Final
 from gangproof.plots import COLOURS, WIDTH, svg_document
 from gangproof.rankings.advice import shown_policies
 from gangproof.rankings.results import RankedPolicy, Ranking
-from gangproof.render.losses import resource_noun
+from gangproof.render.amounts import resource_noun
 from gangproof.render.text import percent
 from reference.errors import one_line
 

@@ -5,23 +5,17 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final
 
 from gangproof.api.clusters.inputs import Loaded
 from gangproof.api.clusters.setups import Setups, unread_settings
-from gangproof.api.comparison.contenders import Chosen, Row, configured, rows_of, with_common_rules
+from gangproof.api.comparison.contenders import Chosen, Row, configured, packers_beside, rows_of, with_common_rules
 from gangproof.api.comparison.dropped_rules import DroppedRule, dropped_for_all
 from gangproof.api.comparison.helpful_setting import candidates
 from gangproof.rankings.emptying import emptied
 from gangproof.systems import default_policy, stand_in_caveats
-from reference.cluster import Caveat, Cluster, Effect
-from reference.cluster.features import RULES, features
-from reference.errors import InputError, series
-from reference.framework import get_policy
-from reference.framework.fragmentation import gpu_resource
+from reference.cluster import Caveat, Cluster
+from reference.errors import InputError
 from reference.framework.registry import is_external
-
-_PACKERS: Final = ("first-fit", "best-fit", "best-fit-by-size")
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,13 +29,22 @@ class Lineup:
     warnings: tuple[str, ...]
 
 
-def line_up(chosen: Sequence[Chosen], options: Mapping[str, object] | None, loaded: Loaded, setups: Setups) -> Lineup:
-    """Without ``chosen`` policies, take the cluster's own, its settings and some packers. Raises InputError."""
+def line_up(
+    chosen: Sequence[Chosen],
+    options: Mapping[str, object] | None,
+    loaded: Loaded,
+    setups: Setups,
+    own_policy: str | None = None,
+) -> Lineup:
+    """Without ``chosen`` policies, take the cluster's or ``own_policy``, its settings and some packers.
+
+    Raises InputError.
+    """
     rows: list[Row] = []
     caveats: list[Caveat] = []
     warnings: list[str] = []
     common = emptied(loaded.cluster)
-    for row in rows_of(chosen or [(default_policy(common), {})], options, common):
+    for row in rows_of(chosen or [(own_policy or default_policy(common), {})], options, common):
         own = setups.of(row.policy, row.options)
         rows.append(configured(row, common if own is loaded else emptied(own.cluster)))
         caveats += (*unread_settings(own.cluster, own.other_systems, row.policy), *stand_in_caveats(common, row.policy))
@@ -52,7 +55,7 @@ def line_up(chosen: Sequence[Chosen], options: Mapping[str, object] | None, load
         for text, changed, _ in candidates(rows[0], math.inf):
             rows.append(changed)
             settings[changed.label] = text
-        packers, omission = _packers_beside(rows[0])
+        packers, omission = packers_beside(rows[0])
         rows += packers
         caveats += omission
     caveats += (caveat for row in rows for caveat in row.cluster.caveats)
@@ -68,13 +71,3 @@ def _check_shapes(cluster: Cluster, snapshot: Cluster) -> None:
     if not cluster.applications:
         holds = (f"; {name} is on hold: {why}" for name, why in snapshot.on_hold().items())
         raise InputError(f"no workload can be drawn, because no gang of the input waits or runs{next(holds, '')}", "")
-
-
-def _packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
-    """A packer that nobody asked for must not make the cluster's own scheduler drop a rule."""
-    names = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
-    kept = features(own.cluster) & RULES & get_policy(own.policy).supported(own.options)
-    if lacking := {rule.value for name in names for rule in kept - get_policy(name).features}:
-        text = f"packers such as best-fit are left out, because they do not support {series(sorted(lacking))}"
-        return [], [Caveat("--policy", text, effects=Effect.NONE)]
-    return [Row(name, name, None, own.cluster) for name in names], []

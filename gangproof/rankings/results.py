@@ -127,6 +127,8 @@ class Ranking(AboutCluster):
     dropped_rules: tuple[DroppedRule, ...]
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
+    doubts: Mapping[str, str] = field(default_factory=dict)
+    """By shape, why the cluster's real scheduler may decide otherwise than its model."""
 
     @property
     def policy_names(self) -> list[str]:

@@ -9,8 +9,9 @@ from typing import Final
 
 from gangproof.rankings.advice import advised, does_harm, shown_policies, subject_of
 from gangproof.rankings.results import RankedPolicy, Ranking
+from gangproof.render.amounts import resource_noun
 from gangproof.render.comparison.notes import caveat_paragraphs
-from gangproof.render.losses import nothing_placed_hint, resource_noun
+from gangproof.render.losses import nothing_placed_hint
 from gangproof.render.placement import doubts_first, release_text
 from gangproof.render.text import WIDTH, counted, paragraph, percent, table
 from reference.errors import one_line, series
@@ -40,7 +41,11 @@ def ranking_text(ranking: Ranking, *, verbose: bool = False) -> str:
 
 
 def answer(ranking: Ranking) -> Iterator[str]:
-    """Yield the loss of the subject and what does better, and then all that limits this answer."""
+    """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
+    if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
+        more = f" (and {counted(len(causes) - 1, 'more doubt')})" if causes[1:] else ""
+        yield one_line(f"What {ranking.subject} really does is unknown: {causes[0]}{more}.")
+        yield "The loss and the advice below are those of the model, and may not apply."
     if ranked := [policy for policy in ranking.policies if policy.rank]:
         yield from _losses(ranking, ranked)
     for policy in ranking.policies:

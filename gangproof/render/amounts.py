@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from decimal import Decimal
 
 from reference.cluster import MEMORY, PODS, VCORE, Resources
 from reference.cluster.amounts import exact, resource_name
@@ -35,3 +36,15 @@ def show_resources(resources: Resources, system: str = "") -> str:
 def show_limit(limit: Mapping[str, int], system: str = "") -> str:
     """Return ``cpu 20, pods 10`` in the terms of ``system``, including limits of zero."""
     return ", ".join(f"{resource_name(name, system)} {show_amount(name, amount)}" for name, amount in limit.items())
+
+
+def resource_noun(resource: str) -> str:
+    """Return ``GPUs``, ``CPUs`` or ``memory``."""
+    return f"{resource.upper()}s" if resource in ("gpu", "cpu") else resource
+
+
+def amount_text(resource: str, amount: int) -> str:
+    """Return ``8 GPUs``, ``0.5 CPUs`` or ``16Gi of memory``."""
+    if resource in ("gpu", "cpu"):
+        return f"{Decimal(amount) / 1000:,f} {resource.upper()}{'' if amount == 1000 else 's'}"
+    return f"{show_amount(resource, amount)} of {resource}"

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.api.fuzz import Fuzzed
+from gangproof.render.amounts import amount_text
 from gangproof.render.cluster import cluster_tables
-from gangproof.render.losses import amount_text
 from gangproof.render.placement import cut
 from gangproof.render.text import counted, paragraph, percent
 from reference.cluster import Cluster, Placement

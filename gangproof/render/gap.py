@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from fractions import Fraction
 from typing import Final, TypedDict
 
-from gangproof.render.losses import amount_text, loss_clause
+from gangproof.render.amounts import amount_text
+from gangproof.render.losses import loss_clause
+from gangproof.render.regrets import phase_noun
 from gangproof.render.text import counted, percent
 from reference.cluster import VCORE, Resources
 from reference.errors import sample, series
@@ -17,6 +19,7 @@ from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
 from solver_placement.comparison.order_price import OrderPrice
 from solver_placement.comparison.preferences import Preference
 from solver_placement.comparison.scarce_resource import CPU, GPU, amount_of
+from solver_placement.objectives.amount import without_resource
 
 _PREFERENCES: Final = {
     "topology": "a preferred topology",
@@ -42,7 +45,8 @@ def bound_text(result: PolicyResult) -> str:
         names = dict.fromkeys(phase.name.partition(" ")[0] for phase in result.standing.policy)
         loss = loss_clause(result)
         return f"{result.name} has no gap in {', '.join(names) or 'its objectives'}{f', but {loss}' if loss else ''}."
-    text = f"Under {result.name}, {_what(phase)} is {phase.value}; the bound is {phase.bound}"
+    value, bound = (amount_text(phase.resource, n) if phase.resource else n for n in (phase.value, phase.bound))
+    text = f"Under {result.name}, {_what(phase)} is {value}; the bound is {bound}"
     text += f" (gap {percent(phase.gap)})."
     if not result.standing.falls_short:
         return f"{text} No better placement was found."
@@ -53,6 +57,8 @@ def bound_text(result: PolicyResult) -> str:
 def _what(phase: Phase) -> str:
     if phase.name == "admission":
         return "the admitted weight"
+    if phase.resource:
+        return "the amount that starts"
     return f"the admitted weight at {phase.name}" if phase.counts_weight else f"the objective {phase.name}"
 
 
@@ -94,7 +100,7 @@ def tie_loss_text(result: PolicyResult) -> str:
         return ""
     lost = [name for name in result.placement.admitted if name not in ties.placement.admitted]
     text = f"If ties between nodes fall otherwise, the gap can be {percent(phase.gap)}"
-    text += "" if phase.name == "admission" else f" in {phase.name}"
+    text += "" if phase.name == "admission" else f" in {phase_noun(phase.name)}"
     text += f", without {sample(lost, 3)}" if lost else ""
     return f"{text} ({'every outcome was tried' if ties.is_complete else 'the worst of ' + counted(ties.runs, 'run')})."
 
@@ -139,11 +145,11 @@ def _opening(preference: Preference) -> str:
 
 
 def _option(preference: Preference) -> str:
-    return f"`--objective {','.join(preference.objectives)}`"
+    return f"`--objective {','.join(without_resource(preference.objectives))}`"
 
 
 def _figures(phase: Phase) -> str:
-    return f"a gap of {percent(phase.gap)} in {phase.name}"
+    return f"a gap of {percent(phase.gap)} in {phase_noun(phase.name)}"
 
 
 class PreferenceJson(TypedDict):

@@ -3,31 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from decimal import Decimal
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from gangproof.render.amounts import show_amount
+from gangproof._aliases import moved_names
+from gangproof.render.amounts import amount_text
 from gangproof.render.regrets import amount_in_phase, decision_text
 from gangproof.render.text import counted
 from reference.cluster import PODS, Cluster
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.losses import HeldBack, Losses, PackingLoss
-from solver_placement.comparison.scarce_resource import CPU, GPU
 
 _NAMED_GANGS: Final = 3
-
-
-def resource_noun(resource: str) -> str:
-    """Return ``GPUs``, ``CPUs`` or ``memory``."""
-    return f"{resource.upper()}s" if resource in (GPU, CPU) else resource
-
-
-def amount_text(resource: str, amount: int) -> str:
-    """Return ``8 GPUs``, ``0.5 CPUs`` or ``16Gi of memory``."""
-    if resource in (GPU, CPU):
-        return f"{Decimal(amount) / 1000:,f} {resource.upper()}{'' if amount == 1000 else 's'}"
-    return f"{show_amount(resource, amount)} of {resource}"
 
 
 def loss_range(loss: PackingLoss) -> str:
@@ -113,3 +100,7 @@ def nothing_placed_hint(cluster: Cluster) -> str:
         "It probably misses that a node without `pods` takes any number of pods. "
         "Compare node.counted(group.pod_resource) with the free resources."
     )
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.render.amounts import amount_text, resource_noun
 from gangproof.render.text import counted
 from reference.cluster import Assignment, Cluster
 from reference.cluster.node import DEVICE
@@ -14,6 +15,7 @@ from reference.manifests.quantity import is_gpu
 from solver_placement.answer import Phase
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Mistake, Regret, Regrets
+from solver_placement.objectives.amount import counted_resource
 
 _MAX_REGRETS: Final = 3
 
@@ -43,15 +45,23 @@ def regret_lines(result: PolicyResult, cluster: Cluster) -> Iterator[str]:
     by_cost = sorted(regrets.found, key=lambda regret: -regret.cost)
     yield from (regret_text(regret, phase.name, cluster) for regret in by_cost[:_MAX_REGRETS])
     if others := by_cost[_MAX_REGRETS:]:
-        yield f"The other {sum(regret.cost for regret in others):,} come from {counted(len(others), 'decision')}."
+        cost = _bare(sum(regret.cost for regret in others), phase)
+        yield f"The other {cost} come from {counted(len(others), 'decision')}."
     if regrets.unexplained:
-        yield f"{regrets.unexplained:,} more are not explained: {_why_unexplained(phase, regrets)}."
+        yield f"{_bare(regrets.unexplained, phase)} more are not explained: {_why_unexplained(phase, regrets)}."
+
+
+def _bare(value: int, phase: Phase) -> str:
+    """Only an amount needs its unit again, because its value is in thousandths or bytes."""
+    return amount_text(phase.resource, value) if phase.resource else f"{value:,}"
 
 
 def _why_unexplained(phase: Phase, regrets: Regrets) -> str:
     if regrets.best_has_moves:
         return "the best placement moves running pods, which no decision about a waiting gang does"
-    if phase.counts_weight or phase.name in ("topology", "members"):
+    if regrets.has_other_order:
+        return "the policy takes the gangs in another order, which is not known"
+    if phase.counts_starts or phase.name in ("topology", "members"):
         return "the solver has not proved the best way to continue from each decision"
     return "this objective is no sum over gangs"
 
@@ -60,7 +70,15 @@ def amount_in_phase(amount: int, phase: str, cluster: Cluster) -> str:
     """Return a value of an objective with its unit."""
     if phase == "admission":
         return weight_text(amount, cluster)
+    if resource := counted_resource(phase):
+        return amount_text(resource, amount)
     return f"{weight_text(amount, cluster)} at {phase}" if phase.startswith("priority ") else f"{amount:,} in {phase}"
+
+
+def phase_noun(phase: str) -> str:
+    """Return the name of a phase for a sentence, such as ``GPUs`` for the amount of those."""
+    resource = counted_resource(phase)
+    return resource_noun(resource) if resource else phase
 
 
 def weight_text(weight: int, cluster: Cluster) -> str:

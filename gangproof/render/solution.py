@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from gangproof.api.place import Placed
+from gangproof.render.amounts import amount_text
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import placement_text, release_text, snapshot_text
 from gangproof.render.text import paragraph, percent
 from reference.errors import plural
 from solver_placement import Solution
+from solver_placement.answer import Phase
+from solver_placement.objectives.amount import AMOUNT, without_resource
+from solver_placement.solve import DEFAULT
 
 
 def place_text(result: Placed) -> str:
@@ -32,15 +36,23 @@ def headline(result: Placed) -> str:
 
 def _bounds(solution: Solution) -> str:
     most = f" of at most {solution.bound}" if any(phase.counts_weight for phase in solution.phases) else ""
+    started = f"weight {solution.objective.weight}{most}"
+    counted = next((phase for phase in solution.phases if phase.counts_starts), None)
+    if counted and counted.resource:
+        started = f"{_figure(counted, counted.value)} of at most {_figure(counted, counted.bound)}"
     least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""
     nodes = solution.objective.nodes
     gangs = len(solution.placement.admitted) + len(solution.placement.pending)
     return (
-        f"{solution.status.value if solution.is_valid else 'INVALID'}: weight {solution.objective.weight}{most} "
+        f"{solution.status.value if solution.is_valid else 'INVALID'}: {started} "
         f"(gap {percent(solution.gap)}), {nodes} {plural('node', nodes)}{least}; "
         f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
         f"({solution.method}, {solution.seconds:.2f} s)"
     )
+
+
+def _figure(phase: Phase, value: int) -> str:
+    return amount_text(phase.resource, value) if phase.resource else str(value)
 
 
 def solution_text(solution: Solution) -> str:
@@ -48,9 +60,10 @@ def solution_text(solution: Solution) -> str:
     parts = [paragraph(_bounds(solution))]
     if not solution.phases:
         parts.append("All placements of this cluster are equally good under these objectives.")
-    elif tuple(phase.name for phase in solution.phases) != ("admission", "nodes"):
+    elif without_resource([phase.name for phase in solution.phases]) not in (DEFAULT, (AMOUNT, "nodes")):
         shown = (
-            f"{p.name} {p.value} ({'at most' if p.sense == 'maximise' else 'at least'} {p.bound})"
+            f"{AMOUNT if p.resource else p.name} {_figure(p, p.value)} "
+            f"({'at most' if p.sense == 'maximise' else 'at least'} {_figure(p, p.bound)})"
             for p in solution.phases
         )
         parts.append(paragraph(f"Objectives in order: {', '.join(shown)}"))

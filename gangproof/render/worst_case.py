@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from fractions import Fraction
 
 from gangproof.api.comparison.worst_case import WorstCase
+from gangproof.render.amounts import amount_text, resource_noun
 from gangproof.render.placement import caveats_text
 from gangproof.render.regrets import weight_text
 from gangproof.render.text import counted, paragraph, percent, table
@@ -25,13 +26,19 @@ def worst_case_sentences(result: WorstCase) -> Iterator[str]:
     gangs = counted(len(result.cluster.applications), "gang")
     if result.loss:
         share = percent(Fraction(result.loss, result.weight))
+        lost = f"{weight_text(result.loss, result.cluster)} of {result.weight:,}"
+        mean = f"{float(result.mean_loss):,.1f}"
+        if resource := result.resource:
+            lost = f"{amount_text(resource, result.loss)} of {amount_text(resource, result.weight)}"
+            mean = amount_text(resource, round(result.mean_loss))
         yield (
             f"In the worst workload found, all {gangs} fit, but {result.policy} loses "
-            f"{weight_text(result.loss, result.cluster)} of {result.weight:,} ({share}). Its mean loss is "
-            f"{float(result.mean_loss):,.1f}, over {counted(result.samples, 'random workload')} that fill the nodes."
+            f"{lost} ({share}). Its mean loss is {mean}, "
+            f"over {counted(result.samples, 'random workload')} that fill the nodes."
         )
     else:
-        yield f"{result.policy} admits every gang in all workloads that were tried."
+        gangs = f"all {resource_noun(result.resource)}" if result.resource else "every gang"
+        yield f"{result.policy} admits {gangs} in all workloads that were tried."
     ending = ", when the time limit ended it" if result.is_out_of_time else ""
     tried = counted(result.steps, "workload")
     yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
+from gangproof.api.clusters.built_cluster import normalised
 from gangproof.render.cluster import cluster_tables
 from gangproof.render.text import counted
 from gangproof.views import figures
@@ -26,6 +27,7 @@ _MAX_OPEN_ROWS = 8
 
 def cluster(subject: Cluster) -> Iterator[Block]:
     """Yield the nodes, limits, waiting gangs and bound pods. Long tables are folded."""
+    subject = normalised(subject)
     sizes = [
         counted(len(subject.nodes), "node"),
         counted(len(subject.applications), "waiting gang"),

@@ -36,7 +36,9 @@ class Resources(Mapping[str, int]):
         merged = {**(amounts or {}), **named}
         for name, amount in merged.items():
             if type(amount) is not int:
-                raise TypeError(f"resource {name!r}: amount must be an int in its base unit, got {amount!r}")
+                if isinstance(amount, bool) or not hasattr(amount, "__index__"):
+                    raise TypeError(f"resource {name!r}: amount must be an int in its base unit, got {amount!r}")
+                merged[name] = int(amount)  # sums of NumPy's integers overflow in silence
         self._amounts: dict[str, int] = dict(sorted(merged.items()))
         self._hash: int | None = None
 

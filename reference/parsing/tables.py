@@ -25,14 +25,14 @@ class Header:
     delimiter: str = ","
 
 
-def header(text: str, known: Collection[str]) -> Header:
-    """Find the first row that names ``known`` columns. They may be in any case, with spaces for underscores."""
+def header(text: str, known: Collection[str], least: int = _MIN_KNOWN_COLUMNS) -> Header:
+    """Find the first row that names ``least`` of the ``known`` columns, in any case and with spaces for underscores."""
     names = {_normalized(name): name for name in known}
     for number, line in enumerate(_lines(text[: 2**16])[: _MAX_TITLE_LINES + 1], 1):
         delimiter = max(",;\t", key=line.count)
         cells = next(csv.reader([line], delimiter=delimiter, skipinitialspace=True), [])
         columns = tuple(names.get(_normalized(cell), cell.strip()) for cell in cells)
-        if sum(column in known for column in columns) >= _MIN_KNOWN_COLUMNS:
+        if sum(column in known for column in columns) >= least:
             return Header(columns, number, delimiter)
     return Header()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 import functools
+import itertools
 import reprlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import MISSING, fields, is_dataclass, replace
@@ -83,7 +84,7 @@ def _converter(hint: Any) -> _Convert:
     if hint is Resources:
         return _resources
     if hint is int:
-        return functools.partial(_instance, (Number,))
+        return _number
     if hint is str:
         return functools.partial(_instance, (str, Number))
     if isinstance(hint, type) and issubclass(hint, enum.Enum):
@@ -97,6 +98,11 @@ def _instance(kinds: tuple[type, ...], value: object) -> object:
     if not isinstance(value, kinds):
         raise _WrongType
     return value
+
+
+def _number(value: Any) -> object:
+    """NumPy's integers become Python's, which JSON can hold."""
+    return int(value) if hasattr(value, "__index__") and not isinstance(value, int) else _instance((Number,), value)
 
 
 def _mapping(value: Any) -> object:
@@ -166,6 +172,18 @@ def missing_names(cluster: Cluster) -> dict[str, str]:
         if pod.node not in nodes:
             found[pod.node] = f"pod {pod.name!r} runs on the node {pod.node!r}, which the cluster lacks"
     return found
+
+
+def order_warnings(cluster: Cluster) -> Iterator[str]:
+    """Warn if the bundled policies take gangs in another order than that of the list, which a user's loop follows."""
+    by_submission = sorted(cluster.applications, key=lambda gang: gang.submitted)
+    for listed_first, other in itertools.pairwise(by_submission):
+        if listed_first.submitted == other.submitted and other.name < listed_first.name:
+            yield (
+                f"bundled policies take {other.name} before {listed_first.name}, because gangs with the same "
+                "`submitted` go by name; to keep the order of the list, number them submitted=0, 1, 2 and so on"
+            )
+            return
 
 
 def name_warnings(cluster: Cluster) -> Iterator[str]:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TypeAlias, overload
 
 import reference.manifests
-from gangproof.api.clusters.built_cluster import missing_names, name_warnings, normalised
+from gangproof.api.clusters.built_cluster import missing_names, name_warnings, normalised, order_warnings
 from gangproof.api.options.arguments import StrPath, check_choice
 from gangproof.errors import UsageError
 from gangproof.systems import SYSTEMS
@@ -94,6 +94,14 @@ def load(
 
 
 @dataclass(frozen=True, slots=True)
+class JobTable(LoadResult):
+    """A cluster whose last waiting gangs are the rows of a table. `job_table` has applied the options for files."""
+
+    files: tuple[str, ...] = ()
+    """The paths that were given, which no output may replace."""
+
+
+@dataclass(frozen=True, slots=True)
 class Loaded:
     """A cluster, and the warnings from reading it."""
 
@@ -126,11 +134,11 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
     if not isinstance(source, Cluster | LoadResult):
         with recognising_ray(paths := paths_of(source), system):
             source = load(*paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
-    elif system is not None or gang_seed != 1 or shared_gpus:
+    elif (system is not None or gang_seed != 1 or shared_gpus) and not isinstance(source, JobTable):
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
     missing = missing_names(cluster) if isinstance(source, Cluster) else {}
-    own = name_warnings(cluster) if isinstance(source, Cluster) else ()
+    own = (*name_warnings(cluster), *order_warnings(cluster)) if isinstance(source, Cluster) else ()
     try:
         other_systems = () if isinstance(source, Cluster) else source.other_systems
         yield Loaded(cluster, (*map(str, warnings), *own, *missing.values()), other_systems)

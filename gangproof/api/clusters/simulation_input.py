@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from gangproof.api.clusters.inputs import Input, Loaded, paths_of, reading
+from gangproof.api.clusters.inputs import Input, JobTable, Loaded, paths_of, reading
 from gangproof.api.clusters.setups import Setups
 from gangproof.api.options.arguments import StrPath
 from gangproof.errors import UsageError
@@ -53,6 +53,8 @@ def check_outputs(outputs: Sequence[StrPath | None], cluster: Input | None, *oth
     if not (files := [Path(each) for each in outputs if each is not None]):
         return
     taken = [Path(each) for each in others if each and not isinstance(each, Workload)]
+    if isinstance(cluster, JobTable):
+        cluster = cluster.files or None
     if cluster is not None and not isinstance(cluster, Cluster | LoadResult):
         taken += (*map(Path, paths_of(cluster)), *(file for file, _ in find_files(paths_of(cluster))))
     for number, file in enumerate(files):
@@ -129,8 +131,8 @@ def read_inputs(
             found = without_other_resources(found, own.cluster, file)
         warnings = (*own.warnings, *map(str, found.warnings))
         if not given.settings.autoscaler and not found.workload.node_changes:
-            warnings += tuple(_size_warnings(own.cluster, found.workload))
-        return _with_cards(replace(read, warnings=warnings, skipped_rows=found.skipped), found)
+            warnings += tuple(size_warnings(own.cluster, found.workload))
+        return with_cards(replace(read, warnings=warnings, skipped_rows=found.skipped), found)
 
     clusters = [setups.of(policy, options) for policy, options in policies]
     inputs = {key: with_jobs(own) for key, own in {id(own): own for own in clusters}.items()}
@@ -175,7 +177,7 @@ def _machine(nodes: str | Sequence[str], file: str, text: str) -> Loaded:
     return Loaded(cluster_of([f"1:cpu={processors}"]), (str(note),))
 
 
-def _size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
+def size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
     """Warn about pods that are larger than every node. The usual cause is a wrong unit."""
     capacities = {node.capacity for node in cluster.nodes}
     offered = {name for each in capacities for name in each}
@@ -184,7 +186,7 @@ def _size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
         yield f"{len(names):,} of {len(workload.jobs):,} jobs have a pod larger than any node: {sample(names, 3)}"
 
 
-def _with_cards(read: SimulationInput, trace: Trace) -> SimulationInput:
+def with_cards(read: SimulationInput, trace: Trace) -> SimulationInput:
     """Give the nodes cards if the trace's format has them. Without any share, cards only cost time."""
     cluster, workload, settings = read.cluster, trace.workload, read.given.settings
     kinds = settings.autoscaler.node_types if settings.autoscaler else ()

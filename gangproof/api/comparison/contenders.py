@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import Final
 
 from gangproof.api.clusters.inputs import RAY, policy_name
 from gangproof.api.clusters.setups import CONFIG, config_of, without_config
@@ -12,11 +13,15 @@ from gangproof.api.comparison.dropped_rules import SOLVER
 from gangproof.api.options.policy_grid import PolicyWithOptions, setting_text, settings_of
 from gangproof.errors import UsageError
 from reference.cluster import Caveat, Cluster, Effect
-from reference.cluster.features import RULES, Feature, reduce_with_caveats
+from reference.cluster.features import RULES, Feature, features, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
+from reference.errors import series
 from reference.framework import PolicyLike, get_policy, policy_names
+from reference.framework.fragmentation import gpu_resource
 from reference.framework.registry import is_external
 from solver_placement.solve import supported_features
+
+_PACKERS: Final = ("first-fit", "best-fit", "best-fit-by-size")
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,3 +130,13 @@ def with_common_rules(
             if feature in RULES:
                 lacking[feature] = [name for name in engines if name == who or feature not in engines[name]]
     return [replace(row, cluster=clusters[id(row.cluster)]) for row in rows], caveats, lacking
+
+
+def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
+    """A packer that nobody asked for must not make the cluster's own scheduler drop a rule."""
+    names = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
+    kept = features(own.cluster) & RULES & get_policy(own.policy).supported(own.options)
+    if lacking := {rule.value for name in names for rule in kept - get_policy(name).features}:
+        text = f"packers such as best-fit are left out, because they do not support {series(sorted(lacking))}"
+        return [], [Caveat("--policy", text, effects=Effect.NONE)]
+    return [Row(name, name, None, own.cluster) for name in names], []

@@ -36,10 +36,13 @@ def decision_order(
         if run.policy == "fgd" or run.policy.startswith("gpu-"):
             return replace(order_of_submission(run.cluster), is_assumed=False)
     priorities = {gang.name: gang.priority if follows_priority else 0 for gang in run.cluster.applications}
-    gangs = sorted(order_of_submission(run.cluster).gangs, key=lambda gang: -priorities[gang])
+    # Equal gangs stay as they are listed, which is how a plain loop takes them.
+    gangs = sorted(run.cluster.applications, key=lambda gang: (-priorities[gang.name], gang.submitted))
     keys = "priority and submission" if len(set(priorities.values())) > 1 else "submission"
     return DecisionOrder(
-        tuple(gangs), f"the order of {keys}, because the policy's own order is not known", is_assumed=True
+        tuple(gang.name for gang in gangs),
+        f"the order of {keys}, because the policy's own order is not known",
+        is_assumed=True,
     )
 
 

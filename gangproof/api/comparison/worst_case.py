@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
 from pathlib import Path
@@ -11,11 +11,13 @@ from pathlib import Path
 from gangproof._progress import Status, shows_progress
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.inputs import Input, reading
+from gangproof.api.clusters.job_table import Nodes, Table, objectives_for, policy_for, with_table
 from gangproof.api.clusters.setups import Setups, unread_settings, without_config
 from gangproof.api.clusters.simulation_input import check_outputs
 from gangproof.api.comparison.contenders import chosen_policies, rows_of
 from gangproof.api.options.arguments import StrPath, with_checked_limits
 from gangproof.api.options.policy_grid import PolicyWithOptions
+from gangproof.api.place import objectives_of
 from gangproof.errors import UsageError
 from gangproof.files import write_text
 from gangproof.systems import default_policy
@@ -23,7 +25,10 @@ from reference.cluster import Caveat, Cluster, Placement
 from reference.framework import get_policy
 from reference.manifests import to_native
 from reference.parsing.pipes import pipes_read_once
-from solver_placement.comparison.worst_case import find_worst_workload
+from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.worst_case import find_worst_workload, worth
+from solver_placement.comparison.yardstick import decisive
+from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,17 +53,20 @@ class WorstCase(AboutCluster):
     snapshot: Cluster = field(repr=False)
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
+    resource: str | None = None
+    """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
 
     @property
     def weight(self) -> int:
         """The weight of all gangs, which is the optimum."""
-        return sum(max(gang.weight, 0) for gang in self.cluster.applications)
+        return sum(worth(gang, self.resource) for gang in self.cluster.applications)
 
 
 @with_checked_limits
 @shows_progress(lambda tried, loss: Status(f"{tried:,} workloads  worst loss {loss:,}"))
+@pipes_read_once()
 def worst_case(
-    cluster: Input,
+    cluster: Input | Table,
     policy: PolicyWithOptions | None = None,
     *,
     output: StrPath | None = None,
@@ -70,19 +78,36 @@ def worst_case(
     gang_seed: int = 1,
     shared_gpus: bool = False,
     progress: Callable[[int, int], None] | None = None,
+    objectives: Sequence[str] = (),
+    resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
 ) -> WorstCase:
     """Search for the counts and the order of the input's job shapes on which a policy loses most.
 
     The search tries ``steps`` workloads, unless ``time_limit`` ends it first. ``output`` gets the worst as an input
-    for `compare`. ``progress`` gets the number of workloads tried and the largest loss so far.
+    for `compare`. ``progress`` gets the number of workloads tried and the largest loss so far. The loss is in
+    weight, or under the objective ``amount`` in ``resource``. A table of jobs is given as for `compare`.
     """
     chosen = [] if policy is None else chosen_policies(policy)
     if len(chosen) > 1:
         raise UsageError("the search for the worst case takes one policy, with one value of each option")
-    check_outputs([output], cluster)
-    with pipes_read_once(), reading(cluster, system, gang_seed, shared_gpus) as loaded:
-        (row,) = rows_of(chosen or [(default_policy(loaded.cluster), {})], options, loaded.cluster)
-        own = Setups(cluster, loaded, system, gang_seed, shared_gpus).of(row.policy, row.options)
+    source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    check_outputs([output], source)
+    named = decisive(objectives_of(objectives) or objectives_for(source))
+    if named not in ((), ("admission",), (AMOUNT,)):
+        raise UsageError(
+            f"the search for the worst case has the objective admission or {AMOUNT}, not {','.join(named)}"
+        )
+    if resource is not None and AMOUNT not in named:
+        raise UsageError(f"in the search for the worst case, `resource` needs the objective {AMOUNT}")
+    with reading(source, system, gang_seed, shared_gpus) as loaded:
+        resource = None if resource is None else checked_resource(loaded.cluster, resource)
+        resource = counted_resource(*with_resource(named, loaded.cluster, resource))
+        (row,) = rows_of(
+            chosen or [(policy_for(source) or default_policy(loaded.cluster), {})], options, loaded.cluster
+        )
+        own = Setups(source, loaded, system, gang_seed, shared_gpus).of(row.policy, row.options)
         scheduler = get_policy(row.policy)
         own_options = without_config(row.policy, row.options)
         found = find_worst_workload(
@@ -92,6 +117,7 @@ def worst_case(
             steps=steps,
             time_limit=time_limit,
             progress=progress or (lambda tried, loss: None),
+            resource=resource,
         )
     run = scheduler.run(found.cluster, own_options)
     if output is not None:
@@ -111,4 +137,5 @@ def worst_case(
         snapshot=own.cluster,
         caveats=caveats,
         warnings=own.warnings_with(caveats),
+        resource=resource,
     )

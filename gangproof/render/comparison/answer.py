@@ -10,11 +10,12 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.api.compare import Compared
+from gangproof.render.amounts import amount_text
 from gangproof.render.comparison.finding import Change, Finding, Subject, verb
 from gangproof.render.comparison.settings import setting_change
 from gangproof.render.comparison.stranded import stranded_finding
 from gangproof.render.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
-from gangproof.render.losses import amount_text, held_back_text, loss_range, nothing_placed_hint
+from gangproof.render.losses import held_back_text, loss_range, nothing_placed_hint
 from gangproof.render.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.render.text import counted
 from reference.cluster import ReasonCode
@@ -135,7 +136,7 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
     optimum = "the optimum" if standing.proven else "a better placement"
     optimal = subject.compared.comparison.shown_beside(result).placement
     gained = [gang for gang in optimal.admitted if gang in result.placement.pending]
-    if own.counts_weight:
+    if own.counts_starts:
         gain = amount_in_phase(best.value - own.value, own.name, subject.cluster)
         lost = f"{_no_packing_loss(losses)}, but {optimum} gains {gain}"
         lost += f" by starting {subject.names(gained)}" if gained else ""
@@ -175,7 +176,8 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
     pending = subject.result.placement.pending
     if gangs := [gang for gang in moves.gangs if cause_of(pending.get(gang, "")) in NO_ROOM]:
         room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
-        yield Change(f"{room}. `gangproof what-if --gang NAME --moves` looks for steps.")
+        steps = "" if subject.compared.is_of_table else " `gangproof what-if --gang NAME --moves` looks for steps."
+        yield Change(f"{room}.{steps}")
 
 
 def _hidden_limit(subject: Subject, gang: str) -> list[str]:
@@ -218,7 +220,7 @@ def _setting(subject: Subject, losses: Losses) -> Iterator[Change]:
 
 def _setting_or_hint(subject: Subject, losses: Losses) -> list[Change]:
     changes = list(_setting(subject, losses))
-    if any(change.option for change in changes):
+    if subject.compared.is_of_table or any(change.option for change in changes):
         return changes
     return [Change(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]))]
 

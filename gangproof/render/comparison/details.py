@@ -16,12 +16,13 @@ from gangproof.render.losses import loss_lines
 from gangproof.render.metrics import metrics_text
 from gangproof.render.moves import plan_details
 from gangproof.render.placement import cut, snapshot_text
-from gangproof.render.regrets import adds_to_losses, regret_lines
+from gangproof.render.regrets import adds_to_losses, phase_noun, regret_lines
 from gangproof.render.text import counted, paragraph, table
 from gangproof.render.witness import free, left_out, merged_rows, whole_request
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.witness import Witness
+from solver_placement.objectives.amount import without_resource
 
 WEIGHT: Final = "The weight is the value of the gangs that start. Each counts 1, unless the input gives it another."
 GAP: Final = (
@@ -81,7 +82,7 @@ def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> It
     for name, _, best in optima(report):
         text = f"The solver's status for the row '{name}' is {best.status.value}"
         text += f" ({best.seconds:.2f} s)" * with_times
-        if unproved := [phase.name for phase in best.phases if not phase.proven]:
+        if unproved := [phase_noun(phase.name) for phase in best.phases if not phase.proven]:
             text += f": everything but {series(unproved)} is proved" * (len(unproved) < len(best.phases))
         yield f"{text}."
     if any(result.placement.evictions for result in comparison.policies):
@@ -92,7 +93,7 @@ def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> It
             count = counted(len(plan.moves), "move")
             yield f"If pods could be put on any node, {count} would make room for {series(plan.gangs, 3)} ({proof})."
     if moves := comparison.moves:
-        option = f"`--objective {','.join(moves.objectives)}`"
+        option = f"`--objective {','.join(without_resource(moves.objectives))}`"
         if moves.gangs:
             yield f"With {option}, the optimum moves {counted(moves.pods, 'pod')} and adds {series(moves.gangs, 3)}."
         else:

@@ -34,9 +34,12 @@ def comparison_text(result: ComparisonReport, *, with_placements: bool = False, 
 
 
 def shown_warnings(report: ComparisonReport, *, verbose: bool = False) -> list[str]:
-    """Return the warnings that go with the text, which has the caveats itself."""
+    """Return the warnings that go with the text, which has the caveats itself.
+
+    None of a table is left out, because each names rows or columns that the answer ignores.
+    """
     warnings = other_warnings(report)
-    if verbose or _warning_lines(warnings) <= _MAX_WARNING_LINES:
+    if verbose or report.is_of_table or _warning_lines(warnings) <= _MAX_WARNING_LINES:
         return warnings
     slips = slips_of(report)
     if slips or _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 
 from gangproof.api.comparison.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.api.comparison.pod_replay import PodReplay, ReplayedSetting
+from gangproof.render.amounts import amount_text
 from gangproof.render.comparison.finding import Change, Subject, verb
-from gangproof.render.losses import amount_text
 from gangproof.render.text import counted
 from reference.cluster import MEMORY
 from reference.cluster.edits import own_foreign_pods

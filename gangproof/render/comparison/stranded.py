@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from gangproof.render.amounts import amount_text, resource_noun
 from gangproof.render.comparison.finding import Change, Finding, Subject
 from gangproof.render.comparison.settings import replay_change
-from gangproof.render.losses import amount_text, resource_noun
 from gangproof.render.moves import plan_text
 from gangproof.render.text import counted
 from reference.cluster.amounts import resource_name

@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 import itertools
+import operator
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from gangproof.api.clusters.about import DESIGN, DESIGN_POLICY
 from gangproof.api.compare import ComparisonReport
-from gangproof.render.losses import amount_text, loss_range
+from gangproof.api.comparison.rows import amount_started
+from gangproof.render.amounts import amount_text, resource_noun
+from gangproof.render.losses import loss_range
+from gangproof.render.regrets import phase_noun
 from gangproof.render.text import counted, percent
 from reference.cluster import Cluster, Placement
-from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.compare import PolicyResult
-from solver_placement.comparison.scarce_resource import scarce_resource, started_by
+from solver_placement.comparison.yardstick import ObjectiveGap
+from solver_placement.objectives.amount import AMOUNT, counted_resource
 
 
 class Rows(NamedTuple):
@@ -38,12 +42,13 @@ def has_weights(report: ComparisonReport) -> bool:
 def placement_table(report: ComparisonReport) -> Rows:
     """Return what each placement starts. The gap is always that of the first objective which has one."""
     first, *_ = results = report.comparison.policies
-    resource = first.losses.packing.resource if first.losses else scarce_resource(report.cluster, first.placement)
+    resource = report.resource
+    admitted = "weight" if has_weights(report) else "gangs"
     gangs = len(report.cluster.applications) + len(report.cluster.on_hold())
     weights = {gang.name: max(gang.weight, 0) for gang in report.cluster.applications}
 
     def row(name: str, cluster: Cluster | None, placement: Placement, nodes: int, gap: str) -> list[object]:
-        started = started_by(after_evictions(cluster, placement), placement, resource) if cluster else None
+        started = amount_started(cluster, placement, resource) if cluster else None
         weight = [f"{sum(weights.get(gang, 0) for gang in placement.admitted):,}"] * has_weights(report)
         amount = "-" if started is None else amount_text(resource, started)
         return [name, *weight, amount, f"{len(placement.admitted):,} of {gangs:,}", f"{nodes:,}", gap]
@@ -51,12 +56,12 @@ def placement_table(report: ComparisonReport) -> Rows:
     rows = []
     for result in results:
         cluster = None if result.refusals else report.clusters.get(result.name, report.cluster)
-        gap = "invalid" if result.refusals else _policy_gap(result, report.has_several_objectives)
+        gap = "invalid" if result.refusals else _policy_gap(result, report.has_several_objectives, admitted)
         rows.append(row(row_name(report, result), cluster, result.placement, result.objective.nodes, gap))
     for name, result, best in optima(report):
         phases = best.phases if report.has_several_objectives else result.standing.best or best.phases[:1]
         cluster = report.clusters.get(result.name, report.cluster)
-        rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result)))
+        rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result, admitted)))
     if (plan := report.plans.get(first.name)) and (moved := plan.placement):
         name = f"with {counted(len(moved.moves), 'move')}"
         rows.append(row(name, report.clusters.get(first.name, report.cluster), moved, moved.nodes_used(), "-"))
@@ -73,7 +78,7 @@ def optima(report: ComparisonReport) -> Iterator[tuple[str, PolicyResult, Soluti
         yield name + " without moves" * bool(result.stranding and "moves" not in report.objectives), result, best
 
 
-def _policy_gap(result: PolicyResult, counts_nodes: bool) -> str:
+def _policy_gap(result: PolicyResult, counts_nodes: bool, admitted: str) -> str:
     phases = result.standing.policy
     if counts_nodes and not result.gap:
         phases += tuple(
@@ -82,27 +87,49 @@ def _policy_gap(result: PolicyResult, counts_nodes: bool) -> str:
     notes = [f"worst {percent(result.worst_gap)}"] if result.worst_gap > result.gap else []
     notes += ["timeout"] if result.after_timeouts else []
     notes += ["in doubt"] if result.doubts else []
-    return _gap_cell(phases) + (f" ({', '.join(notes)})" if notes else "")
+    return _gap_cell(phases, admitted) + (f" ({', '.join(notes)})" if notes else "")
 
 
-def _optimum_gap(phases: Sequence[Phase], result: PolicyResult) -> str:
+def _optimum_gap(phases: Sequence[Phase], result: PolicyResult, admitted: str) -> str:
     """Use the objective of the policy's gap. A gap in a later one would make the better placement look worse."""
     behind = result.standing.open_phase
     proved = itertools.takewhile(lambda phase: not phase.gap, phases)
     if behind and any(phase.gap for phase in phases) and any(phase.name == behind.name for phase in proved):
-        return f"0.0 % in {behind.name}"
-    return _gap_cell(phases)
+        return f"0.0 % in {_counted_in(behind, admitted)}"
+    return _gap_cell(phases, admitted)
 
 
-def _gap_cell(phases: Iterable[Phase]) -> str:
-    """Name the objective, unless it is the admitted weight."""
+def _gap_cell(phases: Iterable[Phase], admitted: str) -> str:
     phase = next((phase for phase in phases if phase.gap), None)
     if phase is None:
         return "0.0 %"
-    return percent(phase.gap) + ("" if phase.name == "admission" else f" in {phase.name}")
+    return f"{percent(phase.gap)} in {_counted_in(phase, admitted)}"
+
+
+def _counted_in(phase: Phase, admitted: str) -> str:
+    """``admitted`` is what the objective ``admission`` counts on this input."""
+    return admitted if phase.name == "admission" else phase_noun(phase.name)
 
 
 def optimum_remark(report: ComparisonReport) -> str:
+    """Say why the optimum's row differs from those of the policies."""
+    return " ".join(filter(None, [_other_gangs_remark(report), _smaller_amount_remark(report)]))
+
+
+def _smaller_amount_remark(report: ComparisonReport) -> str:
+    """Without this, a policy that starts more GPUs than the row ``optimal`` would look like a fault."""
+    if AMOUNT in report.objectives:
+        return ""
+    for result in report.comparison.policies:
+        cluster = report.clusters.get(result.name, report.cluster)
+        placements = result.placement, report.comparison.shown_beside(result).placement
+        if result.is_valid and operator.gt(*(amount_started(cluster, own, report.resource) for own in placements)):
+            noun = resource_noun(report.resource)
+            return f"{result.name} starts more {noun}; for the most {noun}, use --objective {AMOUNT}."
+    return ""
+
+
+def _other_gangs_remark(report: ComparisonReport) -> str:
     """Say why the optimum's row differs from the first, if it starts other gangs instead of the policy's."""
     first = report.comparison.policies[0]
     best = report.comparison.solution.placement
@@ -111,7 +138,7 @@ def optimum_remark(report: ComparisonReport) -> str:
     if len(best.admitted) > len(first.placement.admitted):
         return "The optimum ignores order and fair shares, and starts other gangs."
     phase = first.standing.open_phase
-    aim = "weight" if phase is None or phase.name == "admission" else phase.name.partition(" ")[0]
+    aim = "weight" if phase is None or phase.name == "admission" else phase_noun(phase.name).partition(" ")[0]
     return f"The optimum starts no more gangs, but other ones that are better in {aim}."
 
 
@@ -132,8 +159,13 @@ def loss_table(report: ComparisonReport) -> Rows:
 
 def objective_table(report: ComparisonReport) -> Rows:
     """Return each policy's value in each objective, beside that of the optimum and the solver's bound."""
+
+    def figures(own: ObjectiveGap) -> list[object]:
+        resource = counted_resource(own.name)
+        return [amount_text(resource, value) if resource else value for value in (own.value, own.best, own.bound)]
+
     rows = [
-        [result.name, own.name, own.value, own.best, own.bound, "-" if own.gap is None else percent(own.gap)]
+        [result.name, own.name, *figures(own), "-" if own.gap is None else percent(own.gap)]
         for result in report.comparison.policies
         for own in result.shown_gaps
     ]

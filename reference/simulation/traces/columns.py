@@ -20,8 +20,9 @@ from reference.simulation.traces.values import MEMORY_UNITS, PROCESSOR_UNITS, TI
 _INSTANTS: Final = ("arrival", "start", "end")
 _PER_MEMBER: Final = {"cpus": PROCESSOR_UNITS, "gpus": PROCESSOR_UNITS, "memory": MEMORY_UNITS}
 _AMOUNTS: Final = _PER_MEMBER | {f"total_{name}": units for name, units in _PER_MEMBER.items()}
+_TIMES: Final = (*_INSTANTS, "duration", "requested")
 _UNITS: Final[Mapping[str, Collection[str]]] = {
-    **dict.fromkeys((*_INSTANTS, "duration", "requested"), ("", *TIME_UNITS)),
+    **dict.fromkeys(_TIMES, ("", *TIME_UNITS)),
     **_AMOUNTS,
     **dict.fromkeys(("name", "members", "gpu_model", "queue", "priority"), ("",)),
 }
@@ -48,7 +49,7 @@ class Layout:
     task_group: str = "workers"
 
 
-def parse_columns(given: Mapping[str, str]) -> dict[str, Column]:
+def parse_columns(given: Mapping[str, str], *, needs_times: bool = True) -> dict[str, Column]:
     """Parse ``COLUMN[:UNIT]`` for each field. Raises InputError."""
     columns = {}
     for field, text in given.items():
@@ -62,9 +63,10 @@ def parse_columns(given: Mapping[str, str]) -> dict[str, Column]:
         if f"total_{field}" in given:
             raise InputError(f"both {field} and total_{field}", "one of them", where="columns")
         columns[field] = Column(name.strip(), unit)
+    has_duration = "duration" in columns or {"start", "end"} <= columns.keys()
     for what, is_given in (
-        ("arrival", "arrival" in columns),
-        ("duration, or for start and end", "duration" in columns or {"start", "end"} <= columns.keys()),
+        ("arrival", "arrival" in columns or not needs_times),
+        ("duration, or for start and end", has_duration or not needs_times),
         (f"one of {', '.join(_AMOUNTS)}", not columns.keys().isdisjoint(_AMOUNTS)),
     ):
         if not is_given:
@@ -74,14 +76,18 @@ def parse_columns(given: Mapping[str, str]) -> dict[str, Column]:
 
 def find_header(text: str, names: Collection[str]) -> tables.Header:
     """Like ``tables.header``, which does not know bars as delimiters."""
-    if (head := tables.header(text, names)).columns:
+    least = min(len(names), 3)
+    if (head := tables.header(text, names, least)).columns:
         return head
-    return replace(tables.header(text[: 2**16].replace("|", "\t"), names), delimiter="|")
+    return replace(tables.header(text[: 2**16].replace("|", "\t"), names, least), delimiter="|")
 
 
-def read_mapped(file: str, text: str, cluster: Cluster, given: Mapping[str, str]) -> Converted:
+def read_mapped(
+    file: str, text: str, cluster: Cluster, given: Mapping[str, str], *, reads_times: bool = True
+) -> Converted:
     """Read a table by a user's mapping. A table without a header has the columns 1, 2 and so on. Raises InputError."""
-    columns = parse_columns(given)
+    columns = parse_columns(given, needs_times=reads_times)
+    columns = {field: column for field, column in columns.items() if reads_times or field not in _TIMES}
     names = {each.name for each in columns.values()}
     first_line = text.lstrip().partition("\n")[0]
     if all(name.isdigit() for name in names):
@@ -98,7 +104,12 @@ def read_mapped(file: str, text: str, cluster: Cluster, given: Mapping[str, str]
         found = ", ".join(head.columns) or first_line
         expected = f"a table with {', '.join(map(repr, missing))}"
         raise InputError(f"the columns {shorten(found)!r}", expected, file, max(head.line, 1))
-    return read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
+    read = read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
+    unread = [name for name in head.columns if name not in names and name.lower() in _UNITS.keys() - {*given, *_TIMES}]
+    if unread and not reads_times:
+        mapping = ",".join(f"{name.lower()}={name}" for name in unread)
+        return read.with_warning(f"only the mapped columns are read; to use more, add --column {mapping}", file)
+    return read
 
 
 def read_layout(
@@ -134,8 +145,10 @@ def _submission(row: Row, columns: Mapping[str, Column], gangs: _Gangs) -> Submi
         raise NoJob("it never started")
     if "end" in cells and values.is_unknown(cells["end"]):
         raise NoJob("it has not ended")
-    arrival = instant("arrival")
-    if "duration" in cells:
+    arrival = instant("arrival") if "arrival" in columns else 0
+    if "arrival" not in columns:
+        duration = 1
+    elif "duration" in cells:
         duration = values.span(cells["duration"], *columns["duration"])
     else:
         duration = instant("end") - instant("start")

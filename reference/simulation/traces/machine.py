@@ -3,31 +3,46 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import MEMORY, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster.node import DEVICE
 from reference.errors import InputError, InputWarning, series
 from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
+from reference.parsing.tables import whole_number
 from reference.simulation.traces.read import Trace
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 _MAX_NODES: Final = 100_000
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
+_MEMORY_COLUMNS: Final = {"memory_gib": "Gi", "memory_mib": "Mi"}
 
 
 def cluster_of(groups: Sequence[str]) -> Cluster:
     """Return the cluster with the nodes of ``groups`` such as ``EXAMPLE``. Raises InputError."""
-    kinds = list(map(_group, groups))
+    return _cluster(list(map(_group, groups)))
+
+
+def cluster_of_rows(rows: Sequence[Mapping[str, str]]) -> Cluster:
+    """Like ``cluster_of``, for a table. A row has the amounts of a group, and may have a name, a count and labels."""
+    return _cluster(list(map(_row, rows)))
+
+
+def _cluster(kinds: Sequence[tuple[int, Node]]) -> Cluster:
     if (total := sum(count for count, _ in kinds)) > _MAX_NODES:
         raise InputError(f"{total:,} nodes", f"at most {_MAX_NODES:,}", where="nodes")
-    every = (node for count, node in kinds for _ in range(count))
-    nodes = (replace(node, name=f"node-{number:0{len(str(total))}}") for number, node in enumerate(every, 1))
-    return Cluster(tuple(nodes), QueueTree(Queue("root", children=(Queue(DEFAULT_QUEUE),))), ())
+    every = ((count, node) for count, node in kinds for _ in range(count))
+    nodes: dict[str, Node] = {}
+    for number, (count, node) in enumerate(every, 1):
+        name = node.name if node.name and count == 1 else f"{node.name or 'node'}-{number:0{len(str(total))}}"
+        if name in nodes:
+            raise InputError(f"two nodes are named {name!r}", "", where="nodes")
+        nodes[name] = replace(node, name=name)
+    return Cluster(tuple(nodes.values()), QueueTree(Queue("root", children=(Queue(DEFAULT_QUEUE),))), ())
 
 
 def _group(text: str) -> tuple[int, Node]:
@@ -35,10 +50,43 @@ def _group(text: str) -> tuple[int, Node]:
         r"([1-9][0-9]{0,17}):([^=,]+=[^=,]+(?:,[^=,]+=[^=,]+)*)", re.sub(r"\s*([:=,])\s*", r"\1", text)
     )
     pairs = [each.split("=") for each in found[2].split(",")] if found else []
-    given = {base_name(_SYNONYMS.get(name.lower(), name.lower())): value for name, value in pairs}
+    given = {_resource_name(name): value for name, value in pairs}
     if not found or len(given) < len(pairs) or given.keys() == {"model"}:
         raise InputError(repr(text), f"a count and the size of each node, such as {EXAMPLE}", where="nodes")
     labels = {MODEL_LABEL: given.pop("model")} if "model" in given else {}
+    return int(found[1]), _node(given, labels, text)
+
+
+def _row(row: Mapping[str, str]) -> tuple[int, Node]:
+    """A column that is not a known resource is a label, such as ``rack``, even if it holds numbers."""
+    cells = {column: text for column, text in row.items() if text}
+    name, count = cells.pop("name", ""), whole_number(cells.pop("count", "1"))
+    if not count:
+        raise InputError(f"count={row['count']}", "a whole number, 1 or more", where="nodes")
+    given, labels = {}, {}
+    for column, text in cells.items():
+        resource = _resource_name(column)
+        if column.lower() in _MEMORY_COLUMNS:
+            given[MEMORY] = text + _MEMORY_COLUMNS[column.lower()]
+        elif resource in (VCORE, MEMORY, PODS) or is_gpu(resource):
+            given[resource] = text
+        else:
+            labels[MODEL_LABEL if column == "model" else column] = text
+        if column in ("cpu", "gpu", VCORE) and (whole_number(text) or 0) >= DEVICE:
+            plural = "gpus" if column == "gpu" else "cpus"
+            advice = f"write whole units, and name the column {plural}"
+            raise InputError(f"{column}={text} looks like thousandths; {advice}", "", where="nodes")
+    if not given:
+        raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib", where="nodes")
+    return count, replace(_node(given, labels, ",".join(map("=".join, cells.items()))), name=name)
+
+
+def _resource_name(name: str) -> str:
+    return base_name(_SYNONYMS.get(name.lower(), name.lower()))
+
+
+def _node(given: Mapping[str, str], labels: Mapping[str, str], text: str) -> Node:
+    """Return a node without a name. ``text`` shows it in a message."""
     try:
         capacity = {name: kubernetes_amount(value, name) for name, value in given.items()}
     except QuantityError as error:
@@ -48,7 +96,7 @@ def _group(text: str) -> tuple[int, Node]:
     cards = tuple(name for name, amount in capacity.items() if is_gpu(name) and amount)
     if any(capacity[name] % DEVICE for name in cards):
         raise InputError(repr(text), "a whole number of GPUs", where="nodes")
-    return int(found[1]), Node("", Resources(capacity), labels, devices=cards)
+    return Node("", Resources(capacity), labels, devices=cards)
 
 
 def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:

@@ -75,15 +75,20 @@ def parse_trace(
     steps_per_second: int,
     throughputs: Throughputs | None,
     columns: Mapping[str, str] | None,
+    *,
+    reads_times: bool = True,
 ) -> Trace:
-    """Like ``read_trace``, for a result of ``text_of``."""
+    """Like ``read_trace``, for a result of ``text_of``.
+
+    Without ``reads_times``, gangproof's own table and one with ``columns`` need no times, and any are ignored.
+    """
     if throughputs is not None and (columns or not is_gavel(text)):
         raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
     with collector_paused():
         if columns:
-            trace = _converted(read_mapped(file, text, cluster, columns), has_cards=True)
+            trace = _converted(read_mapped(file, text, cluster, columns, reads_times=reads_times), has_cards=True)
         elif throughputs is None:
-            trace = _read(file, text, cluster, steps_per_second)
+            trace = _read(file, text, cluster, steps_per_second, reads_times=reads_times)
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
     trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster))
@@ -140,14 +145,15 @@ def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
     return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards)
 
 
-def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trace:
+def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, reads_times: bool) -> Trace:
     if text.lstrip()[:1] == "{":
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
     if is_openb(text):
         return _converted(read_openb_pods(file, text, cluster), has_cards=True)
-    if is_table(text):
-        workload, warnings, rows = read_table(file, text, cluster, skipped := Skipped(file))
+    if is_table(text) or not (reads_times or is_trace(text)):
+        skipped = Skipped(file)
+        workload, warnings, rows = read_table(file, text, cluster, skipped, reads_times=reads_times)
         return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total())
     if is_helios(text):
         return _converted(read_helios(file, text, cluster))

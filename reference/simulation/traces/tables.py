@@ -2,6 +2,9 @@
 
 It has one job per line, with the columns ``NEEDED`` and any of ``OPTIONAL``. Any other column of amounts is a member's
 request in base units, and ``cpu`` means ``vcore``. A column of ``_WHOLE_UNITS`` may replace the one in base units.
+
+Jobs that only wait need neither times nor names, and an empty amount is 0. With no time to tell a table by, any CSV
+file gets here, so a column that would give a wrong answer is refused with the name that it should have.
 """
 
 from __future__ import annotations
@@ -13,7 +16,7 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
-from reference.errors import InputWarning
+from reference.errors import InputError, InputWarning, sample, shorten
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.openb import GPU
 from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
@@ -39,6 +42,8 @@ _WHOLE_UNITS = {
     "memory_mib": (MEMORY, 2**20),
 }
 
+_LIKE_MEMBERS = re.compile(r"(?i)(n|num|number of)?[ _]?(pod|replica|worker|node)s?([ _](count|num))?")
+
 _Sources = Mapping[str, tuple[str, int]]
 """For each time and resource, its column and the size of that column's unit."""
 
@@ -51,47 +56,63 @@ def is_table(text: str) -> bool:
 
 
 def read_table(
-    file: str, text: str, cluster: Cluster, skipped: Skipped | None = None
+    file: str, text: str, cluster: Cluster, skipped: Skipped | None = None, *, reads_times: bool = True
 ) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
     """Return the jobs in file order, warnings, and the row of each job. Raises InputError."""
     skipped, queues = skipped or Skipped(file), round_robin_queues(cluster)
-    head, sources, notes = _columns(file, text, cluster)
+    head, sources, notes = _columns(file, text, cluster, reads_times=reads_times)
     numbers = ["members", *(column for column, _ in sources.values())]
     shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
     limit, limit_unit = sources.get("requested_ms", ("", 1))
     jobs, rows = list[Job](), list[Field]()
+    names, repeats = set[str](), list[str]()
     gangs: dict[object, Application] = {}  # most rows differ only in their names and times
     for line, record in tables.records(file, text, head, {"name", *OPTIONAL, *numbers}):
         try:
             row = whole_row(record, numbers, head.delimiter)
-            if not row["name"]:
+            if not row.setdefault("name", f"job-{line - head.line}"):
                 raise NoJob("it has no name")
-            arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
+            arrival, duration = 0, 1
+            if reads_times:
+                arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
+            elif any(row[column] for column, _ in sources.values()):
+                row.update((column, "0") for column, _ in sources.values() if not row[column])
             requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
             key = tuple(map(row.get, shared))
             like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources))
         except NoJob as error:
             skipped.add(line, error)
             continue
+        if row["name"] in names and not reads_times:
+            repeats.append(row["name"])
+            row["name"] += f"@line-{line}"
+        names.add(row["name"])
         queue = like.queue or next(queues)
         application = Application(row["name"], queue, like.task_groups, len(jobs), like.weight, priority=like.priority)
         jobs.append(Job(application, arrival, (duration,), requested_ms=requested))
         rows.append(row_field(file, line, row))
-    notes += _unit_notes(sources, [each.task_groups[0].min_resource for each in gangs.values()], cluster)
+    requests = [each.task_groups[0].min_resource for each in gangs.values()]
+    if not reads_times:
+        _refuse_wrong_units(sources, requests, cluster, file, head.line)
+    notes += _unit_notes(sources, requests, cluster)
+    if repeats:
+        notes.append(f"rows repeat the name {sample(list(dict.fromkeys(repeats)), 3)}; each is a separate job")
     warnings = (*(InputWarning(note, file, head.line) for note in notes), *skipped.warnings(len(jobs)))
     return Workload(tuple(jobs)), warnings, tuple(rows)
 
 
-def _columns(file: str, text: str, cluster: Cluster) -> tuple[tables.Header, _Sources, list[str]]:
+def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tuple[tables.Header, _Sources, list[str]]:
     """Return the header, what its columns hold, and a note on each column that is ignored."""
     offered = {name for each in cluster.nodes for name in each.capacity}
     offered |= {name for each in cluster.node_types for name in each.capacity}
     amounts = [*_TIMES, "cpu", GPU, VCORE, MEMORY, *sorted(offered)]
     known = ["name", *OPTIONAL, *_WHOLE_UNITS, *amounts]
-    head = tables.header(text, known)
+    head = tables.header(text, known) if reads_times else _header_without_times(file, text, known)
     if {"cpu", VCORE} <= set(head.columns):
         raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
     others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
+    if not reads_times:
+        others = [column for column in others if "/" in column]
     for _, row in tables.records(file, text, head, others) if others else ():
         if not isinstance(row, int):
             others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
@@ -102,9 +123,58 @@ def _columns(file: str, text: str, cluster: Cluster) -> tuple[tables.Header, _So
             name = gpu_resource(cluster.nodes) or GPU if name == GPU else name
             if sources.setdefault(name, (column, unit))[0] != column:
                 notes.append(f"ignoring the column {column!r}: using {sources[name][0]!r}")
-        elif column and column not in (*known, *others):
-            notes.append(f"ignoring the column {column!r}: it is not a resource")
+    ignored = [column for column in head.columns if column and column not in (*known, *others)]
+    if reads_times:
+        return head, sources, notes + [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
+    sources = {name: source for name, source in sources.items() if name not in _TIMES}
+    if not sources:
+        raise _no_request(file, ", ".join(head.columns), head.line)
+    if ignored:
+        notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
     return head, sources, notes
+
+
+def _header_without_times(file: str, text: str, known: Sequence[str]) -> tables.Header:
+    """Prefer a row with several known names, because a title above the table may have one."""
+    heads = (tables.header(text, known, least) for least in (3, 2, 1))
+    if (head := next((head for head in heads if head.columns), None)) is None:
+        raise _no_request(file, text.partition("\n")[0].strip(), 1)
+    counts = [column for column in head.columns if _LIKE_MEMBERS.fullmatch(column)]
+    if counts and "members" not in head.columns:
+        text = (
+            f"the column {counts[0]!r} is not read; if it counts the pods of a job, name it members, or else remove it"
+        )
+        raise InputError(text, "", file, head.line)
+    return head
+
+
+def _no_request(file: str, columns: str, line: int) -> InputError:
+    advice = "name one gpus, cpus or memory_gib, or map yours, as in --column gpus=COLUMN,members=COLUMN"
+    return InputError(f"none of the columns {shorten(columns)!r} says what a pod asks for; {advice}", "", file, line)
+
+
+def _refuse_wrong_units(
+    sources: _Sources, requests: Sequence[Resources], cluster: Cluster, file: str, line: int
+) -> None:
+    """Raise InputError for a column in base units of which no amount is plausible."""
+    offered = {name for node in cluster.nodes for name in node.capacity}
+    for name, (column, unit) in sources.items():
+        asked = [request[name] for request in requests if request.amount(name)]
+        if unit != 1 or not asked or name not in offered or max(asked) >= (2**20 if name == MEMORY else 1000):
+            continue
+        if advice := _unit_advice(name, column, min(asked)):
+            raise InputError(advice, "", file, line)
+
+
+def _unit_advice(name: str, column: str, least: int) -> str | None:
+    """Return what to write, if the smallest amount of a column in base units looks like whole units."""
+    if name == MEMORY and least < 2**20:
+        return f"the column {column!r} is in bytes, so {least} is almost nothing; name it memory_gib or memory_mib"
+    if least < 100 and (is_gpu(name) or name == VCORE):
+        what = "CPU" if name == VCORE else "GPU"
+        advice = f"for whole {what}s, name it {what.lower()}s"
+        return f"the column {column!r} is in thousandths, so {least} means 0.{least:03} of a {what}; {advice}"
+    return None
 
 
 def _unit_notes(sources: _Sources, requests: Sequence[Resources], cluster: Cluster) -> Iterator[str]:
@@ -114,12 +184,8 @@ def _unit_notes(sources: _Sources, requests: Sequence[Resources], cluster: Clust
         capacity = max((node.capacity.amount(name) for node in cluster.nodes), default=0)
         if unit != 1 or not asked or 1000 * (least := min(asked)) > capacity:
             continue
-        if name == MEMORY and least < 2**20:
-            yield f"the column {column!r} is in bytes, so {least} is almost nothing; name it memory_gib or memory_mib"
-        elif least < 100 and (is_gpu(name) or (name == VCORE and max(asked) < 1000)):
-            what = "CPU" if name == VCORE else "GPU"
-            advice = f"for whole {what}s, name it {what.lower()}s"
-            yield f"the column {column!r} is in thousandths, so {least} means 0.{least:03} of a {what}; {advice}"
+        if (name != VCORE or max(asked) < 1000) and (advice := _unit_advice(name, column, least)):
+            yield advice
 
 
 def _gang(row: Row, sources: _Sources) -> Application:

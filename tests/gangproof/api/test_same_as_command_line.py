@@ -22,6 +22,7 @@ OTHER_INPUTS = {
     "gang-conservation",
     "own-driver",
     "gang-log",
+    "job-table",
     "logs",
     "queue-tree",
     "ray-node-types",

@@ -1,5 +1,6 @@
 """Rankings on clusters with pools and queues: what is drawn, what is advised, and what is blamed."""
 
+import json
 import random
 from dataclasses import replace
 from fractions import Fraction
@@ -164,3 +165,21 @@ def test_tied_variants_are_in_json_in_verbose_text_and_shown_when_named() -> Non
     assert strong in ranking_text(ranking, verbose=True)
     assert strong in str(gangproof.to_json(ranking))
     assert strong in str(gangproof.rank(cluster, ["kubernetes:config=+pack", strong], samples=5))
+
+
+@pytest.mark.parametrize(("plugin", "is_in_doubt"), [("resource-strategy-fit", True), ("binpack", False)])
+def test_a_ranking_leads_with_the_doubts_of_a_comparison(tmp_path, plugin, is_in_doubt):
+    plugins = [{"name": name} for name in ("gang", "predicates", "nodeorder", plugin)]
+    configuration = {"volcano-scheduler.conf": json.dumps({"actions": "allocate", "tiers": [{"plugins": plugins}]})}
+    container = {"name": "c", "resources": {"limits": {GPU: 1}}}
+    task = {"name": "worker", "replicas": 2, "template": {"spec": {"containers": [container]}}}
+    objects = [
+        ("v1", "Node", "n", {"status": {"allocatable": {GPU: 4, "cpu": 8, "pods": 110}}}),
+        ("v1", "ConfigMap", "volcano-scheduler-configmap", {"data": configuration}),
+        ("batch.volcano.sh/v1alpha1", "Job", "train", {"spec": {"schedulerName": "volcano", "tasks": [task]}}),
+    ]
+    items = [{"apiVersion": api, "kind": kind, "metadata": {"name": name}, **rest} for api, kind, name, rest in objects]
+    (file := tmp_path / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+    ranking = gangproof.rank(file, "volcano", samples=1)
+    assert ranking.doubts == gangproof.compare(file, witness=False).comparison.policies[0].doubts
+    assert (plugin in " ".join(ranking_text(ranking).split("\n\n")[0].split())) is is_in_doubt

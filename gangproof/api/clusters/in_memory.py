@@ -1,0 +1,41 @@
+"""Writes a DataFrame or a list of dictionaries as text, so that it gets the units, checks and messages of a file."""
+
+from __future__ import annotations
+
+import csv
+import io
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from gangproof.errors import UsageError
+
+
+def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
+    """Return the rows of a DataFrame or of a list of dictionaries, and None for anything else."""
+    if hasattr(table, "to_dict") and hasattr(table, "columns"):
+        if table.index.name is not None and table.index.name not in table.columns:
+            table = table.reset_index()
+        table = table.astype(object).where(table.notna(), None).to_dict("records")
+        if not table:
+            raise UsageError("the table has no rows")
+    if isinstance(table, list | tuple) and table and all(isinstance(row, Mapping) for row in table):
+        return list(table)
+    return None
+
+
+def as_text(rows: Iterable[Mapping[Any, object]]) -> list[dict[str, str]]:
+    """Return the cells as text. A missing value, such as NaN, which differs from itself, becomes empty."""
+    return [
+        {str(column): "" if value is None or value != value else str(value) for column, value in row.items()}
+        for row in rows
+    ]
+
+
+def as_csv(rows: Sequence[Mapping[Any, object]]) -> str:
+    """Return the file that has these rows, with every column that any of them has."""
+    cells = as_text(rows)
+    text = io.StringIO()
+    writer = csv.DictWriter(text, list(dict.fromkeys(column for row in cells for column in row)), lineterminator="\n")
+    writer.writeheader()
+    writer.writerows(cells)
+    return text.getvalue()

@@ -1,0 +1,49 @@
+"""A comparison as a table, for ``pandas.DataFrame``."""
+
+# float: the rows are for plots, and decide nothing
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from reference.cluster import Cluster, Placement
+from reference.manifests.quantity import is_gpu
+from reference.validate.evictions import after_evictions
+from solver_placement.answer import Phase
+from solver_placement.comparison.compare import Comparison
+from solver_placement.comparison.scarce_resource import CPU, started_by
+from solver_placement.objectives.amount import without_resource
+
+
+def amount_started(cluster: Cluster, placement: Placement, resource: str) -> int:
+    """Return the amount in the new pods, including those that replace evicted ones."""
+    return started_by(after_evictions(cluster, placement), placement, resource)
+
+
+def comparison_rows(comparison: Comparison, clusters: Mapping[str, Cluster], resource: str) -> list[dict[str, object]]:
+    """Return a row for each policy, and one for the first policy's optimum. GPUs and CPUs are whole units.
+
+    An invalid placement has no figures, so that a plot cannot show it as the best.
+    """
+    unit = 1000 if resource == CPU or is_gpu(resource) else 1
+
+    def figures(cluster: Cluster, placement: Placement, nodes: int, behind: Phase | None) -> dict[str, object]:
+        return {
+            "resource": resource,
+            "started": amount_started(cluster, placement, resource) / unit,
+            "gangs": len(placement.admitted),
+            "nodes": nodes,
+            "gap": float(behind.gap) if behind else 0.0,
+            "gap_in": without_resource([behind.name])[0] if behind else None,
+        }
+
+    best = comparison.shown_solution
+    first = comparison.policies[0]
+    unproved = next((phase for phase in first.standing.best or best.phases[:1] if not phase.proven), None)
+    optimum = figures(clusters[first.name], best.placement, best.objective.nodes, unproved)
+    rows = []
+    for result in comparison.policies:
+        own = dict.fromkeys(optimum)
+        if result.is_valid:
+            own = figures(clusters[result.name], result.placement, result.objective.nodes, result.standing.open_phase)
+        rows.append({"policy": result.name, **own})
+    return [*rows, {"policy": "best found" if unproved else "optimal", **optimum}]

@@ -1,0 +1,164 @@
+"""A table of jobs goes into compare, place, schedule and the searches, and a table comes out."""
+
+import json
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import gangproof
+from gangproof.cli import run
+from gangproof.errors import UserError
+from tests.helpers.paths import ROOT
+
+JOBS = [{"name": name, "gpus": gpus} for name, gpus in [("warmup", 3), ("tune", 3), ("big1", 5), ("big2", 5)]]
+CSV = "name,members,gpus\nwarmup,1,3\ntune,1,3\nbig1,1,5\nbig2,1,5\n"
+NODES = "2:gpu=8"
+FIRST_THREE = ("big1", "tune", "warmup")
+
+
+@pytest.fixture
+def table(tmp_path):
+    def write(content=CSV, name="jobs.csv"):
+        (tmp_path / name).write_bytes(content.encode() if isinstance(content, str) else content)
+        return str(tmp_path / name)
+
+    return write
+
+
+def first_fit(jobs, nodes=NODES, **options):
+    return gangproof.schedule(jobs, "first-fit", nodes=nodes, **options)
+
+
+def test_rows_wait_in_their_order_and_the_gap_counts_gpus(table, capsys):
+    assert run(["compare", table(), "--nodes", NODES, "--policy", "first-fit", "--json"]) == 0
+    answer = json.loads(capsys.readouterr().out)
+    (policy,) = answer["policies"]
+    assert answer["objectives"] == ["amount", "nodes"]
+    assert (tuple(policy["admitted"]), policy["gap"], policy["gap_phase"]) == (FIRST_THREE, 5 / 16, "amount gpu")
+
+
+def test_without_a_cluster_kube_scheduler_and_the_packers_take_part():
+    rows = pd.DataFrame(gangproof.compare(JOBS, nodes=NODES, witness=False).rows).set_index("policy")
+    assert list(rows.index) == ["kubernetes", "first-fit", "best-fit", "best-fit-by-size", "fgd", "optimal"]
+    assert list(rows.loc["first-fit"]) == ["gpu", 11, 3, 2, 5 / 16, "amount"]
+    assert list(rows.loc["optimal"][:5]) == ["gpu", 16, 4, 2, 0]
+
+
+def test_packers_do_not_make_the_others_drop_a_rack():
+    nodes = [{"gpus": 8, "rack": rack} for rack in (1, 2)]
+    jobs = [{"name": "train", "members": 2, "gpus": 8, "topology": "rack"}]
+    rows = gangproof.compare(jobs, nodes=nodes, witness=False).rows
+    assert [(row["policy"], row["started"]) for row in rows] == [("kubernetes", 0), ("optimal", 0)]
+
+
+def test_an_invalid_placement_has_no_figures():
+    def overfull(cluster):
+        return {(gang.name, "members", "node-1"): 1 for gang in cluster.applications}
+
+    invalid, optimal = gangproof.compare(JOBS, overfull, nodes=NODES, witness=False).rows
+    assert (invalid["started"], invalid["gap"], optimal["started"]) == (None, None, 16)
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        "name,gpus\nwarmup,3\ntune,3\nbig1,5\nbig2,5",
+        b"\xef\xbb\xbf" + CSV.replace("\n", "\r\n").encode(),
+        CSV.replace(",", "\t").encode("utf-16"),
+        "sep=;\nName;Members;GPUs;;\nwarmup;1;3,0;;\ntune;1;3,0;;\n;;;;\nbig1;1;5;;\nbig2;1;5;;\n",
+        'Jobs of March,,\n\n"Name","GPUs","Owner"\n"warmup","3","Doe, J."\ntune,3,x\nbig1,5,x\nbig2,5,x\n',
+        ",name,members,gpus\n0,warmup,1.0,3.0\n1,tune,1.0,3.0\n2,big1,1.0,5.0\n3,big2,1.0,5.0\n",
+        "name,arrival_s,duration_s,gpus\nwarmup,9,1,3\ntune,5,,3\nbig1,2,0,5\nbig2,0,1,5\n",
+    ],
+    ids=["two columns", "Excel", "Unicode text", "semicolons", "title", "pandas", "times"],
+)
+def test_the_forms_in_which_spreadsheets_save_it(table, content):
+    assert first_fit(table(content)).placement.admitted == FIRST_THREE
+
+
+@pytest.mark.parametrize("jobs", [JOBS, pd.DataFrame(JOBS), pd.DataFrame(JOBS).set_index("name").convert_dtypes()])
+@pytest.mark.parametrize("nodes", [[NODES], [{"count": 2, "gpu": 8}], pd.DataFrame({"gpus": np.array([8.0, 8.0])})])
+def test_a_table_in_memory_is_read_like_its_file(table, jobs, nodes):
+    assert first_fit(jobs, nodes).snapshot == first_fit(table()).snapshot
+
+
+def test_any_columns_can_be_mapped_and_an_unmapped_one_is_named(table):
+    path = table(CSV.replace("name", "job").replace("gpus", "n"))
+    result = first_fit(path, columns={"name": "job", "gpus": "n"})
+    assert result.placement.admitted == FIRST_THREE
+    assert "--column members=members" in result.warnings[0]
+
+
+def test_a_missing_amount_is_zero_and_place_starts_a_job_without_gpus():
+    jobs = pd.DataFrame([*JOBS, {"name": "etl", "cpus": 4}])
+    result = gangproof.place(jobs, nodes="2:gpu=8,cpu=8")
+    assert [(row["name"], row["starts"]) for row in result.rows] == [(name, True) for name in jobs["name"]]
+    assert (result.phases[0].value, result.phases[0].bound) == (16_000, 16_000)
+
+
+def test_a_table_with_weights_keeps_them_as_its_objective():
+    jobs = [{"name": "large", "gpus": 8, "weight": 1}, {"name": "dear", "gpus": 1, "weight": 5}]
+    assert gangproof.place(jobs, nodes="1:gpu=8").placement.admitted == ("dear",)
+
+
+def test_rows_with_one_name_are_separate_jobs():
+    assert first_fit([{"name": "train", "gpus": 8}] * 2).placement.admitted == ("train", "train@line-3")
+
+
+def test_a_share_of_a_gpu_stays_on_one_card():
+    assert len(first_fit([{"gpus": 0.6}] * 3, "1:gpu=2").placement.admitted) == 2
+
+
+def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
+    example = ROOT / "examples/greedy-loses"
+    own = [gang.name for gang in gangproof.load(example).cluster.applications]
+    from_files = gangproof.schedule([example, table("name,gpus\nlate,1\n")])
+    in_python = gangproof.schedule([{"name": "late", "gpus": 1}], nodes=gangproof.load(example))
+    by_age = sorted(from_files.snapshot.applications, key=lambda gang: gang.submitted)
+    assert [gang.name for gang in by_age] == [*own, "late"]
+    assert (from_files.policy, from_files.placement) == ("yunikorn-current", in_python.placement)
+
+
+@pytest.mark.parametrize(
+    ("jobs", "nodes", "advice"),
+    [
+        ([{"name": "a", "gpu": 8}], NODES, "name it gpus"),
+        ([{"name": "a", "gpu": 16}], NODES, "name it gpus"),
+        ([{"name": "a", "gpus": 1, "memory": 64}], "1:gpu=8,memory=1Ti", "name it memory_gib"),
+        ([{"name": "a", "num_gpu": 8}], NODES, "--column gpus=COLUMN"),
+        ([{"job": "a", "n": 8}], NODES, "--column gpus=COLUMN"),
+        ([{"name": "a", "replicas": 4, "gpus": 8}], NODES, "name it members"),
+        ("jobs.xlsx", NODES, "as CSV"),
+        (JOBS, (), "needs nodes"),
+        (JOBS, [{"gpu": 8000}], "name the column gpus"),
+        (JOBS, [{"name": "a", "size": 8}], "gpus, cpus or memory_gib"),
+        (JOBS, [{"name": "a", "gpus": 8}] * 2, "two nodes"),
+        (JOBS, 8, "list of dictionaries"),
+        (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
+        (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
+    ],
+)
+def test_a_slip_gets_a_message_that_says_what_to_write(jobs, nodes, advice):
+    with pytest.raises(UserError, match=advice):
+        first_fit(jobs, nodes)
+
+
+@pytest.mark.parametrize("command", ["place", "schedule"])
+def test_the_other_commands_take_the_same_options(table, capsys, command):
+    path = table(CSV.replace("gpus", "n"))
+    assert run([command, path, "--nodes", NODES, "--column", "name=name,gpus=n", "--json"]) == 0
+    assert len(json.loads(capsys.readouterr().out)["admitted"]) == (4 if command == "place" else 3)
+
+
+def test_the_ranking_and_the_worst_case_of_a_table_count_gpus(table):
+    ranking = gangproof.rank(JOBS, nodes=NODES, samples=2)
+    assert (ranking.subject, ranking.resource) == ("kubernetes", "gpu")
+    worst = gangproof.worst_case(table(), "first-fit", nodes=NODES, steps=100)
+    assert (worst.resource, worst.loss, worst.weight) == ("gpu", 5000, 16_000)
+    with pytest.raises(UserError):
+        gangproof.worst_case(table(), "first-fit", nodes=NODES, steps=1, output=table())
+
+
+def test_the_advice_names_no_command_that_cannot_read_the_table():
+    assert "explain-pending" not in str(gangproof.compare(JOBS, "first-fit", nodes="1:gpu=3", witness=False))
