@@ -150,6 +150,14 @@ def next_step(hold: Reason) -> str:
     return _NEXT_STEP.get(hold.code, "No. The workload or its queue must be changed.")
 
 
+def unless_it_exists(hold: Reason) -> str:
+    """Say what to do about an object that the input lacks, and that the cluster may have."""
+    return (
+        f"Unknown. If the cluster lacks that {hold.details['kind']} too, create it or name another. "
+        "Otherwise add it to the input, or use `gangproof snapshot`, which lists them all."
+    )
+
+
 def order(state: State, other: State) -> str:
     """Describe the choices in the run to ``state``. Bindings are named only if ``other`` has the same endings."""
     events, theirs = _events(state), _events(other)

@@ -33,7 +33,7 @@ from gangproof.analysis.verification.leaks import possible_leaks
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
-from reference.cluster.reasons import CaveatCode
+from reference.cluster.reasons import MAY_EXIST, CaveatCode
 from reference.dynamics import Event, State, Timer
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
@@ -294,6 +294,8 @@ class Outlooks:
         cause, hold = self._cause(name), self._holds.get(name)
         if cause.code is ReasonCode.UNSUPPORTED:
             return Answer(Outlook.UNKNOWN, "Unknown: gangproof does not model this gang.")
+        if hold is not None and MAY_EXIST in hold.details:
+            return Answer(Outlook.UNKNOWN, advice.unless_it_exists(hold))
         is_to_come = self._first[name].uncreated and not is_held(self._first[name])
         if hold is not None and not is_to_come and (is_permanent(hold) or not is_waiting):
             return Answer(Outlook.EXTERNAL, advice.next_step(hold))

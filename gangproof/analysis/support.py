@@ -13,7 +13,7 @@ from typing import Final
 from gangproof._aliases import renamed_attribute
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.node import NODE_LOSS
-from reference.cluster.reasons import CaveatCode
+from reference.cluster.reasons import MAY_EXIST, CaveatCode
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
 
@@ -126,6 +126,8 @@ class Support:
 
     def against_waiting_now(self, name: str, reason: Reason) -> str:
         """Return why we cannot say that the gang does not start at once, although it does not in the model."""
+        if MAY_EXIST in reason.details:
+            return f"the cluster may have the {reason.details['kind']} that the input lacks"
         if is_permanent(reason) or is_deliberate(reason):
             return ""
         return next((each.text for each in self._caveats_of(name) if Effect.ADMITS in each.effects), "")
@@ -295,7 +297,7 @@ def exceeds_limit(hold: Reason) -> bool:
 
 def is_permanent(hold: Reason) -> bool:
     """Return whether the gang cannot start unless someone changes it or its queue."""
-    return hold.code in _REFUSALS or exceeds_limit(hold)
+    return (hold.code in _REFUSALS and MAY_EXIST not in hold.details) or exceeds_limit(hold)
 
 
 def is_deliberate(hold: Reason) -> bool:

@@ -11,6 +11,7 @@ from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.fixes.forecast import Forecast, Prospect
 from gangproof.fixes.trials import Goal
 from reference.cluster import Cluster
+from reference.cluster.reasons import MAY_EXIST
 from reference.errors import InputError, sample
 
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
@@ -44,10 +45,12 @@ def _blocked_gangs(before: Forecast, named: Collection[str]) -> Iterator[Goal]:
     gangs = before.cluster.gangs()
     has_leftovers = bool(before.source.collection.leftovers.found)
     behind = before.result(Question.NEVER_STARTS).doubtful if has_leftovers else ()
+    lacking = [name for name, hold in before.cluster.on_hold().items() if MAY_EXIST in hold.details]
+    suspects = {*before.leaks, *behind, *lacking}
     blocked = [
         each
         for name, each in before.diagnoses.items()
-        if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in before.leaks or name in behind)
+        if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in suspects)
     ]
     blocked.sort(key=lambda each: (each.reason.code in ON_PURPOSE, -gangs[each.gang].definition.priority))
     return (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)

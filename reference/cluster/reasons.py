@@ -83,6 +83,9 @@ class Reason(str):
         return reason
 
 
+MAY_EXIST: Final = "may_exist"
+"""A detail of the hold for a missing object: the input lacks it, but is not known to list all objects of its kind."""
+
 # PyYAML goes by the exact type. Users write ``Placement.pending`` as the plain text that its annotation promises.
 for _representer in (SafeRepresenter, Representer):
     _representer.add_representer(Reason, lambda dumper, reason: dumper.represent_str(str(reason)))

@@ -188,6 +188,8 @@ class Collection(Contents):
 
     def _read_list_metadata(self, root: Field) -> None:
         metadata = root.get("metadata")
+        if _is_snapshot(root):
+            self.index.snapshots.add(root.document)
         if metadata and (taken_at := timestamp(metadata.get(TAKEN_AT))) is not None:
             self.has_old_snapshot |= WITH_SERVICES not in metadata.mapping()
             self.snapshot_times[root.document] = taken_at
@@ -207,6 +209,7 @@ class Collection(Contents):
     def _note_unlisted(self, root: Field, reasons: Mapping[str, str]) -> None:
         """A resource that a snapshot could not list may block any gang, unless its reader knows which it affects."""
         reasons = dict(reasons)
+        self.index.unlisted_resources.update(reasons)
         self.unlisted_services = reasons.pop("services", self.unlisted_services)  # they have a caveat of their own
         if not reasons and self.unlisted_services:
             return
@@ -358,6 +361,15 @@ class Collection(Contents):
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.finding(obj.field, text)
             self.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
+
+
+def _is_snapshot(root: Field) -> bool:
+    """The first snapshots have no time. Their metadata is empty, which that of kubectl's lists never is."""
+    metadata = root.mapping().get("metadata")
+    if metadata == {}:
+        live = (item for item in root.list_of("items") if is_stored(item))
+        return {"Namespace", "Node"} <= {text_at(item, "kind") for item in live}
+    return isinstance(metadata, dict) and metadata.get(TAKEN_AT) is not None
 
 
 def _context(field: Field) -> str:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
+from reference.cluster.resources import Resources
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.leftovers import Leftovers
@@ -55,6 +56,10 @@ class Contents:
         """All pods with their workloads, once a cluster is read."""
         self.refused_pod_sets: set[tuple[str, ...]] = set()
         """The pod sets that a ResourceQuota cuts short, in this version of the input or in the one that it changes."""
+        self.groups_with_pods: set[str] = set()
+        """Volcano's PodGroups that have pods, in this version of the input or in the one that it changes."""
+        self.uncounted_usage: dict[str, Resources] | None = None
+        """By leaf queue, what the first version of the input has left out. An edit does not update a queue's status."""
         self.daemon_sets: list[Object] = []
         """The manifests of DaemonSets. Those of a live cluster are known by their pods."""
         self.daemon_pods: list[Pod] = []
@@ -88,6 +93,8 @@ class Contents:
     def continue_from(self, earlier: Contents) -> None:
         """Keep what an earlier version of the input has shown."""
         self.refused_pod_sets |= earlier.refused_pod_sets
+        self.groups_with_pods |= earlier.groups_with_pods
+        self.uncounted_usage = earlier.uncounted_usage
         self._earlier_times = earlier.times
 
     @cached_property

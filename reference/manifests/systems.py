@@ -21,6 +21,7 @@ from reference.manifests.assembly.named_nodes import note_named_nodes
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
+from reference.manifests.assembly.uncounted_usage import usage_doubts
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
@@ -166,6 +167,7 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
     notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))
+    notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
     check_enforcement(builder, cluster)
     note_policies(builder.collection, cluster)
     note_missing_services(builder.collection, cluster, builder.pods)

@@ -42,6 +42,7 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.origins import Origins, gang_origin, local_data
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.assembly.unenforced import Unenforced
+from reference.manifests.core.absence import doubted
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both
 from reference.manifests.core.constraints import NODE_NAME, on_node, with_name_label
@@ -149,13 +150,14 @@ class ClusterBuilder:
             state, hold = census.state(hold)
             if state in (GangState.WAITING, GangState.PARTLY_PLACED) and hold is None:
                 left, hold = self._placeable_part(gang, parts, pods, census.placed)
-        hold = self._report_dangling(field, gang.name, hold)
+        if state not in (GangState.RUNNING, GangState.FINISHED):
+            message = message or next((text for pod in census.unbound if (text := pod.message)), "")
+        hold = self._report_dangling(field, gang.name, hold, message)
         if state is GangState.RUNNING:
             hold = None
             note_added_pods(self.notices, field, gang.name, pods)
         elif state is not GangState.FINISHED:
             note_caveats(self.index, source, gang.name, parts, pods)
-            message = message or next((text for pod in census.unbound if (text := pod.message)), "")
         if state is not GangState.FINISHED and not counts_succeeded:
             note_last_pods(self.notices, field, gang.name, pods, least)
         self._mark_losses(gang, state, census)
@@ -330,14 +332,23 @@ class ClusterBuilder:
         left = remainder(gang, placed, labels)
         return left, hold if left is None else None
 
-    def _report_dangling(self, field: Field, gang: str, hold: Reason | None) -> Reason | None:
+    def _report_dangling(self, field: Field, gang: str, hold: Reason | None, message: str) -> Reason | None:
         """Report a hold for a missing object. If the object exists but cannot be read, return that reason instead."""
         if hold is not None and hold.code in _DANGLING:
             missing = str(hold.details.get("queue") or hold.details.get("name"))
             if (why := self.collection.unreadable.get(missing)) is not None:
                 return Reason(why, ReasonCode.UNSUPPORTED)
+            if kind := self._missing_kind(hold):
+                hold = doubted(hold, kind, self.index, is_live=is_stored(field), message=message)
             self.notices.finding(field, f"gang {gang}: {hold}", hold)
         return hold
+
+    def _missing_kind(self, hold: Reason) -> str:
+        """Return the kind of the object that a hold names as absent. YuniKorn's queues are not objects."""
+        kind = str(hold.details.get("kind", ""))
+        if hold.code is ReasonCode.MISSING_QUEUE:
+            return kind or ("Queue" if self.system in ("volcano", "kai") else "")
+        return "" if kind == "PersistentVolumeClaim" else kind  # the reader of volumes has checked that
 
     def _mark_losses(self, gang: Application, state: GangState, census: Census) -> None:
         """Mark the bound pods of a gang that is losing pods, by termination or by a taint."""

@@ -8,6 +8,7 @@ from reference.cluster import Taint
 from reference.errors import InputError
 from reference.manifests.core.objects import Object
 from reference.manifests.notices import Notices
+from reference.parsing.document import Document
 
 
 class Index:
@@ -25,6 +26,10 @@ class Index:
         """By system, the release that Helm values install."""
         self.has_admission_controller = True
         """False if Helm values install YuniKorn without it."""
+        self.snapshots: set[Document] = set()
+        """The documents that `gangproof snapshot` wrote."""
+        self.unlisted_resources: set[str] = set()
+        """Those that a snapshot could not list, each as ``queues.GROUP`` or ``Queue.GROUP``."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:
@@ -61,6 +66,16 @@ class Index:
     def find(self, group: str, kind: str, name: str, namespace: str = "default") -> Object | None:
         """Return one object, or None. Omit ``namespace`` for cluster-scoped kinds."""
         return self._objects.get((group, kind), {}).get((namespace, name))
+
+    def lists_all(self, kind: str) -> bool:
+        """Return whether an object of this kind that the input lacks is known to be absent from the cluster too.
+
+        Only a snapshot shows that. Other output of kubectl may be limited to a name, a namespace or a label.
+        """
+        singular = kind.lower()
+        names = {singular, f"{singular}s", f"{singular}es", f"{singular.removesuffix('y')}ies"}
+        unlisted = (resource.partition(".")[0].lower() for resource in self.unlisted_resources)
+        return bool(self.snapshots) and names.isdisjoint(unlisted)
 
     def kinds(self) -> Iterator[tuple[str, str]]:
         """Yield the API group and kind of all objects."""

@@ -74,6 +74,8 @@ class Volume:
     """Why a pod may be unable to use it on a node that ``terms`` allow."""
     may_be_single_node: bool = False
     """Whether it is for one node, but the input does not show that anything enforces this."""
+    suspected_problem: str = ""
+    """The ``problem`` if the input has left out no class or volume. The scheduler's message can confirm it."""
 
 
 def access_modes(obj: Field) -> set[str]:
@@ -211,18 +213,19 @@ class Storage:
 
     def _why_no_volume(self, claim: Field, name: str, *, has_class: bool) -> Volume:
         """Explain a claim that gets no volume: a problem if the input proves that, and otherwise a doubt."""
-        classes, volumes = self._index.of(*STORAGE_CLASS), self._index.of(*VOLUME)
-        is_pending = text_at(claim, "status", "phase") == "Pending"
         if name and not has_class:
-            if classes and (is_pending or any(is_stored(each.field) for each in classes)):
-                return Volume(problem=f"is not bound: StorageClass {name} does not exist")
-            return Volume(
-                doubt=f"needs StorageClass {name}, which is not in the input, and the model leaves it out: {_ADD}"
-            )
-        why = f"StorageClass {name} creates none" if name else "it gets no StorageClass"
-        if name and any(is_stored(each.field) for each in volumes) and all(map(_capacity, volumes)):
-            return Volume(problem=f"is not bound: no free PersistentVolume matches it, and {why}")
-        return Volume(doubt=f"matches no volume in the input and {why}, and the model leaves it out: {_ADD}")
+            kind, objects = STORAGE_CLASS[1], self._index.of(*STORAGE_CLASS)
+            problem = f"is not bound: StorageClass {name} does not exist"
+            doubt = f"needs StorageClass {name}, which is not in the input, and the model leaves it out: {_ADD}"
+        else:
+            volumes = self._index.of(*VOLUME)
+            kind, objects = VOLUME[1], volumes if name and all(map(_capacity, volumes)) else []
+            why = f"StorageClass {name} creates none" if name else "it gets no StorageClass"
+            problem = f"is not bound: no free PersistentVolume matches it, and {why}"
+            doubt = f"matches no volume in the input and {why}, and the model leaves it out: {_ADD}"
+        if any(is_stored(each.field) for each in objects) and self._index.lists_all(kind):
+            return Volume(problem=problem)
+        return Volume(doubt=doubt, suspected_problem=problem if objects else "")
 
     def _one_of(self, options: Sequence[Object], claim: Field) -> Volume:
         volumes = [self._existing(each, claim) for each in options]

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Effect, Node, Operator, PodAffinityTerm, Reason, ReasonCode, Requirement, total
+from reference.manifests.core.absence import is_reported_missing
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.claimed import SHARED_VOLUME, any_of, both, matching, with_origin
 from reference.manifests.core.constraints import NODE_NAME
@@ -32,6 +33,9 @@ Key = tuple[str, str]
 """The namespace and name of a claim."""
 Candidates = Callable[[Pod], Mapping[str, int]]
 """Returns the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""
+
+_NO_VOLUME: Final = ("unbound immediate PersistentVolumeClaims", "didn't find available persistent volumes")
+"""What kube-scheduler's VolumeBinding plugin reports about a claim that gets no volume."""
 
 
 class Volumes:
@@ -77,8 +81,10 @@ class Volumes:
 
     def _mount(self, pod: Pod, mount: Mount, volume: Volume, refusal: str) -> None:
         name = f"PersistentVolumeClaim {mount.full_name}"
-        is_missing = mount.claim is None and not mount.is_generated and self._has_all_claims(pod)
+        is_missing = mount.claim is None and not mount.is_generated and self._is_missing(mount, pod)
         problem, doubt = "does not exist" if is_missing else volume.problem, volume.doubt or refusal
+        if volume.suspected_problem and any(words in pod.message for words in _NO_VOLUME):
+            problem = volume.suspected_problem
         is_deleted = mount.claim is not None and at(mount.claim, "metadata", "deletionTimestamp") is not None
         terms = with_origin(volume.terms, "volume topology")
         own = replace(pod.claimed, terms=both(pod.claimed.terms, terms), has_volumes=True)
@@ -95,10 +101,12 @@ class Volumes:
             own = own.with_caveat(CSI_NODE[1], "the input has no CSINodes: no attachment limit applies", Effect.ASSUMES)
         pod.claimed = own
 
-    def _has_all_claims(self, pod: Pod) -> bool:
-        """Return whether the input lists the claims of a live pod's namespace, so that an absent one is missing."""
-        others = self._index.in_namespace(*CLAIM, pod.namespace) if is_stored(pod.source) else ()
-        return any(is_stored(each.field) for each in others)
+    def _is_missing(self, mount: Mount, pod: Pod) -> bool:
+        """Return whether the cluster is known to lack a live pod's claim. Early snapshots have no claims at all."""
+        if not is_stored(pod.source):
+            return False
+        has_others = any(is_stored(claim.field) for claim in self._index.in_namespace(*CLAIM, pod.namespace))
+        return (has_others and self._index.lists_all(CLAIM[1])) or is_reported_missing(mount.name, pod.message)
 
     def _note_nodes(self, pod: Pod, shapes: Shapes, candidates: Mapping[str, int]) -> None:
         for mount, volume in self.of_pod[pod]:

@@ -6,7 +6,7 @@ sums, for reports and for policies without flavors: what a queue does not lend i
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 
@@ -78,8 +78,10 @@ def read_kueue_queues(
     flavors: Iterable[Object],
     notices: Notices,
     topologies: Iterable[Topology] = (),
+    *,
+    partial_kinds: Collection[str] = (),
 ) -> KueueQueues:
-    """Read the queues and flavors. Raises ManifestError."""
+    """Read the queues and flavors. The cluster may have more objects of ``partial_kinds``. Raises ManifestError."""
     levels = {each.name: each.levels for each in topologies}
     given, local = by_name(flavors, namespaced=False), by_name(local_queues)
     leaves = by_name(cluster_queues, namespaced=False)
@@ -100,7 +102,7 @@ def read_kueue_queues(
         node.settings = replace(node.settings, weight=weights[key])
         names = paths[key], paths.get(node.parent or "", "")
         specs[key] = read_queue_spec(objects[key].spec, *names) if key in objects else QueueSpec(*names)
-        if key in leaves and (reason := _why_inactive(leaves[key], specs[key], given, levels, notices)):
+        if key in leaves and (reason := _why_inactive(leaves[key], specs[key], given, levels, partial_kinds, notices)):
             specs[key], closed[key] = replace(specs[key], active=False), reason
     quotas = {key: _summed(spec, specs.values()) for key, spec in specs.items()}
     _Limits(declared, quotas).apply()
@@ -115,22 +117,29 @@ def read_kueue_queues(
 
 
 def _why_inactive(
-    queue: Object, spec: QueueSpec, flavors: Mapping[str, Object], topologies: Mapping[str, object], notices: Notices
+    queue: Object,
+    spec: QueueSpec,
+    flavors: Mapping[str, Object],
+    topologies: Mapping[str, object],
+    partial_kinds: Collection[str],
+    notices: Notices,
 ) -> Reason | None:
-    """An object counts as missing only if the input has others of its kind."""
+    """An object counts as missing if the input has all others of its kind, or some others and the status agrees."""
     if policy := stop_policy(queue):
         return Reason(f"ClusterQueue {queue.name} has stopPolicy {policy}", ReasonCode.QUEUE_CLOSED, queue=spec.name)
+    condition = queue.condition("Active")
+    is_inactive = condition is not None and condition.mapping().get("status") == "False"
     names = [quota.flavor for group in spec.resource_groups for quota in group.flavors]
     named = [flavors[name].spec.optional("topologyName", Field.string, "") for name in names if name in flavors]
     for kind, wanted, given in (("ResourceFlavor", names, flavors), ("Topology", named, topologies)):
         for name in (name for name in wanted if name and name not in given):
-            if given:
+            if given and (is_inactive or kind not in partial_kinds):
                 text = f"ClusterQueue {queue.name} is inactive: {kind} {name} does not exist"
                 notices.finding(queue.spec, text)
                 return Reason(text, ReasonCode.MISSING_OBJECT, queue=spec.name)
             text = f"the {kind} {name!r} is not given: it is assumed to exist and to allow every node"
             notices.caveat(queue.spec, Caveat(kind, text))
-    if (condition := queue.condition("Active")) and condition.mapping().get("status") == "False":
+    if condition and is_inactive:
         text = f"ClusterQueue {queue.name} is inactive: {condition.optional('message', Field.string, 'see its status')}"
         return Reason(text, ReasonCode.QUEUE_CLOSED, queue=spec.name)
     return None

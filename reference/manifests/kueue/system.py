@@ -16,6 +16,7 @@ from reference.cluster.settings.kueue import UNMANAGED as UNMANAGED
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.assembly.topologies import read_topologies
+from reference.manifests.core.absence import may_have_more
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue import GROUP
@@ -59,7 +60,10 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         notices.caveat(source, caveat)
     builder.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
     cohorts, cluster_queues, local_queues, flavors = (index.of(GROUP, kind) for kind in _KINDS[:4])
-    queues = read_kueue_queues(cohorts, cluster_queues, local_queues, flavors, notices, builder.topologies)
+    partial_kinds = [kind for kind in ("ResourceFlavor", "Topology") if may_have_more(index, kind)]
+    queues = read_kueue_queues(
+        cohorts, cluster_queues, local_queues, flavors, notices, builder.topologies, partial_kinds=partial_kinds
+    )
     if not config.gates["TopologyAwareScheduling"]:
         queues.flavors = {name: replace(each, levels=()) for name, each in queues.flavors.items()}
     settings = replace(config.settings, flavors=tuple(queues.flavors.values()), queues=queues.specs)

@@ -1,4 +1,7 @@
-"""Finds the running pods whose PodGroup is gone. Volcano counts them against their nodes, and against no queue."""
+"""Finds the running pods whose PodGroup is gone. Volcano counts them against their nodes, and against no queue.
+
+Only a snapshot shows that a PodGroup is gone. In any other input, such pods keep counting against their queue.
+"""
 
 from __future__ import annotations
 
@@ -7,15 +10,13 @@ from collections.abc import Collection, Iterator, Sequence
 from reference.cluster import Caveat, Effect
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.unenforced import Request
-from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.volcano import GROUP, GROUP_NAME, QUEUE_LABEL, QUEUE_NAME
+from reference.manifests.volcano import GROUP_NAME, QUEUE_LABEL, QUEUE_NAME
 
 
 def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collection[str]) -> Iterator[Pod]:
     """Yield and report them. ``groups`` has the full names of the PodGroups in the input."""
     contents = builder.collection
-    has_live_groups = any(is_stored(group.field) for group in builder.index.of(GROUP, "PodGroup"))
     waiting_jobs = {id(pod.workload) for pod in pods if pod.is_waiting}
     for pod in pods:
         if not (pod.is_bound and GROUP_NAME in pod.annotations and pod.is_live):
@@ -24,8 +25,8 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
         if name in groups or name in contents.unreadable:
             continue
         job = pod.workload
-        is_in_snapshot = pod.source.document in contents.snapshot_times
-        if contents.hides_pod_groups or not (has_live_groups or is_in_snapshot):
+        # A pod from another file may be newer than the snapshot, and so may its PodGroup.
+        if contents.hides_pod_groups or pod.source.document not in builder.index.snapshots:
             if job and job.finished:
                 _doubt(builder, pod, f"the input does not show whether PodGroup {name} has outlived its job")
             continue

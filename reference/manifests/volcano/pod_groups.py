@@ -79,6 +79,7 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
     groups = Groups(builder.index.of(GROUP, "PodGroup"))
     uncharged = set(uncharged_pods(builder, pods, groups.objects))
     members, rest = groups.sort((pod for pod in pods if pod not in uncharged), _named_group)
+    builder.collection.groups_with_pods.update(name for name, own in members.items() if own)
     found: list[PodGroup] = []
     for name, own in members.items():
         if name in groups.objects:
@@ -162,6 +163,7 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         and sum(not pod.is_template for pod in pods) < minimum
         and spec.get("minResources") is not None
         and group.metadata.get("deletionTimestamp") is None
+        and not _has_unlisted_pods(group, builder)
     )
     hold = _hold_without_pods(group, pods, phase, builder) if outlives_owner else None
     pods = [] if outlives_owner else pods
@@ -187,6 +189,12 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         hold,
         outlives_owner,
     )
+
+
+def _has_unlisted_pods(group: Object, builder: ClusterBuilder) -> bool:
+    """Return whether its status counts running pods that the input may have left out."""
+    is_listed = group.full_name in builder.collection.groups_with_pods or builder.index.lists_all("Pod")
+    return not is_listed and bool(group.status.mapping().get("running"))
 
 
 def _hold_without_pods(group: Object, pods: Sequence[Pod], phase: str, builder: ClusterBuilder) -> Reason | None:

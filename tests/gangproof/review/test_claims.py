@@ -37,7 +37,16 @@ from tests.helpers.gangproof.claim_objects import (
     stored,
     volume,
 )
-from tests.helpers.gangproof.review_objects import obj, pod, queue, spec, volcano_job, written, yunikorn_conf
+from tests.helpers.gangproof.review_objects import (
+    as_snapshot,
+    obj,
+    pod,
+    queue,
+    spec,
+    volcano_job,
+    written,
+    yunikorn_conf,
+)
 
 KUEUE = "kueue.x-k8s.io/v1beta2"
 SYSTEMS = ("kubernetes", "volcano", "kueue", "yunikorn")
@@ -86,15 +95,16 @@ def gang(system, count, **more):
 def answer(tmp_path):
     """Return "starts" or the worst outlook. The same objects in an anonymized snapshot must give the same."""
 
-    def outlook(objects):
-        report = gangproof.explain_pending(written(tmp_path / "cluster.json", objects))
+    def outlook(objects, is_snapshot):
+        file = written(tmp_path / "cluster.json", objects)
+        report = gangproof.explain_pending(as_snapshot(file) if is_snapshot else file)
         assert report.pending or report.starting
         return min((each.outlook.value for each in report.pending), default="starts")
 
-    def both(*objects):
+    def both(*objects, is_snapshot=False):
         flat = [each for item in objects for each in (item if isinstance(item, list) else [item])]
-        found = outlook(flat)
-        assert outlook(anonymize({"all": list(filter(None, map(redact, flat)))})["all"]) == found
+        found = outlook(flat, is_snapshot)
+        assert outlook(anonymize({"all": list(filter(None, map(redact, flat)))})["all"], is_snapshot) == found
         return found
 
     return both
@@ -213,6 +223,13 @@ GANGS = {
     "ephemeral volumes in one zone": (5, ephemeral(), [storage_class(zones="a")], "never"),
     "attachments above the limit": (5, ephemeral(), [storage_class(), csi_node("n1", 2), csi_node("n2", 2)], "never"),
 }
+ONLY_IN_SNAPSHOTS = (
+    "a volume of an earlier claim",
+    "a class that does not exist",
+    "a reserved volume with other modes",
+    "a static volume that is too small",
+)
+"""Another list may have left out the class or a volume that fits."""
 
 
 def flat(objects):
@@ -225,7 +242,9 @@ def flat(objects):
 )
 def test_volumes(system, case, answer):
     count, mounts, objects, expected = (VOLUMES | GANGS)[case]
-    assert answer(NODES, flat(objects), gang(system, count, **mounts)) == expected
+    assert (
+        answer(NODES, flat(objects), gang(system, count, **mounts), is_snapshot=case in ONLY_IN_SNAPSHOTS) == expected
+    )
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import pytest
 from gangproof import explain_pending
 from reference.manifests import load
 from reference.manifests.native.write import to_native
-from tests.helpers.gangproof.review_objects import node, obj, pod, written, yunikorn_conf, yunikorn_pod
+from tests.helpers.gangproof.review_objects import as_snapshot, node, obj, pod, written, yunikorn_conf, yunikorn_pod
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
 
@@ -78,7 +78,7 @@ def late_binding(**more):
     ids=["no volume", "unbound", "lost", "some zones", "local disks", "any node", "the shim keeps it back"],
 )
 def test_a_volume_that_may_reach_no_node(tmp_path, objects, is_doubted):
-    path = written(tmp_path / "c.json", objects)
+    path = as_snapshot(written(tmp_path / "c.json", objects))
     read = load(path).cluster
     (stored := tmp_path / "native.json").write_text(json.dumps(to_native(read)))
     assert load(stored).cluster.settings == read.settings

@@ -8,6 +8,8 @@ from typing import Any
 
 import yaml
 
+from reference.manifests.collect import TAKEN_AT
+
 VOLCANO = "scheduling.volcano.sh/v1beta1"
 
 
@@ -77,4 +79,11 @@ def resource_quota(cpu: int) -> dict:
 def written(path: Path, objects: list) -> Path:
     items = [each for item in objects for each in (item if isinstance(item, list) else [item])]
     path.write_text(json.dumps({"kind": "List", "items": items}))
+    return path
+
+
+def as_snapshot(path: Path, **metadata: Any) -> Path:
+    """Mark a written list as the output of `gangproof snapshot`, which lists every object."""
+    content = json.loads(path.read_text()) | {"metadata": {TAKEN_AT: "2026-03-02T01:00:00Z", **metadata}}
+    path.write_text(json.dumps(content))
     return path

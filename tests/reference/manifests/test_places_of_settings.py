@@ -261,12 +261,12 @@ RUNNING = {"schedulerName": "volcano", "nodeName": "n1"}
     ("metadata", "groups", "is_charged"),
     [
         (SNAPSHOT, [], False),
-        ({}, [OTHER_GROUP], False),
+        ({}, [OTHER_GROUP], True),
         ({}, [], True),
         (SNAPSHOT | {NOT_COLLECTED: {"podgroups.scheduling.volcano.sh": "Forbidden"}}, [], True),
     ],
 )
-def test_a_pod_group_is_gone_only_if_the_input_lists_them(write, metadata, groups, is_charged):
+def test_a_pod_group_is_gone_only_if_a_snapshot_lacks_it(write, metadata, groups, is_charged):
     pods = live_pods(job(), {"annotations": IN_GROUP["annotations"] | IN_QUEUE["annotations"]}, **RUNNING)
     file = write(node(8), queue("a", capability={"cpu": 3}), groups, pods, volcano_job("next", 3))
     file.write_text(json.dumps(json.loads(file.read_text()) | {"metadata": metadata}))
@@ -274,12 +274,13 @@ def test_a_pod_group_is_gone_only_if_the_input_lists_them(write, metadata, group
     assert ("no queue" in findings(file)) != is_charged
 
 
-@pytest.mark.parametrize(("groups", "condition"), [([OTHER_GROUP], "Running"), ([], "Failed")])
-def test_a_pod_group_that_may_return_or_may_be_gone_is_a_doubt(write, groups, condition):
+@pytest.mark.parametrize(("metadata", "condition"), [(SNAPSHOT, "Running"), ({}, "Failed")])
+def test_a_pod_group_that_may_return_or_may_be_gone_is_a_doubt(write, metadata, condition):
     owner = pytorch_job("volcano") | {"status": {"conditions": [{"type": condition, "status": "True"}]}}
     pods = live_pods(owner, IN_GROUP, **RUNNING)
     later = job(on_job={"name": "next"})
-    file = write(node(8), queue("default", capability={"cpu": 3}), groups, owner, pods, later)
+    file = write(node(8), queue("default", capability={"cpu": 3}), OTHER_GROUP, owner, pods, later)
+    file.write_text(json.dumps(json.loads(file.read_text()) | {"metadata": metadata}))
     assert "default/next" in gangproof.to_json(gangproof.schedule(file))["doubts"]
 
 

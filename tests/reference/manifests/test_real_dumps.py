@@ -9,6 +9,7 @@ from reference.cluster import ReasonCode
 from reference.cluster.status import Lifetime
 from reference.framework import get_policy
 from reference.manifests import ManifestError, load, to_native
+from tests.helpers.gangproof.review_objects import as_snapshot, written
 from tests.helpers.reference.objects import node
 from tests.reference.manifests.test_live_states import JOBS, RAY, SPEC, TEMPLATE, condition, mpi_job, ray_job, stored
 from tests.reference.manifests.test_untidy_clusters import VOLCANO, job, live_pod, manifest, subjects, template
@@ -84,13 +85,14 @@ def test_only_a_claim_that_is_fully_applied_has_no_caveat(storage, labels, has_c
         ("data", "Pending", "later", False),
     ],
 )
-def test_a_pod_waits_for_an_unusable_claim(name, phase, storage_class, is_held, load_objects):
+def test_a_pod_waits_for_an_unusable_claim(name, phase, storage_class, is_held, tmp_path):
     claim = stored("v1", "PersistentVolumeClaim", name, spec={"storageClassName": storage_class})
     classes = [
         stored("storage.k8s.io/v1", "StorageClass", own, volumeBindingMode=mode)
         for own, mode in (("now", "Immediate"), ("later", "WaitForFirstConsumer"))
     ]
-    cluster = load_objects(node(), live_pod("p", **MOUNT), claim | {"status": {"phase": phase}}, *classes).cluster
+    objects = [node(), live_pod("p", **MOUNT), claim | {"status": {"phase": phase}}, *classes]
+    cluster = load(as_snapshot(written(tmp_path / "snapshot.json", objects))).cluster
     assert [each.code for each in cluster.on_hold().values()] == [ReasonCode.MISSING_OBJECT] * is_held
 
 

@@ -1,0 +1,43 @@
+"""Decides whether an object that a gang needs, and that the input lacks, is missing from the cluster too.
+
+Hand-written manifests are the whole cluster, and a snapshot lists every object. Other output of kubectl may leave out
+any object, so there it counts as missing only if the cluster itself says so.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from reference.cluster import Reason
+from reference.cluster.reasons import MAY_EXIST
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import is_stored
+
+_NOT_FOUND: Final = re.compile(r"not found|does not exist|doesn't exist")
+
+
+def is_reported_missing(name: str, message: str) -> bool:
+    """Return whether a status message of the cluster says that the object with this name does not exist."""
+    words = re.findall(r"[\w.-]*\w", message)
+    return name.rpartition("/")[2] in words and _NOT_FOUND.search(message) is not None
+
+
+def may_have_more(index: Index, kind: str) -> bool:
+    """Return whether the input has live objects of a kind, and may have left out others."""
+    groups = [group for group, known in index.kinds() if known == kind]
+    is_live = any(is_stored(obj.field) for group in groups for obj in index.of(group, kind))
+    return is_live and not index.lists_all(kind)
+
+
+def doubted(hold: Reason, kind: str, index: Index, *, is_live: bool, message: str) -> Reason:
+    """Return the hold for a missing object, marked with ``MAY_EXIST`` if the input may only have left the object out.
+
+    ``is_live`` says whether the gang is from an API server, and ``message`` is what the cluster reports about it.
+    """
+    name = str(hold.details.get("queue") or hold.details.get("name") or "")
+    if not name or index.lists_all(kind) or is_reported_missing(name, message):
+        return hold
+    if not (is_live or may_have_more(index, kind)):
+        return hold
+    return Reason(f"{kind} {name} is not in the input", hold.code, **{**hold.details, "kind": kind, MAY_EXIST: 1})
