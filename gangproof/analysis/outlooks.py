@@ -24,6 +24,7 @@ from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.policies import POLICY_CODES, admission_conditions
 from gangproof.analysis.samples import PoolSamples, by_pool
+from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.start_status import start_status
 from gangproof.analysis.support import Support, exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
@@ -71,6 +72,7 @@ class Outlooks:
         self._support, self._holders = analysis.support, Holders(self._present)
         self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
         self._blockers, self._pools = Blockers(analysis, self._budget), NodePools(analysis, self._budget)
+        self._separate_jobs = SeparateJobs(analysis, self._budget)
         self._sure: set[str] = set()
         """The gangs that are proved to start without a search."""
         self._overtaken: dict[str, State] = {}
@@ -339,7 +341,9 @@ class Outlooks:
         if outlook in (Outlook.NEVER, Outlook.STUCK):
             if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
-            if doubt := self._support.against_refusal(name, cause, is_hopeless=outlook is Outlook.NEVER):
+            bad = self._analysis.starts.bad.get(name)
+            support = self._separate_jobs.narrowed(self._support, name, bad.state if bad else None)
+            if doubt := support.against_refusal(name, cause, is_hopeless=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
             ending = advice.end_of_wait(self._timers_of(name), self._first[name].definition.style)
             if ending and name not in (*answer.after_timeouts, *self._model.overdue):

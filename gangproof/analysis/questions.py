@@ -14,6 +14,7 @@ from gangproof.analysis.advice import condition, probably_holds
 from gangproof.analysis.deadlocks import behind_reservation, deadlocked, holders, soft_holders
 from gangproof.analysis.inquiry import Attempt, Inquiry, investigate
 from gangproof.analysis.regions import Found, Region, before_timeouts
+from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.timeouts import timing_out
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -174,7 +175,10 @@ class _Deadlock(_Invariant):
             text = f"{listed(stuck or pair)} can each hold a part, and then go on only if"
             self.doubt = f"{text} {condition(analysis.model, state)}"
         elif stuck:
-            return counterexamples.deadlock(analysis, state, stuck, budget)
+            jobs = SeparateJobs(analysis, budget)
+            if staying := jobs.still_deadlocked(stuck, state):
+                return counterexamples.deadlock(analysis, state, staying, budget)
+            self.doubt = f"{listed(stuck)} can each hold a part, but {jobs.doubt(state)}"
         elif pair:
             return counterexamples.reserved_node(analysis, state, pair)
         return None

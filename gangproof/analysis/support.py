@@ -12,6 +12,7 @@ from typing import Final
 
 from gangproof._aliases import renamed_attribute
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
+from reference.cluster.empty_nodes import may_hold_minimum
 from reference.cluster.node import NODE_LOSS
 from reference.cluster.reasons import MAY_EXIST, CaveatCode
 from reference.cluster.status import Lifetime
@@ -130,7 +131,12 @@ class Support:
             return f"the cluster may have the {reason.details['kind']} that the input lacks"
         if is_permanent(reason) or is_deliberate(reason):
             return ""
-        return next((each.text for each in self._caveats_of(name) if Effect.ADMITS in each.effects), "")
+        return next((each.text for each in self._caveats_of(name) if self._may_admit(each, name, reason)), "")
+
+    def _may_admit(self, caveat: Caveat, name: str, reason: Reason) -> bool:
+        if Effect.ADMITS_IF_POSSIBLE in caveat.effects and not exceeds_limit(reason):
+            return may_hold_minimum(self._cluster.nodes, self._gangs[name].definition)
+        return Effect.ADMITS in caveat.effects
 
     def against_pending_now(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
         """Return why we cannot say that the present cycle leaves the gang pending for this reason.
@@ -199,7 +205,8 @@ class Support:
 
     def _has_waited(self, name: str) -> bool:
         """The remainder of an old gang may be new, unless the scheduler has refused it."""
-        return bool(self._gangs[name].message) or name not in self._bound
+        gang = self._gangs[name]
+        return bool(gang.message) or not (name in self._bound or _awaits_earlier_jobs(gang))
 
     @cached_property
     def _bound(self) -> set[str]:
@@ -240,7 +247,7 @@ class Support:
             is_unfiltered = Effect.SKIPS_FILTERS in each.effects and reason.code is ReasonCode.NO_NODE_FITS
             may_pass = Effect.SKIPS_ADMISSION in each.effects and reason.code in _NOT_ENQUEUED
             is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
-            if is_unfiltered or may_pass or is_misplaced or Effect.ADMITS in each.effects:
+            if is_unfiltered or may_pass or is_misplaced or self._may_admit(each, name, reason):
                 return each.text
         return ""
 
@@ -284,6 +291,14 @@ class Support:
     about_evictions = renamed_attribute("about_evictions", "eviction_doubts")
     about_quotas = renamed_attribute("about_quotas", "quota_doubts")
     about_unread_work = renamed_attribute("about_unread_work", "unread_work_doubts")
+
+
+def _awaits_earlier_jobs(gang: GangStatus) -> bool:
+    """Return whether its JobSet has yet to create the pods that it lacks. No scheduler has seen those."""
+    controller = gang.controller
+    if controller is None or not (controller.depends_on and controller.late):
+        return False
+    return gang.succeeded > 0 or all(group.name in controller.late for group in gang.definition.task_groups)
 
 
 def _are_jobs_of_one_set(*gangs: GangStatus) -> bool:

@@ -9,6 +9,7 @@ from functools import cached_property
 
 from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
 from reference.cluster import Effect as CaveatEffect
+from reference.cluster.empty_nodes import may_hold_a_pod
 from reference.cluster.reasons import CaveatCode
 from reference.framework import get_policy
 from reference.manifests.core.releases import Version, version_of
@@ -142,7 +143,10 @@ class Releases:
         if not version or not prediction.cluster.applications:
             return
         for each in self.differences_of(version):
-            for name in dict.fromkeys(app.name for app in each.gangs(prediction)):
+            gangs = list(each.gangs(prediction))
+            if each.effect is Effect.ADMITS:
+                gangs = [app for app in gangs if may_hold_a_pod(prediction.cluster.nodes, app)]
+            for name in dict.fromkeys(app.name for app in gangs):
                 yield each.effect.caveat(f"{each.sentence(self.title, version)} ({each.source})", name)
         if text := self.outside_checked(version):
             yield Caveat("release", text, effects=CaveatEffect.ASSUMES)

@@ -152,6 +152,8 @@ class Effect(enum.IntFlag):
     """It may keep the gang from replacing a pod, which matters only if the gang can lose one."""
     SPLITS_GANG = enum.auto()
     """It may let a job run with fewer pods than its minimum."""
+    ADMITS_IF_POSSIBLE = enum.auto()
+    """Like ``ADMITS``, unless the gang's minimum exceeds the empty nodes or a limit of its queue."""
 
 
 class CaveatCode(enum.Enum):
@@ -183,6 +185,8 @@ class CaveatCode(enum.Enum):
     """The gang starts, but may then fail."""
     PREEMPTION_LOOP = "preemption loop"
     RELEASE_BLOCKS = "release blocks"
+    SEPARATE_JOBS = "separate Jobs"
+    """The gang is a Job of a JobSet, and may finish while another of its Jobs waits."""
     SERVICES = "Services"
     """The input lacks the cluster's Services, so more pods may be spread than in the model."""
     VALIDATING_POLICY = "ValidatingAdmissionPolicy"

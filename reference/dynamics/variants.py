@@ -17,6 +17,13 @@ def without(state: State, workloads: Collection[str]) -> State:
     return state.without_workloads(workloads).changed()
 
 
+def without_gangs(state: State, gangs: Collection[str]) -> State:
+    """Return the state in which these gangs have ended, while the other gangs of their workloads stay."""
+    state = state.with_gangs(replace(state.gangs[name], pods=()) for name in gangs)
+    state = replace(state, gangs={name: gang for name, gang in state.gangs.items() if name not in gangs})
+    return replace(state, running=state.running.intersection(state.members)).changed()
+
+
 def without_requests(state: State, gangs: Collection[str]) -> State:
     """Return the state in which these gangs keep their bound pods and ask for no more."""
     return state.with_gangs(state.gangs[name].without_requests() for name in gangs if name in state.gangs).changed()

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.node_pools import NodePools
+from gangproof.analysis.separate_jobs import SeparateJobs
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -135,13 +136,23 @@ def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> st
     pools = NodePools(analysis, budget)
     if result.question is Question.NEVER_STARTS:
         reasons = (pair for each in result.violations for pair in each.reasons.items())
-        support = analysis.support
-        doubts = (_against_refusal(name, why, analysis, support, pools, budget) for name, why in reasons)
+        support, jobs = analysis.support, SeparateJobs(analysis, budget)
+        doubts = (
+            _against_refusal(name, why, analysis, _narrowed(support, jobs, name, analysis), pools, budget)
+            for name, why in reasons
+        )
     else:
         violations = result.violations if result.question is not Question.QUOTA else ()
         doubts = (pools.against(each) for each in violations)
     first = next(doubts, "")
     return first if first and all(doubts) else ""
+
+
+def _narrowed(support: Support, jobs: SeparateJobs, name: str, analysis: Analysis) -> Support:
+    bad = analysis.starts.bad.get(name)
+    with contextlib.suppress(Exhausted):
+        return jobs.narrowed(support, name, bad.state if bad else None)
+    return support
 
 
 def _against_refusal(

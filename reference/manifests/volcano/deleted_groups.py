@@ -41,7 +41,7 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
 
 def _doubt(builder: ClusterBuilder, pod: Pod, why: str) -> None:
     text = f"{why}, so its pods may or may not count against their queue"
-    effects = Effect.BLOCKS | Effect.ADMITS | Effect.EXCEEDS_QUOTA
+    effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE | Effect.EXCEEDS_QUOTA
     builder.notices.caveat(pod.source, Caveat("deleted PodGroup", text, effects=effects))
 
 

@@ -14,6 +14,7 @@ from reference.cluster import (
     Resources,
 )
 from reference.cluster.controller import REPLICATED_JOB
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
@@ -114,7 +115,7 @@ def _note_separate_jobs(groups: Sequence[PodGroup], builder: ClusterBuilder) -> 
     for job_set, names in by_job_set.items():
         text = f"each Job of {job_set} has its own PodGroup, and may finish without the others"
         for name in names if len(names) > 1 else ():
-            builder.notices.caveats[Caveat("PodGroup", text, name, effects=Effect.FREES_ROOM)] = None
+            builder.notices.caveats[Caveat.of(CaveatCode.SEPARATE_JOBS, text, name, effects=Effect.FREES_ROOM)] = None
 
 
 def _named_group(pod: Pod) -> str | None:
