@@ -49,6 +49,7 @@ from reference.manifests.core.constraints import NODE_NAME, on_node, with_name_l
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
+from reference.manifests.core.releases import Version, running_tag, version_of
 from reference.manifests.core.shapes import Shapes
 from reference.manifests.core.templates import text_at
 from reference.manifests.notices import PlaceOf
@@ -198,6 +199,11 @@ class ClusterBuilder:
         """Add a gang whose state the caller has decided. ``left`` is the part that a scheduler can place now."""
         self.notices.place(PlaceOf.GANG, status.name, field)
         self._entries[status.name] = _Entry(created, number, status, left)
+
+    @functools.cached_property
+    def release(self) -> Version:
+        """The release of ``system`` that runs, or nothing if the input does not show it."""
+        return version_of(running_tag(self.index, self.system))
 
     def has_waiting_gangs(self) -> bool:
         """Return whether a scheduler has anything to place."""

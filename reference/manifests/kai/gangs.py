@@ -24,12 +24,15 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.controller import REPLICATED_JOB
+from reference.cluster.empty_nodes import may_hold_a_pod
 from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
 from reference.manifests.assembly.gangs import Part, leaf_group, levels_down_to, pod_count, split_by_shape
 from reference.manifests.assembly.queue_tree import NamedQueues
 from reference.manifests.assembly.replicated_jobs import by_job
+from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import Object, Texts, texts, whole_number
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.releases import Version, is_before
 from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import patched, text_at
 from reference.manifests.kai import QUEUE_LABELS, grouper
@@ -45,11 +48,16 @@ NOT_PREEMPTIBLE: Final = 100
 """Gangs of this priority or higher are not preemptible by default."""
 
 
-def queue_name(source: Object | Pod) -> str:
+def _queue_labels(release: Version) -> tuple[str, ...]:
+    """Return the label that a release reads by default, and then the one that it may be configured to read instead."""
+    return QUEUE_LABELS[::-1] if is_before(release, (0, 6)) else QUEUE_LABELS
+
+
+def queue_name(source: Object | Pod, release: Version = ()) -> str:
     """Return the queue that a PodGroup, a pod or the pod's workload names."""
     if isinstance(source, Object):
         return text_at(source.spec, "queue")
-    if stated := source.label(*QUEUE_LABELS):
+    if stated := source.label(*_queue_labels(release)):
         return stated.string()
     if project := source.label("project"):
         pool = source.labels.raw.get(NODE_POOL)
@@ -111,7 +119,7 @@ class KaiGangs:
     def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
         """Add the PodGroup that KAI's pod grouper will create."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
-        minimum, minima = grouper.minima(pods)
+        minimum, minima = grouper.minima(pods, builder.release)
         roles: dict[str, list[Pod]] = {}
         for pod in pods:
             if pod.is_active and not pod.is_terminating:
@@ -126,7 +134,7 @@ class KaiGangs:
                 composites += more if near else ()
         header = Application(
             name,
-            self.queues.resolve(queue_name(first)),
+            self.queues.resolve(queue_name(first, builder.release)),
             (),
             topology=self._annotated(workload.source.annotations() if workload else first.annotations),
             composites=tuple(composites),
@@ -134,22 +142,23 @@ class KaiGangs:
         )
         self._note_preemptibility(header, first.source, first.label("kai.scheduler/preemptibility"))
         parts = self._in_pool(header, parts, first.source, first.label(NODE_POOL))
-        self._note_job_set_minimum(name, first, minimum)
-        self._note_former_queue_label(name, first)
         self._note_extra_pods(header, first.source, parts, minimum)
         is_set_by_operator = workload is not None and workload.source.group == "ray.io"
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
             text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
             builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
         source = workload.source if workload else first
-        builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
+        status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
+        self._note_stated_minimum(status.definition, first, minimum)
+        self._note_other_queue_label(status.definition, first)
 
     def _leaves(
         self, role: str, pods: list[Pod], minima: Mapping[str, int]
     ) -> Iterator[tuple[str, list[Pod], int, tuple[TopologyConstraint, ...]]]:
         """Yield the name, pods, minimum and topology of each subgroup. Each Job of a JobSet gets its own domain."""
         workload, pod_set = pods[0].workload, pods[0].pod_set
-        if pod_set and pod_set.count and REPLICATED_JOB in pod_set.selector:
+        has_sub_groups = not is_before(self.builder.release, grouper.SUB_GROUPS_OF_JOBS_SINCE)
+        if has_sub_groups and pod_set and pod_set.count and REPLICATED_JOB in pod_set.selector:
             annotations = texts(pod_set.owner_metadata, "annotations")
             if grouper.TOPOLOGY in annotations and (near := self._annotated(annotations)):
                 least = minima.get(pod_set.name, 0) * pod_set.job_size // pod_set.count
@@ -163,22 +172,34 @@ class KaiGangs:
         has_extra_pods = sum(part.size for part in parts) > max(minimum, sum(part.least for part in parts))
         if has_extra_pods and any(constraint.required for topology in topologies for constraint in topology):
             text = "KAI may start a gang in a domain that holds only its minimum, but its stand-in needs room for all"
-            self.builder.notices.caveat(source, Caveat("topology", text, gang.name, effects=Effect.ADMITS))
+            self.builder.notices.caveat(source, Caveat("topology", text, gang.name, effects=Effect.ADMITS_IF_POSSIBLE))
 
-    def _note_former_queue_label(self, gang: str, pod: Pod) -> None:
-        current, former = QUEUE_LABELS
-        if pod.scheduler != "runai-scheduler" and not pod.label(current) and (stated := pod.label(former)):
-            text = f"since 0.6, KAI reads the label {former} only if it is configured to: use {current}"
-            self.builder.notices.caveat(stated, Caveat(former, text, gang, effects=Effect.BLOCKS | Effect.ADMITS))
+    def _note_other_queue_label(self, gang: Application, pod: Pod) -> None:
+        default, other = _queue_labels(self.builder.release)
+        if pod.scheduler != "runai-scheduler" and not pod.label(default) and (stated := pod.label(other)):
+            releases = "since 0.6" if default == QUEUE_LABELS[0] else "before 0.6"
+            text = f"{releases}, KAI reads the label {other} only if it is configured to: use {default}"
+            self.builder.notices.caveat(stated, Caveat(other, text, gang.name, effects=self._either_way(gang)))
 
-    def _note_job_set_minimum(self, gang: str, pod: Pod, minimum: int) -> None:
-        job = pod.workload
-        for obj in (job.source, *job.embedded) if job and job.source.kind in ("JobSet", "TrainJob") else ():
-            stated = texts(obj.field.get("metadata"), "annotations").first(grouper.MIN_MEMBER)
-            if stated and stated.value != str(minimum):
+    def _note_stated_minimum(self, gang: Application, pod: Pod, minimum: int) -> None:
+        """Report an annotation with a minimum that the release ignores, or that the model does not apply."""
+        builder, of_job_set = self.builder, grouper.job_set_minimum(pod)
+        of_job = grouper.stated_minimum(pod)
+        if not is_before(builder.release, grouper.SUB_GROUPS_OF_JOBS_SINCE):
+            if of_job_set and of_job_set.value != str(minimum):
                 text = f"{grouper.MIN_MEMBER} of a JobSet is not applied: it counts pods or replicated jobs, by release"
-                effects = Effect.BLOCKS | Effect.ADMITS | Effect.SPLITS_GANG
-                self.builder.notices.caveat(stated, Caveat(grouper.MIN_MEMBER, text, gang, effects=effects))
+                effects = self._either_way(gang) | Effect.SPLITS_GANG
+                builder.notices.caveat(of_job_set, Caveat(grouper.MIN_MEMBER, text, gang.name, effects=effects))
+        elif (stated := of_job_set or of_job) and stated.value not in ("0", "1") and minimum == 1:
+            is_inner_job = pod.workload is not None and pod.workload.source.group != "batch" and not of_job_set
+            place, first = ("the Jobs of a JobSet", "0.16") if is_inner_job else ("a Job or JobSet", "0.14.1")
+            cause = f"KAI reads {grouper.MIN_MEMBER} of {place} only from release {first}"
+            builder.unenforced.add(Request.GANG, pod, stated, cause)
+
+    def _either_way(self, gang: Application) -> Effect:
+        """Another queue or minimum may block or start a gang, but does not help if no node can hold any of its pods."""
+        may_start = may_hold_a_pod(list(self.builder.nodes.values()), gang)
+        return Effect.BLOCKS | Effect.ADMITS if may_start else Effect.BLOCKS
 
     def _in_pool(self, gang: Application, parts: list[Part], source: Field, pool: Field | None) -> list[Part]:
         """Keep a gang in its node pool. Each scheduler shard sees one pool, and the default one has no label."""

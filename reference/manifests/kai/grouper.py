@@ -1,4 +1,13 @@
-"""How KAI's pod grouper forms PodGroups. It has its own rule for each kind and ignores the operators' gang settings."""
+"""How KAI's pod grouper forms PodGroups. It has its own rule for each kind and ignores the operators' gang settings.
+
+The rules follow the release that runs. If the input does not show it, they are those of 0.16.
+
+    Release     The minimum of a JobSet, or of the JobSet of a TrainJob
+    to 0.12     1
+    0.13, 0.14  All its pods, or from 0.14.1 the annotation of the JobSet
+    0.15        1, or the annotation of the JobSet
+    from 0.16   The parallelism of each Job, or the annotation of that Job
+"""
 
 from __future__ import annotations
 
@@ -11,12 +20,18 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import number
+from reference.manifests.core.releases import Version, is_before
 from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import PodSet
 from reference.parsing.document import Field
 
 MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
 TOPOLOGY: Final = "kai.scheduler/topology"
+MIN_MEMBER_SINCE: Final = (0, 14, 1)
+SUB_GROUPS_OF_JOBS_SINCE: Final = (0, 16)
+"""The first release that reads the annotations of each Job of a JobSet."""
+_JOB_SETS_SINCE: Final = (0, 13)
+_JOB_SET_KINDS: Final = ("JobSet", "TrainJob")
 _GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
 _STOCK_PRIORITIES: Final = {"train": 50, "build-preemptible": 75, "build": 100, "inference": 125}
 
@@ -35,17 +50,33 @@ def _number(stated: Field) -> int:
     return int(stated.string())
 
 
-def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
+def job_set_minimum(pod: Pod) -> Field | None:
+    """Return the minimum that the pod's JobSet states. KAI copies that of a TrainJob to its JobSet."""
+    job = pod.workload
+    objects = (job.source, *job.embedded) if job and job.source.kind in _JOB_SET_KINDS else ()
+    stated = (texts(obj.field.get("metadata"), "annotations").first(MIN_MEMBER) for obj in objects)
+    return next(filter(None, stated), None)
+
+
+def _has_rule(kind: str, release: Version) -> bool:
+    """Without a rule for its kind, a workload is one PodGroup with a minimum of 1."""
+    if kind == "LeaderWorkerSet":  # the rule came in 0.6.7 and 0.7.2
+        return not (is_before(release, (0, 6, 7)) or (0, 7) <= release < (0, 7, 2))
+    return not (kind in _JOB_SET_KINDS and is_before(release, _JOB_SETS_SINCE))
+
+
+def split(name: str, pods: list[Pod], release: Version = ()) -> Mapping[str, list[Pod]]:
     """Return the PodGroups of one workload's pods, by name."""
     if pods[0].workload is None:
         return {name: pods}
     source = pods[0].workload.source
     kind = (source.group, source.kind)
     # A Job is one PodGroup, but only a minimum or a topology ties its pods together.
-    is_plain_job = kind == ("batch", "Job") and not stated_minimum(pods[0]) and TOPOLOGY not in source.annotations()
-    if is_plain_job or kind == ("apps", "Deployment"):
+    # Until KAI could read that minimum, each pod of a Job had its own PodGroup.
+    is_tied = (stated_minimum(pods[0]) or TOPOLOGY in source.annotations()) and not is_before(release, MIN_MEMBER_SINCE)
+    if (kind == ("batch", "Job") and not is_tied) or kind == ("apps", "Deployment"):
         return {one.full_name: [one] for pod in pods for one in replicas(pod)}
-    if not _starts_in_order(pods[0]):
+    if not (_starts_in_order(pods[0]) and _has_rule(source.kind, release)):
         return {name: pods}
     found: dict[str, list[Pod]] = {}
     for pod in pods:
@@ -53,11 +84,16 @@ def split(name: str, pods: list[Pod]) -> Mapping[str, list[Pod]]:
     return found
 
 
-def minima(pods: Sequence[Pod]) -> tuple[int, Mapping[str, int]]:
+def minima(pods: Sequence[Pod], release: Version = ()) -> tuple[int, Mapping[str, int]]:
     """Return how many pods of a PodGroup must run, in all and by role."""
     workload = pods[0].workload
     if workload is None or workload.source.group not in _GANG_GROUPS:
-        return _number(stated) if (stated := stated_minimum(pods[0])) else 1, {}
+        stated = None if is_before(release, MIN_MEMBER_SINCE) else stated_minimum(pods[0])
+        return _number(stated) if stated else 1, {}
+    if not _has_rule(workload.source.kind, release):
+        return 1, {}
+    if workload.source.kind in _JOB_SET_KINDS and is_before(release, SUB_GROUPS_OF_JOBS_SINCE):
+        return _minimum_without_sub_groups(pods, workload.pod_sets, release), {}
 
     def least(pod_set: PodSet) -> int:
         if per_job := texts(pod_set.owner_metadata, "annotations").first(MIN_MEMBER):
@@ -74,6 +110,16 @@ def minima(pods: Sequence[Pod]) -> tuple[int, Mapping[str, int]]:
     if workload.gang is not None and workload.gang.minimum is not None:
         return workload.gang.minimum, {"master": roles.get("master", 0)} if workload.source.kind == "PyTorchJob" else {}
     return sum(roles.values()), roles
+
+
+def _minimum_without_sub_groups(pods: Sequence[Pod], pod_sets: Sequence[PodSet], release: Version) -> int:
+    """Return the minimum of a JobSet's PodGroup in the releases from 0.13 to 0.15."""
+    if release >= MIN_MEMBER_SINCE and (stated := job_set_minimum(pods[0])):
+        return max(_number(stated), 1)
+    if release >= (0, 15):
+        return 1
+    roles = {pod.role for pod in pods}
+    return sum(pod_set.count for pod_set in pod_sets if pod_set.name in roles or not _starts_in_order(pods[0]))
 
 
 def priority_class(pod: Pod) -> str:

@@ -50,7 +50,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     groups = Groups(index.of(GROUP, "PodGroup"))
     members, rest = groups.sort(within_quotas(builder, pods), lambda pod: pod.annotations.raw.get(POD_GROUP))
     ungrouped = [*rest, *(own[0] for name, own in members.items() if name not in groups.objects)]
-    named = {queue_name(pod): pod.source for pod in ungrouped}
+    named = {queue_name(pod, builder.release): pod.source for pod in ungrouped}
     named |= {queue_name(each): each.field for each in groups.objects.values() if queue_name(each)}
     gangs = KaiGangs(builder, read_kai_queues(index.of(GROUP, "Queue"), named, builder.notices))
     builder.queues = gangs.queues.tree
@@ -68,7 +68,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
                 )
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):
-            for group_name, group_pods in split(f"{namespace}/{name}", own).items():
+            for group_name, group_pods in split(f"{namespace}/{name}", own, builder.release).items():
                 gangs.implied(group_name, group_pods)
     _note_evictions(builder, pods)
 

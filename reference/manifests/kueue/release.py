@@ -73,6 +73,11 @@ def gate_caveats(stated: Field | None) -> list[tuple[Field, Caveat]]:
     ]
 
 
+def gives_flavor_to_default_submitter(release: Release) -> bool:
+    """Return whether a RayJob without a submitterPodTemplate gets the flavor's tolerations there (kueue#12644)."""
+    return not release or release >= (0, 18, 3) or (0, 17, 7) <= release < (0, 18)
+
+
 def prefers_viable_flavors(release: Release) -> bool:
     """Return whether a flavor without victims ranks below every viable one, as it does since 0.18.5 and 0.19.1."""
     return release >= (0, 19, 1) or (0, 18, 5) <= release < (0, 19)

@@ -53,6 +53,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     from reference.manifests.kueue.gangs import WorkloadReader
     from reference.manifests.kueue.queue_specs import stop_policy
     from reference.manifests.kueue.queues import read_kueue_queues
+    from reference.manifests.kueue.submitters import submitter_doubts
 
     index, notices = builder.index, builder.notices
     config = installed_configuration(builder.collection)
@@ -81,6 +82,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     settings = apply_claims(builder, managed, config, settings)
     gangs = WorkloadReader(builder, queues, Flavors(settings), config)
     gangs.read(units)
+    notices.caveats.update(dict.fromkeys(submitter_doubts(builder)))
     builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
     nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):

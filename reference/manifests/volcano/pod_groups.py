@@ -23,6 +23,7 @@ from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.releases import Version, is_before
 from reference.manifests.volcano import GROUP, GROUP_NAME, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME
 from reference.manifests.volcano import GROUP_NAMES as GROUP_NAMES
 from reference.manifests.volcano.deleted_groups import uncharged_pods
@@ -33,6 +34,8 @@ from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
 TASK: Final = "volcano.sh/task-spec"
+MIN_MEMBER_SINCE: Final = (1, 12)
+_TOPOLOGY_ANNOTATIONS_SINCE: Final = (1, 13)
 _NO_PODS_TO_COME: Final = Reason("it has no pods, and no job that will create them", ReasonCode.SHORT_OF_PODS, orphan=1)
 _JOB_HAS_ENDED: Final = Reason("its job has ended, and left the PodGroup behind", ReasonCode.SHORT_OF_PODS, orphan=1)
 
@@ -129,8 +132,10 @@ def _request(pod: Pod) -> GangRequest | None:
     return request if request and request.system in ("", "volcano") else None
 
 
-def annotated_minimum(pod: Pod) -> int:
+def annotated_minimum(pod: Pod, release: Version = ()) -> int:
     """Return the minMember that Volcano's own controller gives the PodGroup of a pod."""
+    if is_before(release, MIN_MEMBER_SINCE):
+        return 1
     stated = own.string() if (own := pod.owner_annotation(MIN_MEMBER)) else ""
     return int(stated) if stated.isdecimal() and len(stated) < 10 else 1
 
@@ -147,11 +152,11 @@ def _by_direct_owner(name: str, pods: list[Pod], builder: ClusterBuilder) -> dic
 def _act_as_one_group(pods: Sequence[Pod], builder: ClusterBuilder) -> bool:
     """Groups that need one pod each are modelled as one, if they share a queue and a priority, and have no topology."""
     queues = {pod.annotations.raw.get(QUEUE_NAME) or DEFAULT for pod in pods}
-    if len(queues) > 1 or max(map(annotated_minimum, pods)) > 1:
+    if len(queues) > 1 or any(annotated_minimum(pod, builder.release) > 1 for pod in pods):
         return False
     of_jobs = [pod for pod in pods if REPLICATED_JOB in pod.labels]
     priorities = {builder.priorities.value(pod.spec) for pod in of_jobs}
-    return len(priorities) <= 1 and not any(map(_annotated_topology, of_jobs))
+    return len(priorities) <= 1 and not any(_annotated_topology(pod, builder.release) for pod in of_jobs)
 
 
 def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
@@ -229,7 +234,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     request = _request(first)
     group = PodGroup(workload.source if workload else first, name, pods, queue=_queue(first, builder))
     if workload is None or request is None:
-        group.minimum = annotated_minimum(first)
+        group.minimum = annotated_minimum(first, builder.release)
         is_merged = workload is not None and name == workload.full_name and group.minimum <= 1
         if workload and is_merged and workload.source.group not in ("apps", "batch"):
             text = (
@@ -239,7 +244,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
             builder.notices.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
         group.priority = builder.priorities.value(first.spec)
         group.min_resources = _least_request(pods, builder) * group.minimum
-        group.topology = _annotated_topology(first)
+        group.topology = _annotated_topology(first, builder.release)
         return group
     _, group.minimum = workload_parts(pods, builder.shapes)
     group.roles = [each.name for each in workload.pod_sets]
@@ -281,10 +286,10 @@ def _queue(pod: Pod, builder: ClusterBuilder) -> str:
     return queue
 
 
-def _annotated_topology(pod: Pod) -> Field | None:
+def _annotated_topology(pod: Pod, release: Version) -> Field | None:
     """Return the networkTopology that the PodGroup controller makes from a pod's annotations."""
     mode, tier = (pod.annotations.raw.get(f"volcano.sh/network-topology-{key}", "") for key in ("mode", "highest-tier"))
-    if not mode and not tier:
+    if not (mode or tier) or is_before(release, _TOPOLOGY_ANNOTATIONS_SINCE):
         return None
     highest = int(tier) if tier.isdecimal() and len(tier) < 10 else None
     spec = {"mode": "soft" if mode.lower() == "soft" else "hard", "highestTierAllowed": highest}

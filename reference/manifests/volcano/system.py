@@ -14,8 +14,9 @@ from reference.manifests.assembly.queue_system import Groups, QueueSystem, Syste
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.core.releases import Version, is_before
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.volcano import GROUP, GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, TOPOLOGY_GROUP
+from reference.manifests.volcano import GROUP, GROUP_NAMES, MIN_MEMBER, QUEUE_LABEL, QUEUE_NAME, TOPOLOGY_GROUP
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
 from reference.parsing.document import Field
 
@@ -81,12 +82,14 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
     return VolcanoSettings(tiers=(first, second))
 
 
-def _why_no_gang(group: PodGroup, pod: Pod, settings: VolcanoSettings) -> str:
+def _why_no_gang(group: PodGroup, pod: Pod, settings: VolcanoSettings, release: Version) -> str:
     """If an operator makes no PodGroup, Volcano makes one with a minimum of 1."""
-    from reference.manifests.volcano.pod_groups import annotated_minimum
+    from reference.manifests.volcano.pod_groups import MIN_MEMBER_SINCE, annotated_minimum
 
     if group.minimum <= 1:
         asked = pod.workload.gang.minimum if pod.workload and pod.workload.gang else None
+        if not asked and annotated_minimum(pod) > 1 and is_before(release, MIN_MEMBER_SINCE):
+            return f"Volcano reads {MIN_MEMBER} only from release 1.12"
         asked = asked or annotated_minimum(pod)
         return "the minMember of its PodGroup is not that of the job" if asked > 1 else ""
     if (plugin := settings.plugin("gang")) is None:
@@ -127,7 +130,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
                 each.hold = each.hold or startup_deadlock(each.pods, each.minimum, each.required_role_minima)
             gangs.add(each)
         if pod := next((pod for pod in each.pods if pod.is_active), None):
-            builder.unenforced.add(Request.GANG, pod, each.place, _why_no_gang(each, pod, settings))
+            builder.unenforced.add(Request.GANG, pod, each.place, _why_no_gang(each, pod, settings, builder.release))
     statuses = (queue_status(each, queues.paths[each.name]) for each in objects if each.name in queues.paths)
     settings = replace(
         settings,

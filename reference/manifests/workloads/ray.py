@@ -39,7 +39,7 @@ _VOLCANO_QUEUE: Final = "volcano.sh/queue-name"
 _GANG: Final = "ray.io/gang-scheduling-enabled"
 _DELETE_ALL: Final = ("DeleteCluster", "DeleteSelf")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
-_SUBMITTER: Final = {
+SUBMITTER: Final = {
     "name": "ray-job-submitter",
     "resources": {"requests": {"cpu": "500m", "memory": "200Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}},
 }
@@ -127,10 +127,10 @@ def _refused_suspension(job: Object, index: Index) -> Reason | None:
 def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> Workload:
     """Return the pod sets of a RayJob. ``spec`` is None if it uses an existing cluster."""
     if spec is not None and mode == "SidecarMode":
-        spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [_SUBMITTER])
+        spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [SUBMITTER])
     submitters: list[PodSet] = []
     if mode == "K8sJobMode":
-        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [_SUBMITTER]}})
+        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [SUBMITTER]}})
         template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
         is_reserved = spec is None or _system(obj, spec) == "yunikorn"
         submitter = PodSet("submitter", 1, template, int(is_reserved), starts_late=spec is not None)

@@ -91,6 +91,7 @@ class KueueRemedies(Remedies):
 
     def _for_placement(self) -> Iterator[Remedy]:
         kueue = self._objects
+        yield list(placement.submitter_templates(kueue))
         yield list(placement.preferred_topologies(kueue))
         yield self.with_restarts(list(placement.host_levels(kueue)) if self._is_unplaced else [])
         yield self.with_restarts(list(placement.flavor_tolerations(kueue, self.short_groups)))

@@ -17,6 +17,8 @@ from reference.errors import plural, sample
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.kueue import GROUP
+from reference.manifests.kueue.submitters import SUBMITTER_TEMPLATE
+from reference.manifests.workloads.ray import SUBMITTER
 
 _BY_HOST: Final = "by-host"
 _OS: Final = "kubernetes.io/os"
@@ -147,6 +149,20 @@ def _flavor_change(
     obj = kueue.scope.index.find(GROUP, "ResourceFlavor", flavor)
     if obj is not None and not text_at(obj.spec, "topologyName"):
         yield switch(text, Risk.CAUSE, *(assign(obj.spec, keys, value) for keys, value in edits))
+
+
+def submitter_templates(kueue: KueueObjects) -> Iterator[Setting]:
+    """Give a RayJob the submitter that KubeRay would create, so that an old Kueue has a template to add a flavor to."""
+    affected = {caveat.gang for caveat in kueue.scope.cluster.caveats if caveat.subject == SUBMITTER_TEMPLATE}
+    for work in (kueue.scope.work(gang.name) for gang in kueue.scope.gangs if gang.name in affected):
+        for job in (owner for owner in work.owners if owner.kind == "RayJob"):
+            head = section(job.spec, "rayClusterSpec", "headGroupSpec", "template", "spec").list_of("containers")
+            if image := text_at(head[0], "image") if head else "":
+                template = {"spec": {"restartPolicy": "Never", "containers": [{**SUBMITTER, "image": image}]}}
+                edit = assign(job.spec, SUBMITTER_TEMPLATE, template)
+                yield one_of(
+                    kueue.scope.resubmit(work, f"give {work.title} a {SUBMITTER_TEMPLATE}", Risk.CAUSE, [edit])
+                )
 
 
 def job_tolerations(kueue: KueueObjects) -> Iterator[Setting]:
