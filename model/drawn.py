@@ -24,7 +24,7 @@ class UndeclaredViolation:
     def finding(self) -> str:
         """What is violated, and where."""
         values = " ".join(assignment(name, value) for name, value in self.parameters.items())
-        return f"{' and '.join(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated with {values}"
+        return f"{', '.join(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated with {values}"
 
     @property
     def warning(self) -> str:

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from model.language import Machine
+from model.language import Machine, by_size
 from specs._support.legacy import versioned
 from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang import actions, properties
@@ -71,4 +71,11 @@ def autoscaled_gang(
     properties.declare_goals(m, s)
     m.main("no_partial_gang_runs", "instance_capacity", "instances_within_maximum")
     m.main("deadlock_free", "every_gang_can_finish", prove=False)
+    by_size(lambda: _expect_no_start(m, size, instances * capacity))
     return m
+
+
+def _expect_no_start(m: Machine, size: int, room: int) -> None:
+    """The queue accepts a gang that is larger than all instances together. That gang waits for ever."""
+    if size > room:
+        m.known_violation("deadlock_free", "every_gang_can_finish", "waiting_applications_are_not_stuck")

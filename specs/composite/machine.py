@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Final
 
-from model.language import Machine, all_, any_, implies, ite, require, sum_, when
+from model.language import Machine, all_, any_, by_size, implies, ite, require, sum_, when
 from model.language.released.former import excuse_added
 from specs._support.legacy import versioned
 from specs._support.parameters import check_each, check_product, check_size
@@ -81,7 +81,16 @@ def composite(
     _scopes(m)
     m.main("the_decision_has_enough_children", "no_partial_hierarchy_runs", "rack_capacity")
     m.main("deadlock_free", "a_complete_hierarchy_finishes", prove=False)
+    by_size(lambda: _expect_no_start(m, each, slots, blocks))
     return m
+
+
+def _expect_no_start(m: Machine, pods: tuple[int, ...], slots: tuple[int, ...], blocks: int) -> None:
+    """Greedy placement is sure to succeed only if some block has room for all children, whichever go first."""
+    per_block = len(slots) // blocks
+    places = [rack // max(pods) for rack in slots]
+    if all(sum(places[first : first + per_block]) < len(pods) for first in range(0, len(slots), per_block)):
+        m.known_violation("deadlock_free", "the_root_can_finish", "a_complete_hierarchy_finishes")
 
 
 def _scopes(m: Machine) -> None:

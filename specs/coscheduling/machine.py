@@ -10,7 +10,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable
 
-from model.language import Expr, Machine, Sort, after, all_, any_, each, implies, require, sum_, weak, when
+from model.language import Expr, Machine, Sort, after, all_, any_, by_size, each, implies, require, sum_, weak, when
 from specs._support.legacy import versioned
 from specs._support.parameters import check_each, check_size
 
@@ -185,7 +185,14 @@ def coscheduling(
 
     m.main("no_partial_gang_is_bound", "slots_are_enough")
     m.main("deadlock_free", prove=False)
+    by_size(lambda: _expect_no_start(m, sizes, slots, together))
     return m
+
+
+def _expect_no_start(m: Machine, sizes: tuple[int, ...], slots: int, together: int) -> None:
+    """A gang group that is larger than the cluster is never bound."""
+    if any(sum(sizes[first : first + together]) > slots for first in range(0, len(sizes), together)):
+        m.known_violation("deadlock_free", *(["every_gang_can_finish"] if max(sizes) <= slots else []))
 
 
 def _time_out(m: Machine, p: Plugin, permit: Callable[..., None]) -> None:

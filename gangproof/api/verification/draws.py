@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final
 
+from gangproof._owners import owner_of
 from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
 from model.deadline import Deadline, OutOfTime
@@ -87,7 +88,8 @@ class _Drawing:
         self._explore: Final = explore
         family = ordinary_family(instance)
         finder = Finder(family.build, family.parameters, deadline, tell, takes_walks=False)
-        own = () if instance.bundled else inspect.signature(inspect.unwrap(instance.written)).parameters
+        written = inspect.unwrap(instance.written)
+        own = inspect.signature(written).parameters if owner_of(written).is_users else ()
         self._search: Final = DrawnSearch(
             finder, max_states=_MAX_STATES, fired=given.coverage.fired, fixed=instance.values, own=own
         )

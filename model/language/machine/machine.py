@@ -32,7 +32,7 @@ from model.language.terms.expressions import Expr, Symbol
 from model.language.terms.fairness import Fairness
 from model.language.terms.open_values import is_open
 from model.language.terms.per_element import ActionState
-from model.language.terms.properties import BUILT_IN, Property, PropertyKind, premises
+from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE, Property, PropertyKind, premises
 from model.language.terms.sized import hidden, revealed
 from model.language.terms.sizes import Opaque
 from model.language.terms.sorts import Sort, is_sort
@@ -614,13 +614,13 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
     def known_violation(self, *properties: Callable[..., Any] | str) -> Self:
         """Mark properties that this design is known to violate, so that any other counterexample is shown first.
 
-        This changes no verdict and no digest.
+        One of them may be ``"deadlock_free"``. Draws do not count them. This changes no verdict and no digest.
         """
-        names = self._names_of(properties)
+        names = self._names_of([claim for claim in properties if claim != DEADLOCK_FREE])
         for name in names:
             if all(claim.name != name for claim in self._claims()):
                 raise SpecError(f"known_violation takes properties, but {name} is an action", where())
-        self.known_violations = self.known_violations.union(names)
+        self.known_violations = self.known_violations.union(names, {DEADLOCK_FREE}.intersection(properties))
         return self
 
     def main(self, *properties: Callable[..., Any] | str, prove: bool = True) -> Self:

@@ -219,6 +219,17 @@ def test_a_gang_that_can_never_fit_is_a_known_violation_of_yunikorn():
     assert result["no_starving_gangs"].is_known
 
 
+@pytest.mark.parametrize(
+    ("spec", "sizes"),
+    [("coscheduling", {"together": 2}), ("autoscaled_gang", {"instances": 1}), ("composite", {"blocks": 4})],
+)
+def test_a_cluster_that_is_too_small_is_a_known_violation_of_a_bundled_spec(spec, sizes):
+    assert not gangproof.machine(spec).known_violations
+    violations = [result for result in gangproof.check(spec, **sizes).properties if result.outcome is Outcome.VIOLATED]
+    assert violations
+    assert all(violation.is_known for violation in violations)
+
+
 def test_check_names_the_scope_that_tests_an_unreachable_quota():
     assert "tight_quota" in str(gangproof.check("yunikorn"))
     assert "tight_quota" not in str(gangproof.check("yunikorn", capacity=3))
