@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
 from contextvars import ContextVar
+from dataclasses import dataclass
 from typing import Any, Final, TypeAlias
 
 from model.language import Machine, SpecError
@@ -18,8 +19,17 @@ Point: TypeAlias = Mapping[str, Any]
 """A value for each parameter."""
 
 
-RELOADING: Final = ContextVar("reloading", default=False)
-"""Asks whatever builds the spec to make this call the first after a new load of its file."""
+@dataclass
+class Reload:
+    """Asks whatever builds the spec to make this call the first after a new load of its file, and to report back."""
+
+    before: Build | None = None
+    """The spec's function."""
+    after: Build | None = None
+    """The function from the new load. It is the same one if its file cannot run again."""
+
+
+RELOADING: Final[ContextVar[Reload | None]] = ContextVar("reloading", default=None)
 
 _SUMMARIES: Final[Mapping[str, Callable[[Any], int]]] = {"len": len, "max": max, "min": min, "sum": sum}
 

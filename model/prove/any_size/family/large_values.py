@@ -1,12 +1,18 @@
-"""A second guard: compares a family with the ordinary machines at large values, and at those that the spec mentions.
+"""A second guard: compares a family with the ordinary machines at large values.
 
-It needs no stand-in, so it notices a parameter that has got past them, as through a cache or a library's array. It is
-a sample, and cannot replace `probes`.
+`probes` follows a stand-in for each open parameter. A parameter can get past its stand-in through a cache, or through a
+library's array that `by_size` fills. If a spec then has another rule for ``quota > 50``, its family lacks that rule,
+and small values do not show the difference. So the spec is built without stand-ins at large values, and at the numbers
+that its source mentions. This is a sample, and cannot replace `probes`.
+
+A cache would give these calls the same old value, so each follows a new load of the spec's file. A notebook or a
+running script cannot be loaded again. There is no proof then, if the source shows that the spec may keep something.
 """
 
 from __future__ import annotations
 
 import functools
+import inspect
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Final
@@ -15,18 +21,18 @@ from model.language import Machine
 from model.language.machine.checks import MAX_ELEMENTS
 from model.language.printing.describe import describe
 from model.language.python import stack
-from model.parameters.points import RELOADING, Build, Point
+from model.parameters.points import RELOADING, Build, Point, Reload
+from model.prove.any_size.family.kept_state import kept_state
 from model.prove.any_size.family.metering import Meter, TooMuchWork
 from model.prove.any_size.logic.terms import Unreadable
 from model.prove.solving import OutOfTime
 
-# A size and a value. If the spec rejects them or needs too much work, the next pair is tried.
+# Pairs of a size and a value. If the spec rejects one or needs too much work for it, the next is tried.
 _LARGE: Final = ((200, 1_000_000), (30, 10_000), (12, 100), (6, 12))
 # Smaller numbers are compared in any case.
 _LEAST_MENTIONED: Final = 4
 # Calls of Python functions, after which no further comparison begins. They take about a second.
 _MAX_CALLS: Final = 200_000
-_ADVICE: Final = "A spec must keep nothing from an earlier call, and by_size must change no object"
 
 
 @dataclass
@@ -44,57 +50,91 @@ class LargeValues:
     point_near: Callable[[Mapping[str, int]], Point]
     mismatch: Callable[[Point, Machine], str | None]
     _meters: list[Meter] = field(default_factory=list, init=False)
+    """One for each machine that has been built."""
+    _latest_reload: Reload = field(default_factory=Reload, init=False)
 
     def check(self) -> None:
-        """Raise Unreadable if a machine differs."""
-        self._compare_large(self.values or self.sizes)
-        if not self._has_users_code():  # the bundled specs have their own tests
+        """Raise Unreadable if a machine differs from the family, or if a cache could hide that."""
+        groups = [names for names in (self.values, self.sizes) if names]
+        if not groups:
             return
-        self._compare_large(self.sizes if self.values else ())
-        for group in (self.values, self.sizes):
-            for name in group:
-                if len(group) > 1 and self._has_budget():
-                    self._compare_large([name])
+        first, *others = groups
+        self._compare_at_large_values(first)
+        if not any(meter.has_users_code for meter in self._meters):
+            return  # the bundled specs have their own tests
+        self._refuse_kept_state()
+        for names in others:
+            self._compare_at_large_values(names)
+        for names in groups:
+            self._compare_each_alone(names)
+        self._compare_at_mentioned_numbers()
+
+    def _compare_at_large_values(self, names: Collection[str]) -> None:
+        for size, value in _LARGE:
+            if self._compare({name: size if name in self.sizes else value for name in names}):
+                return
+
+    def _compare_each_alone(self, names: Collection[str]) -> None:
+        """A rule such as ``quota > 9 * size`` does not apply while both are large."""
+        if len(names) > 1:
+            for name in names:
+                if self._has_budget():
+                    self._compare_at_large_values([name])
+
+    def _compare_at_mentioned_numbers(self) -> None:
+        """Rules such as ``quota == 77`` and ``jobs > 640`` apply at the number that they mention, or at the next."""
         mentioned = {number for meter in self._meters for number in meter.numbers if number >= _LEAST_MENTIONED}
         for number in sorted(mentioned | {number + 1 for number in mentioned}, reverse=True):
-            for group in (self.values, self.sizes if number <= MAX_ELEMENTS else ()):
-                if group and self._has_budget():
-                    self._compare(dict.fromkeys(group, number))
-
-    def _has_users_code(self) -> bool:
-        return any(meter.has_users_code for meter in self._meters)
+            if self.values and self._has_budget():
+                self._compare(dict.fromkeys(self.values, number))
+            if self.sizes and number <= MAX_ELEMENTS and self._has_budget():
+                self._compare(dict.fromkeys(self.sizes, number))
 
     def _has_budget(self) -> bool:
         return sum(meter.calls for meter in self._meters) < _MAX_CALLS
 
-    def _compare_large(self, names: Collection[str]) -> None:
-        for size, value in _LARGE if names else ():
-            if self._compare({name: size if name in self.sizes else value for name in names}):
-                return
-
-    def _compare(self, wanted: Mapping[str, int], *, reloads: bool = True) -> bool:
-        """Return whether there was a machine to compare."""
+    def _compare(self, wanted: Mapping[str, int]) -> bool:
+        """Compare at the point nearest to ``wanted``. Return False if the spec gives no machine there."""
         point = self.point_near(wanted)
-        machine = self._built(point, reloads=reloads)
-        problem = None if machine is None else self.mismatch(point, machine)
-        if reloads and (machine is None or problem) and not self._is_same_after_reloading:
-            return self._compare(wanted, reloads=False)
+        machine = self._built(point, Reload())
+        problem = machine and self.mismatch(point, machine)
+        if (machine is None or problem) and not self._is_same_after_reloading:
+            machine = self._built(point, reload=None)
+            problem = machine and self.mismatch(point, machine)
         if problem:
-            raise Unreadable(f"{problem}. {_ADVICE}")
+            rules = "A spec must keep nothing from an earlier call, and by_size must change no object"
+            raise Unreadable(f"{problem}. {rules}")
         return machine is not None
+
+    def _refuse_kept_state(self) -> None:
+        """Raise Unreadable if the spec may write a place that the comparisons cannot renew."""
+        reload = self._latest_reload
+        spec = reload.before or inspect.unwrap(self.build)
+        places = kept_state(spec)
+        if places and reload.after and reload.after is not spec and self._is_same_after_reloading:
+            remaining = kept_state(reload.after)
+            places = [place for place in places if place in remaining]
+        if places:
+            raise Unreadable(
+                f"the spec may keep a value from an earlier call in `{places[0].name}`, and it cannot be loaded again "
+                "without that value. Remove the write. Or put the spec in a file that does not call gangproof, and "
+                'pass its name, as in prove("FILE.py:FUNCTION")'
+            )
 
     @functools.cached_property
     def _is_same_after_reloading(self) -> bool:
-        """A program may have configured the spec's module, or its file may have been edited since."""
-        if not self._has_users_code():
+        """False if a program has configured the spec's module or filled its cache, or if the file has been edited."""
+        if not any(meter.has_users_code for meter in self._meters):
             return True
-        machine = self._built(self.given, reloads=True)
+        machine = self._built(self.given, Reload())
         return machine is not None and describe(machine) == describe(self.build(**self.given))
 
-    def _built(self, point: Point, *, reloads: bool) -> Machine | None:
+    def _built(self, point: Point, reload: Reload | None) -> Machine | None:
+        """Return the machine at ``point``, or None if the spec rejects that point or needs too much work for it."""
         meter = Meter()
         self._meters.append(meter)
-        token = RELOADING.set(reloads)
+        self._latest_reload = reload or self._latest_reload
+        token = RELOADING.set(reload)
         try:
             machine = stack.call_traced(lambda: self.build(**point).finish(), meter.on_call)
         except OutOfTime:

@@ -71,6 +71,25 @@ def test_a_cache_in_a_module_of_a_package_is_noticed(write: Write, tmp_path: Pat
     assert sys.modules.pop("team.limits").kept == [False]
 
 
+def test_a_cache_that_an_earlier_check_has_filled_is_named(write: Write, imported) -> None:
+    module = imported(with_text(write("quick = is_large(quota)", **QUICK), CACHE))
+    module.design(quota=60)
+    with pytest.raises(Unreadable, match="`kept`"):
+        family(module.design)
+
+
+def test_a_cache_in_the_init_file_of_a_package_is_named(write: Write, tmp_path: Path) -> None:
+    (tmp_path / "shared_limits").mkdir()
+    (tmp_path / "shared_limits" / "__init__.py").write_text(CACHE)
+    with pytest.raises(Unreadable, match="`kept`"):
+        family(with_text(write("quick = is_large(quota)", **QUICK), "from shared_limits import is_large"))
+    del sys.modules["shared_limits"]
+
+
+def test_a_constant_that_is_computed_once_keeps_its_proof_in_a_file(write: Write) -> None:
+    assert "quota" in family(with_text(write("quick = is_large(1)", **QUICK), CACHE)).extent().open_parameters
+
+
 def test_a_module_that_was_configured_keeps_its_proof(write: Write, imported) -> None:
     module = imported(with_text(write("quick = settings['quick']", **QUICK), "settings = {'quick': True}"))
     module.settings["quick"] = False
@@ -117,7 +136,8 @@ def test_a_script_that_proves_is_not_run_again(write: Write, imported, tmp_path:
     script = f"with open({str(log)!r}, 'a') as log:\n    log.write('ran')\nimport gangproof\n"
     script += "gangproof.prove(design, any_size=True, only='within_quota', samples=100)"
     module = imported(with_text(write("quick = is_large(1)", **QUICK), CACHE + script))
-    family(module.design)
+    with pytest.raises(Unreadable, match="`kept`"):
+        family(module.design)
     assert log.read_text() == "ran"
 
 

@@ -1,0 +1,87 @@
+"""The source shows where a spec may keep a value from an earlier call."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+from model.prove.any_size.family.kept_state import kept_state
+
+OUTSIDE = """
+import types
+from model.language import Machine
+TABLE, ITEMS, FIRST = {}, [], None
+OPTIONS = types.SimpleNamespace(burst=None)
+
+class Settings:
+    burst = None
+    def remember(self, value):
+        self.burst = self.burst or value
+    def read(self):
+        return self.burst
+
+class Builder:
+    def __init__(self):
+        self.parts = {}
+    def declare(self, name):
+        self.parts[name] = 1
+
+SETTINGS = Settings()
+
+def table():
+    return TABLE
+
+def store(place, value):
+    place["burst"] = value
+
+def counter():
+    count = 0
+    def advance():
+        nonlocal count
+        count += 1
+        return count
+    return advance
+
+advance = counter()
+"""
+
+
+@pytest.mark.parametrize(
+    ("body", "names"),
+    [
+        ("return TABLE.setdefault('burst', quota)", ["TABLE"]),
+        ("if not ITEMS: ITEMS.append(quota)", ["ITEMS"]),
+        ("global FIRST; FIRST = FIRST or quota", ["FIRST"]),
+        ("OPTIONS.burst = OPTIONS.burst or quota", ["OPTIONS"]),
+        ("Settings.burst = Settings.burst or quota", ["Settings"]),
+        ("design.burst = getattr(design, 'burst', quota)", ["design"]),
+        ("return memo.setdefault('burst', quota)", ["memo"]),
+        ("options = None or TABLE; options.setdefault('burst', quota)", ["TABLE"]),
+        ("table()['burst'] = quota", ["TABLE"]),
+        ("store(TABLE, quota)", ["TABLE"]),
+        ("SETTINGS.remember(quota)", ["SETTINGS"]),
+        ("return advance()", ["count"]),
+        ("return quota + TABLE.get('burst', 0) + len(ITEMS) + SETTINGS.read()", []),
+        ("options = dict(TABLE); options['burst'] = quota; store(options, quota)", []),
+        ("global FIRST; FIRST += 1; ITEMS.append(quota); TABLE['last'] = quota", []),
+        ("Builder().declare(SETTINGS.read())", []),
+        ("held = Machine('m').scalar('held', bool, init=TABLE['start']); held.next = True", []),
+    ],
+)
+def test_the_places_that_are_written(
+    body: str, names: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "spec.py").write_text(f"{OUTSIDE}\ndef design(quota, memo={{}}):\n    {body}")
+    script = ModuleType("script")
+    monkeypatch.setitem(sys.modules, "script", script)
+    exec(compile((tmp_path / "spec.py").read_text(), tmp_path / "spec.py", "exec"), vars(script))  # noqa: S102
+    assert [place.name for place in kept_state(script.design)] == names
+
+
+def test_without_the_source_each_container_counts() -> None:
+    names = {}
+    exec("TABLE = {}\ndef design(quota):\n    return TABLE.get('burst')", names)  # noqa: S102
+    assert [place.name for place in kept_state(names["design"])] == ["TABLE"]
