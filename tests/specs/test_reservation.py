@@ -52,6 +52,17 @@ def test_a_variation_can_state_the_former_rank():
     assert len(new.finish().properties[-1].rank) == 4
 
 
+def test_a_variation_can_extend_the_former_rank():
+    def rank_of(machine):
+        return next(claim.rank for claim in machine.finish().properties if claim.name == "every_gang_starts")
+
+    assert not rank_of(gangproof.vary("reservation").replace_helper("used", lambda old: old() + 1))
+    new = gangproof.vary("reservation")
+    new.replace_helper("work_left", lambda old: (new.state.used(), *old()))
+    assert len(rank_of(new)) == 5
+    assert new.warnings == ()
+
+
 def test_the_helper_of_the_former_rank_keeps_its_name():
     from specs.reservation.design import steps
 

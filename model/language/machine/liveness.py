@@ -68,7 +68,7 @@ def declaration(
             doc = inspect.cleandoc(function.__doc__ or "")
             is_intended = is_property_marked(function.__code__, expr.at)
             claim = Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed, is_intended=is_intended)
-            return claim if rank is None else replace(claim, rank=_levels(machine, claim, rank, declared_at))
+            return claim if rank is None else replace(claim, rank=levels_of_rank(machine, claim, rank, declared_at))
 
         rerun = Rerun.of((function, rank), read)
         machine.properties.append(replace(rerun(), rerun=rerun))
@@ -77,7 +77,7 @@ def declaration(
     return declare
 
 
-def _levels(machine: Machine, claim: Property, rank: FunctionType, at: Location) -> tuple[Expr, ...]:
+def levels_of_rank(machine: Machine, claim: Property, rank: FunctionType, at: Location) -> tuple[Expr, ...]:
     """The numbers that ``rank`` returns. It may take parameters of ``claim``, by name."""
     owner = f"the rank of {claim.name}"
     known = {parameter.name: parameter for parameter in claim.parameters}
@@ -92,4 +92,4 @@ def _levels(machine: Machine, claim: Property, rank: FunctionType, at: Location)
     return tuple(map(lift, results))
 
 
-__all__ = ["declaration"]
+__all__ = ["declaration", "levels_of_rank"]
