@@ -21,7 +21,7 @@ from __future__ import annotations
 import inspect
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeAlias, overload
 
 from hypothesis import strategies as st
@@ -107,7 +107,8 @@ def assert_holds(
         if proof.outcome is not Outcome.HOLDS:
             raise AssertionError(f"{proof.spec} is not proved\n{proof}")
         # Nobody reads the headline of a test that passes.
-        if caution_text(proof) or proof.why_fixed.keys() - parameters.keys():
+        concerning = replace(proof, left_out_violated={}) if only else proof  # the others are left out on purpose
+        if caution_text(concerning) or proof.why_fixed.keys() - parameters.keys():
             warnings.warn(str(proof), stacklevel=2)
         return proof
     if "draws" in parameters and not _has_parameter(spec, "draws"):

@@ -260,6 +260,12 @@ def test_a_proof_warns_of_a_stuck_run_that_it_does_not_count(edited):
     assert any("deadlock_free" in warning for warning in proof.warnings)
 
 
+def test_assert_holds_does_not_warn_of_a_property_that_was_left_out(edited):
+    spec = edited(RECURS[0])
+    with warnings.catch_warnings(action="error"):
+        assert assert_holds(spec, any_values=["size", "quota"], only=["within_quota"]).other_faults
+
+
 def test_a_tuple_of_names_is_not_drawn(edited):
     spec = edited(("quota: int = 4", "quota: int = 4, labels: tuple[str, ...] = ('a', 'b')"))
     assert "labels" in gangproof.check(spec, draws=5).draws.not_drawn
