@@ -1,0 +1,157 @@
+"""Each mistake of docs/reference/spec-checks.md is reported, wherever the user's code stands."""
+
+from __future__ import annotations
+
+import sys
+import textwrap
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from types import ModuleType
+
+import pytest
+
+from gangproof import _owners
+from gangproof._user_files import neighbours_in
+from model.language import SpecError
+
+HEAD = """
+import enum, random
+from model.language import *
+class Job(Sort): pass
+class Phase(enum.Enum):
+    NEW = 0
+    DONE = 1
+weights, counts = iter([4, 1]), [0]
+def can_start(j): return j == j
+"""
+SPEC = """
+def design():
+    m = Machine("design")
+    m.sort(Job, 2)
+    held = m.variable("held", Job, range(9), init=0)
+    phase = m.variable("phase", Job, Phase, init=Phase.NEW)
+    free = m.scalar("free", range(9), init=4)
+    holder = m.element("holder", Job)
+    has_stepped = m.scalar("has_stepped", bool, init=False)
+{nested}
+    @m.action
+    def step(j: Job):
+{body}
+        has_stepped.next = True
+    return m
+"""
+CALL = "apply(held, phase, free, holder, j)"
+MODULES = {"sibling": "own_rules", "subfolder": "own_library.rules"}
+PLACES = ("body", "nested helper", "sibling", "subfolder", "specs")
+
+MISTAKES = [
+    "if held[j] < 2:\n    held[j] = 2",
+    "require(held[j] < 2 and free > 0)",
+    "held[j] = 1 if free > 0 else 2",
+    "require(0 < held[j] < 3)",
+    "require(phase[j] in (Phase.NEW, Phase.DONE))",
+    "held[j] = max(held[k] for k in Job)",
+    "held[j] = len(Job)",
+    "held[j] = sum_(held[k] for k in Job if held[k] > 0)",
+    "total = 0\nfor k in Job:\n    total += held[k]\nfree.next = total",
+    "held[j] = 1\nfree.next = held[j]",
+    "held[j] = ite(phase[j] is Phase.DONE, 1, 0)",
+    "held[j] = ite(any(p is Phase.DONE for p in [phase[j]]), 1, 0)",
+    "held[j] = ite(holder is None, 1, 0)",
+    "j.held = 1",
+    "counts[0] += 1\nheld[j] = counts[0]",
+    "held[j] == 1",
+    "can_start(j)",
+    "held[j] = len(str(j))",
+    "for k in Job:\n    held[k] = next(weights)",
+    "for k in Job:\n    held[k] = random.randint(0, 3)",
+    "has_room = free > 0\nheld[j] = 1",
+    "if Phase.NEW == 'NEW':\n    held[j] = 1",
+    "before = free\nfree.next = 0\nthen()\nheld[j] = before",
+    "require(phase[j] == (Phase.NEW or Phase.DONE))",
+    "require(any_(implies(held[k] > 0, phase[k] == Phase.NEW) for k in Job))",
+]
+RIGHT = [
+    "held[j] = ite(phase[j] == Phase.DONE, 1, 0)",
+    "held[j] = ite(holder.is_none(), 1, 0)",
+    "held[j] = sum(member is Phase.DONE for member in Phase)",
+    "options = {'last': Phase.DONE}\nheld[j] = 1 if options['last'] is Phase.DONE else 2",
+]
+
+Reports = Callable[[str, str], list[str]]
+
+
+def files_with(code: str, place: str) -> dict[str, str]:
+    """The files of a spec. The last one has ``code``."""
+    helper = f"def {CALL}:\n{textwrap.indent(code, '    ')}\n"
+    nested = textwrap.indent(helper, "    ") if place == "nested helper" else ""
+    body = code if place in ("body", "specs") else CALL
+    spec = SPEC.format(nested=nested, body=textwrap.indent(body, " " * 8))
+    if module := MODULES.get(place):
+        return {"design.py": f"from {module} import *\n{spec}", module.replace(".", "/") + ".py": HEAD + helper}
+    return {"specs/reservation/design.py" if place == "specs" else "design.py": HEAD + spec}
+
+
+@pytest.fixture
+def reports(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Reports]:
+    """Builds a spec, and gives the error or the warnings about it."""
+    folder_of = _owners._folder_of
+    monkeypatch.setattr(_owners, "_folder_of", lambda name: tmp_path / name if name == "specs" else folder_of(name))
+
+    def build(code: str, place: str) -> list[str]:
+        files = files_with(code, place)
+        for name, text in files.items():
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name).write_text(text)
+        first = tmp_path / next(iter(files))
+        module = sys.modules["own_design"] = ModuleType("own_design")
+        module.__file__ = str(first)
+        try:
+            with neighbours_in(tmp_path):
+                exec(compile(first.read_text(), first, "exec"), vars(module))  # noqa: S102
+            return list(module.design().finish().warnings)
+        except SpecError as error:
+            return [str(error)]
+
+    yield build
+    _owners.forget_owners()
+    for name in ("own_design", "own_library", *MODULES.values()):
+        sys.modules.pop(name, None)
+
+
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize("code", MISTAKES)
+def test_a_mistake_is_reported(code: str, place: str, reports: Reports, tmp_path: Path) -> None:
+    found = reports(code, place)
+    assert any(text.startswith(str(tmp_path)) for text in found)
+
+
+@pytest.mark.parametrize("place", PLACES)
+@pytest.mark.parametrize("code", RIGHT)
+def test_right_code_is_accepted(code: str, place: str, reports: Reports) -> None:
+    assert reports(code, place) == []
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "class Gang:\n    def is_done(self): return self.phase is Phase.DONE\n"
+        "gang = Gang()\ngang.phase = phase[j]\nrequire(gang.is_done())",
+        "tests = {'done': lambda *values: values[0] is Phase.DONE}\nrequire(tests['done'](phase[j]))",
+    ],
+)
+def test_a_wrong_is_is_found_in_a_method_and_through_other_functions(code: str, reports: Reports) -> None:
+    (found,) = reports(code, "subfolder")
+    assert "rules.py" in found
+    assert "use ==" in found
+
+
+def test_an_optional_element_may_be_tested_for_none(reports: Reports) -> None:
+    code = "def cost(skipped=None):\n    return 1 if skipped is None else 2\nheld[j] = cost(holder)"
+    assert reports(code, "body") == []
+
+
+@pytest.mark.no_cover
+def test_a_body_that_a_debugger_has_entered_is_not_trusted(reports: Reports) -> None:
+    found = reports("import sys\nsys.settrace(None)\nheld[j] = ite(phase[j] is Phase.DONE, 1, 0)", "body")
+    assert any("a debugger" in text for text in found)
