@@ -77,6 +77,11 @@ def is_installed(file: str) -> bool:
     return _INSTALLED_PACKAGE.match(file) is not None
 
 
+def holds_gangproof(folder: Path) -> bool:
+    """Return whether ``folder`` is a clone or an installation, which need not be this one."""
+    return (folder / "model" / "language").is_dir() and (folder / "gangproof" / "__init__.py").is_file()
+
+
 def checksum(file: Path) -> int:
     """Return the number by which an edit of ``file`` is noticed."""
     return zlib.crc32(file.read_bytes())
@@ -101,21 +106,30 @@ def _owner_of_module(names: Mapping[str, Any]) -> Owner:
 @functools.cache
 def _owner_of_file(file: str) -> Owner:
     path = Path(os.path.normpath(file))
-    package, *inside = path.relative_to(ROOT).parts if ROOT in path.parents else [""]
-    if package == "specs":
-        return Owner.BUNDLED if _is_as_shipped("/".join(inside)) else Owner.EDITED
-    if package in PACKAGES:
-        return Owner.MODEL if package == "model" else Owner.PRODUCT
+    for package in PACKAGES:
+        if path.is_relative_to(folder := _folder_of(package)):
+            if package == "specs":
+                return Owner.BUNDLED if _is_as_shipped(path, folder) else Owner.EDITED
+            return Owner.MODEL if package == "model" else Owner.PRODUCT
     if installed := _INSTALLED_PACKAGE.match(file):
         return Owner.USER if _uses_the_language(installed[1]) else Owner.LIBRARY
     return Owner.LIBRARY if _STANDARD_LIBRARY in path.parents or file.startswith("<frozen ") else Owner.USER
 
 
-def _is_as_shipped(name: str) -> bool:
+def _folder_of(package: str) -> Path:
+    """pytest may load our plugin from one installation, and then find the other packages in a clone."""
+    file = getattr(sys.modules.get(package), "__file__", None) or __file__
+    folder = Path(os.path.normpath(file)).parent
+    is_in_clone = folder.name == package and (folder.parent == ROOT or holds_gangproof(folder.parent))
+    return folder if is_in_clone else ROOT / package
+
+
+def _is_as_shipped(file: Path, specs: Path) -> bool:
+    name = file.relative_to(specs).as_posix()
     if name.startswith("_"):  # what the specs share, and the frozen specs of earlier releases
         return True
     try:
-        return checksum(CHECKSUMS.parent / name) == _checksums().get(name)
+        return checksum(file) == _checksums().get(name)
     except OSError:
         return False
 

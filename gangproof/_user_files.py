@@ -15,7 +15,8 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Final
 
-from gangproof._owners import PACKAGES, ROOT
+from gangproof._owners import PACKAGES, holds_gangproof, owner_of
+from gangproof._shared_names import FINDER, SHARED, watch_namesakes_in
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
 """The folder and source of each imported sibling, by its relative path."""
@@ -49,50 +50,52 @@ class SourceOnly(SourceFileLoader):
         return self.source_to_code(self.get_data(self.path), self.path)
 
 
-def with_our_submodules(spec: ModuleSpec) -> ModuleSpec:
-    """Keep ``model.language`` importable if ``spec`` is a user's own ``model``, and likewise for our other packages."""
-    ours = ROOT / spec.name
-    loader = spec.loader
-    if (
-        spec.name in PACKAGES
-        and isinstance(loader, SourceFileLoader)
-        and Path(loader.path).resolve().parent != ours.resolve()
-    ):
-        spec.loader = SourceOnly(spec.name, loader.path)
-        spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ours)]
-    return spec
-
-
 class _Neighbours:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        found, package = PathFinder.find_spec(name, path, target), name.partition(".")[0]
-        if found is not None and name in PACKAGES:
-            return with_our_submodules(found)
-        if found is not None and isinstance(found.loader, SourceFileLoader) and package not in PACKAGES:
+        found = FINDER.find_spec(name, path, target) or PathFinder.find_spec(name, path, target)
+        if found is not None and isinstance(found.loader, SourceFileLoader):
             file = Path(found.loader.path)
-            if file.with_suffix("").is_relative_to(self._folder / package):
+            is_neighbour = file.with_suffix("").is_relative_to(self._folder / name.partition(".")[0])
+            if is_neighbour and not (name.partition(".")[0] in PACKAGES and holds_gangproof(self._folder)):
                 found.loader = SourceOnly(name, str(file))
-                _imported[file.relative_to(self._folder)] = self._folder, file.read_bytes()
+                if name not in PACKAGES:  # the user's model.py must stay, because it holds our submodules too
+                    _imported[file.relative_to(self._folder)] = self._folder, file.read_bytes()
         return found
+
+
+def _forget_neighbours() -> None:
+    """Drop all of them: an unchanged module may hold objects from a changed one."""
+    # Of a name that we share, only the user's submodules go.
+    parts = (file.with_suffix("").parts for file in _imported)
+    prefixes = tuple(".".join([*names[: 2 if names[0] in SHARED else 1], ""]) for names in parts)
+    for name in [name for name in list(sys.modules) if f"{name}.".startswith(prefixes)]:
+        package, _, submodule = name.partition(".")
+        del sys.modules[name]
+        if package in SHARED:
+            vars(sys.modules[package]).pop(submodule, None)
+    _imported.clear()
 
 
 @contextmanager
 def neighbours_in(folder: Path) -> Iterator[None]:
     """Make the modules in the absolute ``folder`` importable within the context."""
     if any((folder / f).is_file() and (folder, (folder / f).read_bytes()) != was for f, was in _imported.items()):
-        # Drop all of them: an unchanged module may hold objects from a changed one.
-        packages = {file.parts[0].removesuffix(".py") for file in _imported}
-        for name in [name for name in list(sys.modules) if name.partition(".")[0] in packages]:
-            del sys.modules[name]
-        _imported.clear()
+        _forget_neighbours()
     before, finder = list(sys.path), _Neighbours(folder)
     sys.path.insert(0, str(folder))
-    sys.meta_path.insert(sys.meta_path.index(PathFinder), finder)
+    sys.meta_path.insert(sys.meta_path.index(FINDER), finder)
+    watch_namesakes_in(str(folder))
     try:
         yield
+    except ImportError as error:
+        hidden = (folder / f"{error.name}{ending}" for ending in (".py", "/__init__.py"))
+        if error.name in SHARED and owner_of(sys.modules[error.name]).is_ours and not holds_gangproof(folder):
+            if file := next(filter(Path.is_file, hidden), None):
+                raise ImportError(f"gangproof's package {error.name} hides {file}. Rename yours") from None
+        raise
     finally:
         sys.meta_path.remove(finder)
         sys.path[:] = before

@@ -8,16 +8,15 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-_PACKAGES = ("model", "reference", "solver_placement", "specs")
+from gangproof._owners import PACKAGES, ROOT, owner_of
 
 
 def prefer_our_packages() -> None:
     """Move each folder that hides one of our packages to the end of ``sys.path``, in a process that we own."""
-    root = Path(__file__).resolve().parents[1]
 
     def hides(folder: str) -> bool:
-        files = (Path(folder, name + ending) for name in _PACKAGES for ending in (".py", "/__init__.py"))
-        return any(map(os.path.isfile, files)) and Path(folder).resolve() != root
+        files = (Path(folder, name + ending) for name in PACKAGES for ending in (".py", "/__init__.py"))
+        return any(map(os.path.isfile, files)) and Path(folder).resolve() != ROOT.resolve()
 
     sys.path.sort(key=hides)
 
@@ -26,15 +25,14 @@ def prefer_our_packages() -> None:
 def explain_shadowing() -> Iterator[None]:
     """Name the user's file and the remedy in such an ImportError. Also works as a decorator.
 
-    This cannot be checked when ``gangproof`` is imported: pytest imports it in every project, for the plugin.
+    `_shared_names` cannot help with a user's ``solver_placement``, or a ``model.errors`` that was imported first.
     """
     try:
         yield
     except ImportError as error:
         name = (error.name or "").partition(".")[0]
         file = getattr(sys.modules.get(name), "__file__", None)
-        ours = Path(__file__).resolve().parents[1] / name
-        if name not in _PACKAGES or file is None or Path(file).resolve().parent == ours:
+        if name not in PACKAGES or file is None or owner_of(file).is_ours:
             raise
         raise ImportError(
             f"{file} hides gangproof's package {name!r}. Rename it, move your script to another folder, "

@@ -14,8 +14,8 @@ from gangproof._notebook import Viewed
 from gangproof.api.options.arguments import check_limits, value_text
 from gangproof.api.verification.spec_functions import how_to_pass, needs_a_function
 from gangproof.errors import UnknownKeyError, UsageError
-from model import language
-from model.language import Machine, Variation
+from model.language import Machine, SpecError, Variation
+from model.language import combine as combine_machine
 from model.language.terms.properties import BUILT_IN
 from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, editions
@@ -57,7 +57,7 @@ def current_machine(spec: Spec, /, **parameters: object) -> Machine:
     """Build it for an answer that cannot be UNKNOWN. Raise SpecError if it differs from the cells of its notebook."""
     built = machine(spec, **parameters)
     if (stale := built._out_of_date()) is not None:
-        raise language.SpecError(stale, None)
+        raise SpecError(stale, None)
     return built
 
 
@@ -76,7 +76,7 @@ def combine(spec: Spec, /, *variations: Callable[[Machine], Machine], **paramete
 
     If two of them change the same guard, write, helper, action or property, the error names both.
     """
-    return language.combine(machine(spec, **parameters), *variations)
+    return combine_machine(machine(spec, **parameters), *variations)
 
 
 def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:

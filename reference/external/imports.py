@@ -14,7 +14,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final, TypeVar
 
-from gangproof._user_files import SourceOnly, neighbours_in, with_our_submodules
+from gangproof._user_files import SourceOnly, neighbours_in
 from reference.errors import InputError
 from reference.external.calls import load_user_code
 
@@ -46,7 +46,7 @@ def import_file(file: str, path: Path, name: str) -> ModuleType:
     linecache.checkcache(str(path))
     spec = importlib.util.spec_from_file_location(name, path, loader=loader)
     assert spec
-    module = sys.modules[name] = importlib.util.module_from_spec(with_our_submodules(spec))
+    module = sys.modules[name] = importlib.util.module_from_spec(spec)
     load_user_code(file, partial(exec, code, vars(module)), load_seconds(), LOAD_HINT)
     return module
 

@@ -12,6 +12,7 @@ import pytest
 
 from gangproof.api.example import examples
 from gangproof.cli import run
+from specs._support.loading import find_function
 from tests.helpers.docs.console_blocks import Command, blocks
 from tests.helpers.paths import ROOT
 
@@ -49,13 +50,58 @@ def test_a_users_folder_stays_importable(tmp_path: Path, name: str) -> None:
     assert python(tmp_path, "-c", script).stdout == "3 gang\n"
 
 
+def write(folder: Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+
+
 @pytest.mark.extended
-def test_a_users_model_py_is_named_and_does_not_stop_the_command(tmp_path: Path) -> None:
-    (tmp_path / "model.py").write_text("LAYERS = 3")
-    done = python(tmp_path, "-c", "import gangproof, model; print(model.LAYERS); gangproof.check('gang')")
-    assert done.stdout == "3\n"
-    assert str(tmp_path / "model.py") in done.stderr.splitlines()[-1]
-    assert python(tmp_path, "-m", "gangproof", "check", "gang").returncode == 0
+@pytest.mark.parametrize("imports", ["gangproof, model", "model, gangproof"])
+def test_a_users_model_py_does_no_harm(tmp_path: Path, imports: str) -> None:
+    write(tmp_path, {"model.py": "LAYERS = language = 3", "specs/__init__.py": "", "reference.py": ""})
+    script = f"import {imports}; print(gangproof.vary('gang').base.name, model.LAYERS, model.language)"
+    assert python(tmp_path, "-c", script).stdout == "gang 3 3\n"
+
+
+@pytest.mark.extended
+def test_a_users_model_py_does_not_stop_the_command_and_is_named(tmp_path: Path) -> None:
+    write(tmp_path, {"model.py": "LAYERS = 3", "mine.py": "from model import LAYERS"})
+    assert python(tmp_path, "-m", "gangproof", "show", "gang").returncode == 0
+    assert f"hides {tmp_path / 'model.py'}" in python(tmp_path, "-m", "gangproof", "show", "mine.py").stderr
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "before",
+    [
+        "sys.path.insert(0, 'project')",
+        "sys.path.insert(0, 'project'); import gangproof; print(gangproof.machine('reservation').name)",
+        "import specs.reservation; sys.path.insert(0, 'project'); import conftest",
+    ],
+)
+def test_a_module_in_both_places_is_refused_by_name(tmp_path: Path, before: str) -> None:
+    write(tmp_path, {"project/specs/reservation/design.py": "", "project/conftest.py": ""})
+    done = python(tmp_path, "-c", f"import sys; {before}; from specs.reservation.design import reservation")
+    assert f"ImportError: {tmp_path}/project/specs/reservation/design.py" in done.stderr
+    assert ("reservation" in done.stdout) == ("print" in before)
+
+
+@pytest.mark.extended
+def test_what_is_in_one_place_only_is_imported(tmp_path: Path) -> None:
+    clone = dict.fromkeys(["gangproof/__init__.py", "model/language/__init__.py", "specs/gang/machine.py"], "")
+    write(tmp_path / "clone", clone)
+    write(tmp_path, {"specs/gang/mine.py": "JOBS = 3", "model/__init__.py": "", "model/limits.py": "JOBS = 4"})
+    script = "import sys, gangproof; sys.path.append('clone'); import specs.gang.machine, specs.gang.mine, model.limits"
+    assert python(tmp_path, "-c", f"{script}; print(specs.gang.mine.JOBS, model.limits.JOBS)").stdout == "3 4\n"
+
+
+def test_a_spec_imports_the_present_text_of_a_module_in_the_users_model(tmp_path: Path) -> None:
+    spec = "from model import own_rules\nfrom model.language import Machine\n"
+    spec += "def mine() -> Machine:\n    m = Machine(own_rules.NAME)\n    m.scalar('x', bool, init=False)\n    return m"
+    for name in ("first", "other"):
+        write(tmp_path, {"mine.py": spec, "model/own_rules.py": f"NAME = {name!r}"})
+        assert find_function(str(tmp_path / "mine.py"))().name == name
 
 
 def wheel(source: Path) -> str:

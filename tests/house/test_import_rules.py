@@ -43,6 +43,7 @@ LEAVES = {
     "gangproof._notebook",
     "gangproof._owners",
     "gangproof._progress",
+    "gangproof._shared_names",
     "gangproof._streams",
     "gangproof._user_files",
     "gangproof._version",

@@ -11,9 +11,9 @@ import os
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
-from gangproof._owners import ROOT, owner_of
+from gangproof._owners import owner_of
 from model.language.machine.machine import Machine
-from model.language.python.errors import Location, standing_at
+from model.language.python.errors import LANGUAGE, Location, standing_at
 from model.language.terms.components import Action, SortDeclaration
 from model.language.terms.definitions import Definition
 from model.language.terms.enabling import Enabled, EnabledToward
@@ -59,6 +59,7 @@ FIELDS: Final[dict[type, str]] = {
 
 _CLASSES: Final = {each.__name__: each for each in FIELDS}
 _ARITHMETIC: Final = ("+", "-", "*", "//", "%")
+_PROJECT: Final = Path(LANGUAGE).parents[1]
 _NOWHERE: Final = Location("<stored machine>", 0)
 
 
@@ -106,7 +107,7 @@ class NodeWriter:
             case range():
                 return {"range": [value.start, value.stop]}
             case Location() if owner_of(value.file).is_ours:
-                return {"bundled": Path(os.path.relpath(value.file, ROOT)).as_posix(), "line": value.line}
+                return {"bundled": Path(os.path.relpath(value.file, _PROJECT)).as_posix(), "line": value.line}
             case Location():
                 return {"file": _portable(value.file), "line": value.line}
         if value is bool:
@@ -172,7 +173,7 @@ class _NodeReader:
             case {"range": [start, stop]}:
                 return range(start, stop)
             case {"bundled": file, "line": line}:
-                return Location(str(ROOT / file), line)
+                return Location(str(_PROJECT / file), line)
             case {"file": file, "line": line}:
                 return Location(self._files.get(file, file), line)
             case {"bool": True}:

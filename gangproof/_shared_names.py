@@ -1,0 +1,165 @@
+"""Lets a user's own ``model``, ``reference`` or ``specs`` stand beside our package of that name.
+
+Python keeps one module for each name. Whichever of the two it finds first, the submodules of both stay importable:
+
+    from model.rules import Phase      the user's model/rules.py
+    from model.language import Machine ours, even if `model` is the user's model.py
+
+A submodule that exists in both places cannot mean both. Our code gets ours. The user's code gets an error that names
+the user's file, because a test would otherwise pass on our design, whatever the user's says.
+
+Every package may import this module.
+"""
+
+from __future__ import annotations
+
+import builtins
+import functools
+import os
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import FrameType, ModuleType
+from typing import Any, Final
+
+from gangproof._owners import ROOT, Owner, forget_owners, holds_gangproof, owner_of
+
+SHARED: Final = ("model", "reference", "specs")
+
+
+class _Finder:
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        package, *below = name.split(".")
+        if package not in SHARED:
+            return None
+        if name in sys.modules:  # a reload
+            forget_owners()
+        if not below:
+            return _with_our_submodules(PathFinder.find_spec(name))
+        ours = ROOT / package
+        if len(below) > 1 or not _is_module(ours / below[0]):
+            # The user's folder may have joined ``sys.path`` after the package was imported.
+            found = PathFinder.find_spec(name, path)
+            return found or PathFinder.find_spec(name, list(map(str, _users_folders(name, sys.path))))
+        if _is_users(package):
+            if owner_of(_importer()) is Owner.USER and _namesake(name, sys.path):
+                return None  # the project may have nothing to do with gangproof, whose pytest plugin is always loaded
+            sys.modules[package].__class__ = _UsersPackage
+        if _namesake(name, sys.path) is None:
+            return None
+        _refuse_namesake(name, _importer())
+        _watch_import_statements()
+        return PathFinder.find_spec(name, [str(ours)])
+
+
+FINDER: Final = _Finder()
+
+
+class _UsersPackage(ModuleType):
+    """An import of our ``model.export`` must not replace a function ``export`` in the user's model.py."""
+
+    def __setattr__(self, name: str, value: object) -> None:
+        if not (name in vars(self) and isinstance(value, ModuleType) and owner_of(value).is_ours):
+            super().__setattr__(name, value)
+
+
+def install() -> None:
+    """Handle the shared names from now on, also if the user's module has been imported already."""
+    if FINDER not in sys.meta_path:
+        sys.meta_path.insert(sys.meta_path.index(PathFinder), FINDER)
+        sys.path_hooks.insert(0, _notice_folder)
+        for name in filter(_is_users, SHARED):
+            module = sys.modules[name]
+            module.__path__ = [*getattr(module, "__path__", ()), str(ROOT / name)]
+
+
+def watch_namesakes_in(folder: str) -> None:
+    """Prepare to refuse the modules in ``folder`` whose names we have taken. No finder is asked for those again."""
+    if any(os.path.isdir(Path(folder, package)) for package in SHARED):  # noqa: PTH112 - never raises
+        taken = (name for name in list(sys.modules) if name.partition(".")[0] in SHARED and name.count(".") == 1)
+        if any(_namesake(name, [folder]) and not _is_users(name) for name in taken):
+            _watch_import_statements()
+
+
+def _notice_folder(folder: str) -> Any:
+    """Python calls this for each new entry of ``sys.path``, such as pytest adds for a test."""
+    watch_namesakes_in(folder)
+    raise ImportError  # which passes the folder on to the next hook
+
+
+@functools.cache
+def _watch_import_statements() -> None:
+    """Replacing ``__import__`` concerns the whole process, so it happens only once a name is in both places."""
+    earlier = builtins.__import__
+
+    def checked_import(
+        name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
+    ) -> ModuleType:
+        package, *below = name.split(".")
+        if package in SHARED and not level:
+            for submodule in below[:1] or fromlist or ():
+                if f"{package}.{submodule}" in sys.modules and not _is_users(f"{package}.{submodule}"):
+                    _refuse_namesake(f"{package}.{submodule}", globals or {})
+        return earlier(name, globals, locals, fromlist, level)
+
+    builtins.__import__ = checked_import  # type: ignore[assignment]
+
+
+def _refuse_namesake(name: str, importer: Mapping[str, Any]) -> None:
+    if owner_of(importer) is Owner.USER and (file := _namesake(name, sys.path)):
+        taken = ROOT.joinpath(*name.split("."))
+        raise ImportError(
+            f"{file} cannot be imported, because gangproof has a module {name} too. "
+            f"Rename your {taken.name}, or move it out of {taken.parent.name}/",
+            name=name,
+            path=str(file),
+        )
+
+
+def _namesake(name: str, search_path: Iterable[str]) -> Path | None:
+    """Return a file of the user's that has the same module name as ``name`` of ours, or as a module below it."""
+    package, submodule = name.split(".")
+    for folder in _users_folders(name, search_path):
+        if holds_gangproof(folder.parent):  # a second clone
+            continue
+        single = folder / f"{submodule}.py"
+        if single.is_file():
+            return single
+        for file in sorted((folder / submodule).glob("*.py")):
+            if (ROOT / package / file.relative_to(folder)).exists() or (ROOT / package / single.name).exists():
+                return file
+    return None
+
+
+def _users_folders(name: str, search_path: Iterable[str]) -> Iterator[Path]:
+    """Yield the folders, other than ours, in which the module ``name`` could lie."""
+    for entry in search_path:
+        folder = Path(entry, *name.split(".")[:-1])
+        if entry != str(ROOT) and os.path.isdir(folder):  # noqa: PTH112 - never raises
+            yield folder.absolute()
+
+
+def _with_our_submodules(spec: ModuleSpec | None) -> ModuleSpec | None:
+    if spec is not None and isinstance(spec.loader, SourceFileLoader):
+        file = Path(spec.loader.path)
+        if not holds_gangproof(file.parents[1] if file.stem == "__init__" else file.parent):
+            spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ROOT / spec.name)]
+    return spec
+
+
+def _is_module(path: Path) -> bool:
+    return path.with_suffix(".py").is_file() or (path / "__init__.py").is_file()
+
+
+def _is_users(name: str) -> bool:
+    return name in sys.modules and not owner_of(sys.modules[name]).is_ours
+
+
+def _importer() -> Mapping[str, Any]:
+    """Return the global names of the code that has asked for the running import."""
+    machinery = ("importlib", "_frozen_importlib", __name__, "gangproof._user_files", "specs._support.reloading")
+    frame: FrameType = sys._getframe()
+    while str(frame.f_globals.get("__name__")).startswith(machinery) and frame.f_back is not None:
+        frame = frame.f_back
+    return frame.f_globals
