@@ -103,7 +103,7 @@ def _watch_import_statements() -> None:
                     _refuse_namesake(f"{package}.{submodule}", globals or {})
         return earlier(name, globals, locals, fromlist, level)
 
-    builtins.__import__ = checked_import  # type: ignore[assignment]
+    builtins.__import__ = checked_import
 
 
 def _refuse_namesake(name: str, importer: Mapping[str, Any]) -> None:

@@ -92,9 +92,9 @@ class Watch:
 def _may_follow(code: CodeType, earlier: int, later: int) -> bool:
     """Return whether the instruction at the offset ``later`` can be the next that is reported after ``earlier``."""
     steps = stack.steps(code)
-    if steps[earlier] is steps[later]:  # a prefix and its instruction
-        return True
     if steps[earlier].opname == "RERAISE":  # which goes to a handler without the event "exception"
+        return True
+    if steps[earlier] is steps[later]:  # a prefix and its instruction
         return True
     return any(
         steps[offset] is steps[later] or (steps[offset].opname in _UNREPORTED and _may_follow(code, offset, later))

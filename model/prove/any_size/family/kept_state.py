@@ -19,7 +19,7 @@ import inspect
 from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType
-from typing import Final
+from typing import Any, Final
 
 from gangproof._owners import Owner, owner_of
 from model.language.python import bytecode
@@ -126,7 +126,7 @@ def _written_by(node: ast.AST) -> ast.expr | None:
 def _outside_objects(function: FunctionType) -> Iterator[tuple[str, object]]:
     """Yield the global, captured and default values of ``function`` that can change, each with its name."""
     code = code_of(function)
-    values = {name: function.__globals__.get(name) for name in _global_names(code)}
+    values: dict[str, Any] = {name: function.__globals__.get(name) for name in _global_names(code)}
     for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
         values[name] = next(iter(Captured(cell, name).values), None)
     parameters = inspect.signature(function, follow_wrapped=False).parameters
