@@ -12,12 +12,12 @@ from fractions import Fraction
 from functools import cache, reduce
 from pathlib import Path
 from types import NoneType, SimpleNamespace
-from typing import Any, Final, NotRequired, TypedDict, Union, get_args, get_type_hints
+from typing import Annotated, Any, Final, NotRequired, TypedDict, Union, get_args, get_origin, get_type_hints
 
 import msgspec
 
 from gangproof.render.answers import WRITERS, writer
-from gangproof.render.answers.views import At, View, Writer
+from gangproof.render.answers.views import At, Key, View, Writer
 from reference.cluster import Effect, Resources
 
 FOLDER: Final = Path(__file__).parents[2] / "schemas"
@@ -66,10 +66,12 @@ def _typed_dict(view: View, source: type) -> type:
     keys: dict[str, Any] = {}
     for key, at in view.entries(source):
         if key is not None:
-            keys[key] = _written_type(at, source)
+            hint = _written_type(at, source)
+            keys[key] = Annotated[hint, msgspec.Meta(description=at.description)] if isinstance(at, Key) else hint
             continue
         merged, is_optional = _without_none(_written_type(at, source))
-        for name, hint in get_type_hints(merged).items():
+        for name, stated in get_type_hints(merged, include_extras=True).items():  # the extras have the descriptions
+            hint = get_args(stated)[0] if get_origin(stated) is NotRequired else stated
             keys[name] = NotRequired[hint] if is_optional or name in merged.__optional_keys__ else hint
     made: type = TypedDict(view.name, keys)  # type: ignore[misc]
     made.__doc__ = view.description

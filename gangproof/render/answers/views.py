@@ -37,11 +37,20 @@ def each(path: str | Writer, writer: Writer) -> At:
     return At(path, writer, is_list=True)
 
 
+class Key(At):
+    """One key of a `View`, with its description in the schema. By default its value is the attribute of that name."""
+
+    def __init__(self, name: str, description: str, value: str | Writer = "") -> None:
+        at = _at(value or name)
+        super().__init__(at.path, at.writer, at.is_list)
+        self.name, self.description = name, description
+
+
 class View:
     """A JSON object, with the ``name`` and ``description`` that its schema has.
 
-    A positional part is a list of attribute names, ``...`` for all fields of a dataclass that no keyword uses, or a
-    writer whose keys are merged in. A keyword is a key, given as a dotted path or a writer. For example::
+    A positional part is a `Key`, a list of attribute names, ``...`` for all fields of a dataclass that no keyword uses,
+    or a writer whose keys are merged in. A keyword is a key, given as a dotted path or a writer. For example::
 
         View("Plan", "", "gang cost.pods", first="steps.first", moves=each("moves", MOVE))
 
@@ -63,6 +72,8 @@ class View:
         for part in self._parts:
             if isinstance(part, str):
                 yield from ((path.rpartition(".")[2], At(path)) for path in part.split())
+            elif isinstance(part, Key):
+                yield part.name, part
             elif isinstance(part, EllipsisType):
                 used = {at.path for at in self._keys.values()}
                 yield from ((field.name, At(field.name)) for field in fields(source) if field.name not in used)
