@@ -174,9 +174,14 @@ def missing_names(cluster: Cluster) -> dict[str, str]:
     return found
 
 
-def order_warnings(cluster: Cluster) -> Iterator[str]:
-    """Warn if the bundled policies take gangs in another order than that of the list, which a user's loop follows."""
-    by_submission = sorted(cluster.applications, key=lambda gang: gang.submitted)
+def order_warnings(cluster: object) -> Iterator[str]:
+    """Warn if the bundled policies take gangs in another order than that of the list, which a user's loop follows.
+
+    Only a typed cluster gets the warning, and only from a function that does not draw an order of its own.
+    """
+    if not isinstance(cluster, Cluster):
+        return
+    by_submission = sorted(normalised(cluster).applications, key=lambda gang: gang.submitted)
     for listed_first, other in itertools.pairwise(by_submission):
         if listed_first.submitted == other.submitted and other.name < listed_first.name:
             yield (

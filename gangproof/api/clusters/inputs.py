@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import TypeAlias, overload
 
 import reference.manifests
-from gangproof.api.clusters.built_cluster import missing_names, name_warnings, normalised, order_warnings
+from gangproof.api.clusters.built_cluster import missing_names, name_warnings, normalised
 from gangproof.api.options.arguments import StrPath, check_choice
 from gangproof.errors import UsageError
 from gangproof.systems import SYSTEMS
@@ -138,7 +138,7 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
     missing = missing_names(cluster) if isinstance(source, Cluster) else {}
-    own = (*name_warnings(cluster), *order_warnings(cluster)) if isinstance(source, Cluster) else ()
+    own = name_warnings(cluster) if isinstance(source, Cluster) else ()
     try:
         other_systems = () if isinstance(source, Cluster) else source.other_systems
         yield Loaded(cluster, (*map(str, warnings), *own, *missing.values()), other_systems)

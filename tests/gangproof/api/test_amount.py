@@ -122,6 +122,7 @@ def test_equal_submissions_get_a_warning_and_a_loop_its_true_cause():
     assert not by_name.gap
     assert [(regret.gang, regret.kind) for regret in as_listed.regrets.found] == [("tune", Mistake.NODES)]
     assert not compared(UNLUCKY).warnings
+    assert not gangproof.rank(with_gangs(UNLUCKY, submitted=0), "first-fit", samples=1).warnings
 
 
 def test_a_policy_with_another_order_is_not_said_to_refuse_a_gang_that_had_no_room():
