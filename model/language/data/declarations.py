@@ -10,6 +10,7 @@ from model.language.data.base import View
 from model.language.data.channels import Channel, ChannelFamily, Order, declare_channel
 from model.language.data.elements import ElementArray, ElementScalar, declare_element
 from model.language.data.mappings import FixedMapping
+from model.language.data.named import NamedElement, declare_named_element
 from model.language.data.queues import ElementQueue, QueueFamily, declare_queue
 from model.language.data.records import Record, RecordType, record_type
 from model.language.data.sets import BoundedSet, SetFamily, declare_set
@@ -32,6 +33,8 @@ class DataDeclarations:
 
     views: list[View] = field(default_factory=list, init=False)
     timers_without_clock: dict[str, Location] = field(default_factory=dict, init=False)
+    _handles: dict[str, tuple[object, object]] = field(default_factory=dict, init=False)
+    """By name, each constant table that only encodes something, and the object by which a spec uses it."""
 
     @overload
     def set(self, name: str, of: type[S], over: None = None, *, full: bool = False) -> BoundedSet[S]: ...
@@ -78,6 +81,17 @@ class DataDeclarations:
         Compare a value, as in ``queue_of[j] == q``, or index with it, as in ``used[queue_of[j]] += 1``.
         """
         return FixedMapping(self._machine, name, index, sort, values)
+
+    def named_element(self, name: str, sort: type[S], which: int | str | None = None) -> NamedElement[S]:
+        """One fixed element of ``sort``. ``which`` is its name or its position from 0, and by default ``name``.
+
+            gpu = m.named_element("gpu", Resource)
+            root = m.named_element("root", Queue, 0)
+
+        Compare it, as in ``q == root``, or index with it, as in ``request[j, gpu]``. Symmetry reduction exchanges only
+        the other elements.
+        """
+        return declare_named_element(self._machine, name, sort, which)
 
     @overload
     def queue(self, name: str, of: type[S], over: None = None) -> ElementQueue[S]: ...
@@ -167,13 +181,21 @@ class DataDeclarations:
     @overload
     def timer(self, name: str, index: tuple[type[T], type[U]], *, most: int, urgent: bool = True) -> Timer[T | U]: ...
     def timer(self, name: str, index: Any = None, *, most: int, urgent: bool = True) -> Timer[Any]:
-        """A timer of at most ``most`` units, or one for each element of ``index``; see `data.timers`."""
+        """A timer of at most ``most`` units, or one for each element of ``index``. It needs a `clock`.
+
+        An ``urgent`` timer that has expired stops its clock until an action turns it off or restarts it, so what is due
+        happens on time. With ``urgent=False`` the clock goes on, and what is due may happen any time later.
+        """
         return Timer(self._machine, name, index, most, urgent)
 
     def clock(
-        self, *timers: Timer[Any], name: str = "tick", unless: Callable[[], Operand] | None = None
+        self, *timers: Timer[Any], name: str = "tick", unless: Operand | Callable[[], Operand] | None = None
     ) -> Callable[[], None]:
-        """Declare the action ``name``, which advances ``timers`` by one unit unless ``unless`` holds."""
+        """Declare the action ``name``, which advances ``timers`` by one unit while any of them runs.
+
+        ``unless`` is a condition, or a function that returns one. No time passes while it holds, as with
+        ``unless=m.enabled(schedule)`` for a step that is quick. The result is the action, for use in ``weak(tick)``.
+        """
         return cast("Callable[[], None]", declare_clock(self._machine, timers, name, unless))
 
     @property

@@ -5,7 +5,7 @@ It is a constant table that has a 1 for each pair, so symmetry reduction exchang
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
 
 from model.language.data.base import Derived, elements_of, sorts_of
 from model.language.python.errors import SpecError, where
@@ -48,7 +48,7 @@ class FixedMapping(Derived, Generic[I, S]):
             raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
         if any(isinstance(target, Size | Opaque) for target in values):
             raise SpecError(f"{name}: for a proof, {IN_BY_SIZE}", where())
-        targets = [_position(name, each, names) for each in values]
+        targets = [position_of(name, each, names) for each in values]
         pairs: dict[tuple[int, ...], Any] = {
             (i, j): int(j == target) for i, target in enumerate(targets) for j in range(len(names))
         }
@@ -57,12 +57,16 @@ class FixedMapping(Derived, Generic[I, S]):
         self.table = MappingTable(name, sorts, pairs)
         self.table.is_open = given is not values
         machine.tables.append(self.table)
+        machine._handles[name] = self.table, self
 
     def __getitem__(self, index: I | ComputedElement[I]) -> ComputedElement[S]:
+        if isinstance(index, tuple) and len(index) == 2:  # released variations got the table, and read `map[j, q] == 1`
+            return cast("ComputedElement[S]", self.table[index])
         return _Image(self.table, Selection(index))
 
 
-def _position(name: str, value: object, names: tuple[str, ...]) -> int:
+def position_of(name: str, value: object, names: tuple[str, ...]) -> int:
+    """Return the position of the element that ``value`` names or numbers. ``name`` is for the message."""
     if isinstance(value, str) and value in names:
         return names.index(value)
     if type(value) is int and 0 <= value < len(names):

@@ -38,11 +38,11 @@ from model.language.data.base import (
     write,
 )
 from model.language.python.errors import SpecError, where
-from model.language.terms.expressions import Const, Expr, Operand, boolean, compare, integer, ite
+from model.language.terms.expressions import Const, Expr, Op, Operand, boolean, compare, integer, ite
 from model.language.terms.open_values import Open, OpenRange, is_open, unrecorded
 from model.language.terms.sizes import within
 from model.language.terms.tracing import Guard
-from model.language.terms.types import LARGEST
+from model.language.terms.types import BOOL, LARGEST
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -139,7 +139,15 @@ class Timer(Derived, Generic[I]):
         return shown
 
 
-def declare_clock(machine: Machine, timers: tuple[Any, ...], name: str, unless: Callable[[], Operand] | None) -> Any:
+class NotOverdue(Op):
+    """An urgent timer has not expired, so it lets its clock go on."""
+
+    __slots__ = ()
+
+
+def declare_clock(
+    machine: Machine, timers: tuple[Any, ...], name: str, unless: Operand | Callable[[], Operand] | None
+) -> Any:
     """Implements `Machine.clock`."""
     if not timers:
         raise SpecError(f"clock {name} needs the timers that it advances, as in m.clock(timeout)", where())
@@ -158,10 +166,11 @@ def declare_clock(machine: Machine, timers: tuple[Any, ...], name: str, unless: 
             running.append(quantified("any", symbols, timer.running(*symbols)))
             if timer.urgent:
                 symbols = fresh(timer.sorts)
-                urgent.append(quantified("all", symbols, negation(timer.expired(*symbols))))
+                urgent.append(quantified("all", symbols, NotOverdue("~", BOOL, timer.expired(*symbols))))
         conditions = [either(running), *urgent]
         if unless is not None:
-            conditions.append(negation(boolean(unless(), f"clock {name}'s unless")))
+            is_stopped = unless() if callable(unless) else unless
+            conditions.append(negation(boolean(is_stopped, f"clock {name}'s unless")))
         current.guards.extend(Guard(c, where()) for c in conditions)
         for timer in timers:
             symbols = fresh(timer.sorts)
@@ -172,4 +181,4 @@ def declare_clock(machine: Machine, timers: tuple[Any, ...], name: str, unless: 
     return machine.environment_action(name, doc, tick)
 
 
-__all__ = ["EXPIRED", "OFF", "Timer", "declare_clock"]
+__all__ = ["EXPIRED", "OFF", "NotOverdue", "Timer", "declare_clock"]

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from types import FrameType
-from typing import Any, TypeVar, overload
+from typing import Any, Protocol, TypeVar, overload
 
 from model.language.data.base import write
 from model.language.data.queues import ElementQueue
-from model.language.python import bytecode, errors
+from model.language.python import bytecode
 from model.language.python.blocks import Names
 from model.language.python.errors import SpecError, line_of, where
 from model.language.python.origins import current_site
@@ -27,7 +27,17 @@ from model.language.vocabulary.ranking import Key, rank
 S = TypeVar("S", bound=Sort)
 T = TypeVar("T", bound=Sort)
 
+T_co = TypeVar("T_co", covariant=True)
+
 MAX_PASSES = 1_000
+_OUTSIDE_FOR = "in_order() belongs in a for statement, as in 'for j in in_order(Job):' or in 'reversed(in_order(Job))'"
+
+
+class Loop(Protocol[T_co]):
+    """What `in_order` returns for one domain."""
+
+    def __iter__(self) -> Iterator[T_co]: ...
+    def __reversed__(self) -> Iterator[T_co]: ...
 
 
 @overload
@@ -37,14 +47,14 @@ def in_order(
     *,
     key: Callable[[S], Key] | None = None,
     where: Callable[[S], Operand] | None = None,
-) -> Iterator[S]: ...
+) -> Loop[S]: ...
 @overload
-def in_order(domain: range, /) -> Iterator[Expr]: ...
+def in_order(domain: range, /) -> Loop[Expr]: ...
 @overload
-def in_order(outer: type[S], inner: type[T], /) -> Iterator[tuple[S, T]]: ...
+def in_order(outer: type[S], inner: type[T], /) -> Iterable[tuple[S, T]]: ...
 @overload
-def in_order(*domains: type[Sort] | range) -> Iterator[Any]: ...
-def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterator[Any]:
+def in_order(*domains: type[Sort] | range) -> Iterable[Any]: ...
+def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterable[Any]:
     """A loop over an ordered sort, a range or a queue. Each pass, and what follows the loop, sees all earlier writes.
 
         for j in in_order(Job, key=lambda j: -priority[j]):
@@ -53,7 +63,8 @@ def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterator[Any]
                 waiting[j] = False
 
     ``key`` and ``where`` are as for `argmin`. The elements and their order are fixed when the loop starts, and ties
-    keep the order of the sort or queue. ``in_order(Job, Node)`` takes all pairs. Loops nest, up to 1,000 passes.
+    keep the order of the sort or queue. ``reversed(in_order(...))`` takes the same elements from last to first.
+    ``in_order(Job, Node)`` takes all pairs. Loops nest, up to 1,000 passes.
     A loop, ``then()`` and ``local()`` may stand inside ``when``. For a key that changes in the cycle, as in DRF,
     loop over ``range(n)``, pick ``j = let(argmin(...))`` in each pass, and write under ``when(~j.is_none())``.
 
@@ -61,16 +72,48 @@ def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterator[Any]
     Guards and choices come before or after the loop. If an index is none in the loop, the step sets the variable
     ``ACTION_used_none``, which violates ``ACTION_is_well_defined``. Proofs for any size do not support such loops.
     """
-    current, frame = sequential("in_order()"), sys._getframe(1)
+    frame = sys._getframe(1)
+    sequential("in_order()")
+    instructions, i = bytecode.executing(frame)
+    if [instruction.opname for instruction in instructions[i + 1 : i + 3]] == ["CALL", "GET_ITER"]:
+        return _Reversible(domains, key, where)
+    return _loop(frame, domains, key, where, is_reversed=False)
+
+
+class _Reversible:
+    """An `in_order` that a for statement passes to a function. That must be ``reversed``."""
+
+    def __init__(self, domains: tuple[Any, ...], key: Any, is_taken: Any) -> None:
+        self._domains = domains
+        self._key = key
+        self._is_taken = is_taken
+
+    def __iter__(self) -> Iterator[Any]:
+        raise SpecError(_OUTSIDE_FOR, where())
+
+    def __reversed__(self) -> Iterator[Any]:
+        if len(self._domains) > 1:
+            raise SpecError("reversed(in_order()) takes one sort, range or queue; nest the loops", where())
+        return _loop(sys._getframe(1), self._domains, self._key, self._is_taken, is_reversed=True)
+
+
+def _loop(frame: FrameType, domains: tuple[Any, ...], key: Any, is_taken: Any, *, is_reversed: bool) -> Iterator[Any]:
+    """Begin the loop of the for statement that ``frame`` is about to run."""
+    current = sequential("in_order()")
     outer = current.stages[-1]
     sizes = [_size(current, each) for each in (*(symbol.domain for symbol in outer.symbols), *domains)]
     if not domains or math.prod(sizes) > MAX_PASSES:
-        raise SpecError(f"in_order() takes sorts or ranges with up to {MAX_PASSES:,} combinations", errors.where())
+        raise SpecError(f"in_order() takes sorts or ranges with up to {MAX_PASSES:,} combinations", where())
     instructions, i = bytecode.executing(frame)
     if instructions[i + 1].opname != "GET_ITER":
-        raise SpecError("in_order() belongs in a for statement, as in 'for j in in_order(Job):'", errors.where())
+        raise SpecError(_OUTSIDE_FOR, where())
     names = _names(instructions[i + 3 :], len(domains))
-    if key is None and where is None and not any(isinstance(each, ElementQueue) for each in domains):
+    is_unsorted = key is None and is_taken is None and not any(isinstance(each, ElementQueue) for each in domains)
+    if is_unsorted and is_reversed and isinstance(numbers := domains[0], range):
+        turn = Symbol(f"{names[0]}_ascending", numbers)
+        inner = Stage((*outer.symbols, turn), outer.at, outer.picks)
+        return _one_pass(current, frame, outer, inner, numbers[0] + numbers[-1] - turn)
+    if is_unsorted and not is_reversed:
         symbols = tuple(
             Symbol(name, domain) if isinstance(domain, range) else domain(name)
             for name, domain in zip(names, domains, strict=True)
@@ -78,9 +121,9 @@ def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterator[Any]
         inner = Stage((*outer.symbols, *symbols), outer.at, outer.picks)
         return _one_pass(current, frame, outer, inner, symbols if len(symbols) > 1 else symbols[0])
     if len(domains) > 1 or isinstance(domains[0], range):
-        raise SpecError("in_order() with a queue, key or where takes one sort or queue; nest the loops", errors.where())
+        raise SpecError("in_order() with a queue, key or where takes one sort or queue; nest the loops", where())
     begin_stage(current, frame, outer)
-    pick = _pick(current, domains[0], names[0], key, where)
+    pick = _pick(current, domains[0], names[0], key, is_taken, is_reversed=is_reversed)
     inner = Stage((*outer.symbols, pick.turn), outer.at, (*outer.picks, pick))
     return _one_pass(current, frame, outer, inner, pick.element)
 
@@ -120,7 +163,7 @@ def begin_stage(current: Recording, frame: FrameType, loops: Stage | None) -> No
     current.begin(Stage(loops.symbols, line_of(frame), loops.picks) if loops else Stage((), line_of(frame)))
 
 
-def _pick(current: Recording, domain: Any, name: str, key: Any, is_taken: Any) -> Pick:
+def _pick(current: Recording, domain: Any, name: str, key: Any, is_taken: Any, *, is_reversed: bool) -> Pick:
     """Write each element's place in the loop to a local variable."""
     if not all(each is None or callable(each) for each in (key, is_taken)):
         raise SpecError("in_order(): key and where are functions of an element, as in lambda j: size[j]", where())
@@ -138,7 +181,7 @@ def _pick(current: Recording, domain: Any, name: str, key: Any, is_taken: Any) -
         site.is_construct = True
     places, each = local_variable(current.unique(f"place_of_{name}"), (sort,), INT), sort(name)
     value, condition = (
-        rank(each, full_key, is_in_queue if is_queue else is_taken),
+        rank(each, full_key, is_in_queue if is_queue else is_taken, is_reversed=is_reversed),
         conjunction(tuple(current.conditions)),
     )
     write(current, places, (each,), value, binders=(each,), condition=condition, origin=site)
@@ -152,6 +195,8 @@ def _size(current: Recording, domain: Any) -> int:
     if isinstance(domain, ElementQueue):
         return domain.machine.sorts[domain._variable.sorts[-1]].size
     if isinstance(domain, range):
+        if domain.step == -1:
+            raise SpecError("in_order(): to count down, write reversed(in_order(range(...)))", where())
         check_value_domain(domain, "in_order()")
         return len(domain)
     declared = current.machine.sorts.get(domain) if current.machine and is_sort(domain) else None
@@ -174,7 +219,8 @@ def _one_pass(current: Recording, frame: FrameType, outer: Stage, inner: Stage, 
     except GeneratorExit:
         current.left_early = current.left_early or at
         raise
-    if (name := names.changed(new_ones=False)) is not None:
+    current.ended += [symbol for symbol in inner.bound if all(symbol is not other for other in outer.bound)]
+    if (name := names.changed(new_ones=False, spent=current.spent_names())) is not None:
         raise SpecError(
             f"{name} is changed inside an in_order loop: its body runs once, for a symbol, so {name} would not "
             f"accumulate; write {name} = local(...) before the loop, and {name}.next = ... inside it",

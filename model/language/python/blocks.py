@@ -6,8 +6,8 @@ afterwards, or in the next iteration, would have one value where the author mean
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from types import CodeType, FrameType
+from collections.abc import Iterator, Mapping
+from types import CodeType, FrameType, MappingProxyType
 from typing import Any
 
 from model.language.python import bytecode
@@ -26,10 +26,11 @@ class Names:
         self.before = [_contents(f.f_locals) for f in self.frames]
         self.globals = _contents(frame.f_globals)
 
-    def changed(self, *, new_ones: bool) -> str | None:
+    def changed(self, *, new_ones: bool, spent: Mapping[int, str] = MappingProxyType({})) -> str | None:
         """The name of a variable that the block set and that is read afterwards, or None.
 
         ``new_ones`` includes variables first assigned in the block. Outer variables and mutated objects count as read.
+        ``spent`` names the values, by identity, that finished loops have left in their variables. These carry nothing.
         """
         own = {*self.frame.f_code.co_varnames, *self.frame.f_code.co_cellvars}
         for frame, before in zip(self.frames, self.before, strict=True):
@@ -40,6 +41,8 @@ class Names:
                 if old is value and old_inside != inside:
                     return name
                 if old is value or (old is _ABSENT and not new_ones):
+                    continue
+                if spent.get(id(value)) == name and (old is _ABSENT or id(old) in spent):
                     continue
                 if frame is not self.frame or is_read(
                     frame.f_code, frame.f_lasti, name, self._line if new_ones else None

@@ -21,7 +21,7 @@ from model.language.terms.open_values import Open
 from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sizes import within
-from model.language.terms.types import BOOL, INT, WIDER_ENUMS, Domain, EnumType, SortType, Type, domain_type
+from model.language.terms.types import BOOL, INT, NO_FLOATS, WIDER_ENUMS, Domain, EnumType, SortType, Type, domain_type
 
 if TYPE_CHECKING:
     from model.language.terms.definitions import Definition
@@ -270,8 +270,11 @@ class Quantified(Expr):
         self.body = body
 
     def __repr__(self) -> str:
-        over = " ".join(f"for {s!r} in {getattr(s.domain, '__name__', s.domain)}" for s in self.symbols)
-        return f"{self.kind}_({self.body!r} {over})"
+        from model.language.terms.walking import without_shadowing
+
+        symbols, body = without_shadowing(self)
+        over = " ".join(f"for {s!r} in {getattr(s.domain, '__name__', s.domain)}" for s in symbols)
+        return f"{self.kind}_({body!r} {over})"
 
 
 class After(Expr):
@@ -348,7 +351,7 @@ def lift(value: object) -> Expr:
         return value.expression()
     if isinstance(value, (bool, int, enum.Enum)):
         return Const(value)
-    hint = getattr(type(value), "_hint", "")
+    hint = f"; {NO_FLOATS}" if isinstance(value, float) else getattr(type(value), "_hint", "")
     raise SpecError(f"expected an expression, an int, a bool or an enum member, found {value!r}{hint}", where())
 
 

@@ -18,7 +18,7 @@ from model.language.terms.expressions import Const, Expr, Quantified, Symbol, it
 from model.language.terms.partial import Partial
 from model.language.terms.per_element import refuse_text
 from model.language.terms.refused import NoPythonValue
-from model.language.terms.sorts import Sort
+from model.language.terms.sorts import Sort, how_to_name
 from model.language.terms.tracing import Kind, recording
 from model.language.terms.types import BOOL, EnumType, SortType
 from model.language.terms.walking import conjunction, substitute
@@ -94,6 +94,8 @@ def element_of(name: str, sort: type[Sort], given: object) -> Symbol:
     found = f"{given!r}, which is {given.type}" if isinstance(given, Expr) else repr(given)
     if isinstance(given, ComputedElement) and given._sort is sort:
         found += f"; name it first: e = choose({sort.__name__}), then require({given!r} == e)"
+    if type(given) in (int, str):
+        found += f"; {how_to_name(sort, given)}"
     raise SpecError(f"{name} takes an element of {sort.__name__}, found {found}", where())
 
 

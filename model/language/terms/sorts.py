@@ -38,7 +38,8 @@ class SortMeta(type):
         return _one_symbol(cls)
 
     def __reversed__(cls) -> NoReturn:
-        raise _no_elements(cls, sys._getframe(1))
+        message = f"{cls.__name__} has no elements while the spec is read; write reversed(in_order({cls.__name__}))"
+        raise SpecError(message, line_of(sys._getframe(1)))
 
     def __len__(cls) -> int:
         message = f"len({cls.__name__}) is not known while the spec is read; use the spec's own parameter"
@@ -49,11 +50,20 @@ class SortMeta(type):
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __getitem__(cls, item: object) -> NoReturn:
-        message = f"{cls.__name__}[...] has no meaning in a spec: elements are not numbered; take one as a parameter"
+        message = f"{cls.__name__}[...] has no meaning in a spec: {how_to_name(cls, item)}"
         raise SpecError(message, line_of(sys._getframe(1)))
 
     def __bool__(cls) -> bool:
         return True
+
+
+def how_to_name(sort: type, given: object) -> str:
+    """Return advice for a spec that has ``given`` a number or a text where an element of ``sort`` belongs."""
+    is_name = isinstance(given, str) and given.isidentifier()
+    name = given if is_name else f"the_{sort.__name__.lower()}"
+    which = "" if is_name else f", {given if type(given) in (int, str) else 0!r}"
+    declaration = f'{name} = m.named_element("{name}", {sort.__name__}{which})'
+    return f"elements are not numbered; take one as a parameter, or declare {declaration} and use that"
 
 
 def _no_elements(cls: type, frame: FrameType) -> SpecError:
@@ -68,7 +78,7 @@ class Sort(Symbol, metaclass=SortMeta):
 
     def __init__(self, name: str) -> None:
         if type(name) is not str:
-            message = f"{type(self).__name__}({name!r}): elements are not numbered; take one as a parameter"
+            message = f"{type(self).__name__}({name!r}): {how_to_name(type(self), name)}"
             raise SpecError(message, line_of(sys._getframe(1)))
         super().__init__(name, type(self))
 
@@ -134,7 +144,8 @@ def _for_statement(symbol: S, frame: FrameType) -> Iterator[S]:
         recording.loops.pop()
         raise
     recording.loops.pop()
-    name = names.changed(new_ones=False)
+    recording.ended.append(symbol)
+    name = names.changed(new_ones=False, spent=recording.spent_names())
     if name is not None:
         raise SpecError(
             f"{name} is changed inside a for statement over {type(symbol).__name__}: its body runs once, for "

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ast
 import enum
-import itertools
 import sys
 import threading
 from collections.abc import Callable, Iterator
@@ -23,11 +22,18 @@ from model.language.terms.amendments import reader, redirected_helpers
 from model.language.terms.expressions import Expr, Symbol, read_here
 from model.language.terms.identity import call_checked
 from model.language.terms.sizes import SET_ASIDE
-from model.language.terms.walking import conjunction, walk
+from model.language.terms.walking import conjunction, unused_name, walk
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
     from model.language.terms.variables import VariableBase
+
+
+_ENDLESS_RECURSION = (
+    "a helper calls itself without end. It runs on symbols, so ite() cannot stop the recursion. For a tree, pass "
+    "its depth as a Python int, as in `def total(q, levels=depth)`; return early `if levels == 0`, and else call "
+    "total(child, levels - 1)"
+)
 
 
 class Kind(enum.Enum):
@@ -177,6 +183,8 @@ class Recording:
     """The second names that are written, and whether the way in which each is given and used suggests a copy."""
     passed: list[object] = field(default_factory=list, kw_only=True)
     """The arguments of replaced helpers, which count as used."""
+    ended: list[Symbol] = field(default_factory=list, kw_only=True)
+    """The variables of the loops that have ended."""
     _names: set[str] = field(default_factory=set)
     _first_update: int = 0
     _fixed: tuple[int, int] = (0, 0)
@@ -186,10 +194,13 @@ class Recording:
         taken = set(self._names)
         if self.machine is not None:
             taken |= {each.name for each in self.machine.variables} | {each.name for each in self.machine.tables}
-        numbered = (f"{name}_{number}" for number in itertools.count(2))
-        found = next(each for each in itertools.chain([name], numbered) if each not in taken)
+        found = unused_name(name, taken)
         self._names.add(found)
         return found
+
+    def spent_names(self) -> dict[int, str]:
+        """Return the name of each variable of a loop that has ended, by identity. `checks` rejects any use of it."""
+        return {id(symbol): symbol._name for symbol in self.ended}
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:
         """Remember a read of a variable that this body wrote before; ``+=`` takes its own read back."""
@@ -312,6 +323,8 @@ def record(
             machine._audit.note_body(recording, origins.sites, result)
     except SpecError:
         raise
+    except RecursionError as error:
+        raise SpecError(f"{name}: {_ENDLESS_RECURSION}", raised_at(error.__traceback__)) from error
     except Exception as error:
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:

@@ -69,6 +69,10 @@ class SortType:
 Type: TypeAlias = BoolType | IntType | EnumType | SortType
 BOOL: Final = BoolType()
 INT: Final = IntType()
+NO_FLOATS: Final = (
+    "a spec has only integers, so count in a smaller unit, such as tenths in range(11); write x * 3 // 4 for "
+    "0.75 * x, and share(a, b) to compare ratios exactly"
+)
 
 
 WIDER_ENUMS: ContextVar[Mapping[Any, type[enum.Enum]]] = ContextVar(
@@ -116,7 +120,8 @@ def check_value_domain(domain: Any, use: str) -> Domain:
         if not list(domain):
             raise SpecError(f"{use}: the enum {domain.__name__} has no members", where())
         return widened(domain)
-    raise SpecError(f"{use}: a domain must be bool, an enum class or range(...), not {domain!r}", where())
+    hint = f"; {NO_FLOATS}" if domain is float else ""
+    raise SpecError(f"{use}: a domain must be bool, an enum class or range(...), not {domain!r}{hint}", where())
 
 
 def describe_domain(domain: Domain) -> str:

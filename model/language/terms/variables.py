@@ -17,7 +17,7 @@ from model.language.terms.open_values import OpenRange, is_open
 from model.language.terms.per_element import refuse_text
 from model.language.terms.sized import revealed_domain
 from model.language.terms.sizes import Opaque, Term
-from model.language.terms.sorts import Sort
+from model.language.terms.sorts import Sort, how_to_name
 from model.language.terms.tracing import OPEN, Kind, recording
 from model.language.terms.types import (
     BOOL,
@@ -382,7 +382,8 @@ def check_indices(name: str, sorts: tuple[type[Sort], ...], index: object) -> tu
             if isinstance(each, Expr) and each.type == SortType(sort):
                 found = f"the expression {each!r}"
             belongs = f"a parameter, choice or bound variable of {sort.__name__} belongs"
-            raise SpecError(f"{name} is indexed by [{wanted}], found {found} where {belongs}", where())
+            hint = f"; {how_to_name(sort, each)}" if type(each) in (int, str) else ""
+            raise SpecError(f"{name} is indexed by [{wanted}], found {found} where {belongs}{hint}", where())
     return given
 
 

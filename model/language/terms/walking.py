@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import copy
+import itertools
 import operator
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.types import BOOL
@@ -79,6 +80,25 @@ def free_symbols(expr: Expr, bound: frozenset[int] = frozenset()) -> Iterator[Sy
         if isinstance(each, Quantified):
             inside = inside | {s.uid for s in each.symbols}
         todo.extend((child, inside) for child in reversed(in_scope(each)))
+
+
+def without_shadowing(expr: Quantified) -> tuple[list[Symbol], Expr]:
+    """The symbols and the body of ``expr``, renamed where a helper's quantifier would hide its caller's symbol."""
+    outer = {symbol._name for symbol in free_symbols(expr)}
+    taken = outer | {symbol._name for symbol in expr.symbols}
+    renamed: dict[int, Symbol] = {}
+    for symbol in expr.symbols:
+        if symbol._name in outer:
+            renamed[symbol.uid] = other = copy.copy(symbol)
+            other.name = unused_name(symbol._name, taken)
+            taken.add(other._name)
+    return [renamed.get(symbol.uid, symbol) for symbol in expr.symbols], substitute(expr.body, {**renamed})
+
+
+def unused_name(name: str, taken: Container[str]) -> str:
+    """``name``, or the first of name_2, name_3, ... that is not ``taken``."""
+    numbered = (f"{name}_{number}" for number in itertools.count(2))
+    return next(candidate for candidate in itertools.chain([name], numbered) if candidate not in taken)
 
 
 def substitute(expr: Expr, by: dict[int, Expr]) -> Expr:

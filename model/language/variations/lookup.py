@@ -47,7 +47,8 @@ class State(Namespace, Directory):
         encoded = {id(each) for view in machine.views for each in view.variables}
         plain = (each for each in machine.variables if id(each) not in encoded)
         parts: tuple[Any, ...] = (*machine.actions, *machine.tables, *plain)
-        return found | {each.name: each for each in parts}
+        found |= {each.name: each for each in parts}
+        return found | {name: handle for name, (table, handle) in machine._handles.items() if found.get(name) is table}
 
     def __getattr__(self, name: str) -> object:
         if name.startswith("__"):

@@ -79,9 +79,9 @@ def _best(word: str, sort: Any, key: Any, where: Any, *, is_least: bool) -> Comp
     return DefinedElement(f"{word}({sort.__name__})", define(word, is_best, symbol), where is not None)
 
 
-def rank(element: Sort, key: Any, where: Any) -> Expr:
+def rank(element: Sort, key: Any, where: Any, *, is_reversed: bool = False) -> Expr:
     """Return how many elements for which ``where`` holds come before ``element``, or -1 if it is not one of them."""
-    ranked = _is_best("in_order", element, key, where, is_least=True, is_shared=True)
+    ranked = _is_best("in_order", element, key, where, is_least=not is_reversed, is_shared=True)
     is_candidate, is_best = ranked.args
     assert isinstance(is_best, Quantified)
     return ite(is_candidate, Quantified("count", is_best.symbols, ~is_best.body), -1)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 import itertools
 import sys
+from collections.abc import Sequence
 from types import CodeType, TracebackType
 from typing import Any, TypeVar, overload
 
@@ -15,13 +16,15 @@ from model.language.python.errors import SpecError, line_of, user_frame, where
 from model.language.python.leaving import skips_code, way_out_of_block
 from model.language.python.marks import is_header_marked
 from model.language.python.origins import current_site
-from model.language.terms.expressions import After, Const, Expr, Operand, Symbol, boolean, lift
+from model.language.terms.expressions import After, Const, Expr, Operand, Symbol, among, boolean, lift
 from model.language.terms.sorts import Sort, is_sort
 from model.language.terms.tracing import OPEN, Block, Guard, Kind, record, recording
 from model.language.terms.types import check_value_domain
 from model.language.terms.walking import operands
 
 S = TypeVar("S", bound=Sort)
+
+_MAX_SPREAD = 1_000  # each integer between the options is an instance too, whose guard is false
 
 
 def require(*conditions: Operand, **named: Operand) -> None:
@@ -80,7 +83,7 @@ class when:
         self._recording.open_blocks.pop()
         if error is None and sys._getframe(1) is self._names.frame and skips_code(self._names.frame, self._entered):
             raise self._left_early("'return', 'break' or 'continue'")
-        name = self._names.changed(new_ones=True) if error is None else None
+        name = self._names.changed(new_ones=True, spent=self._recording.spent_names()) if error is None else None
         if name is not None:
             raise SpecError(
                 f"{name} is set inside a when block and read after it: the body always runs while the spec is read, "
@@ -92,9 +95,12 @@ class when:
 @overload
 def choose(domain: type[S], name: str = ...) -> S: ...
 @overload
-def choose(domain: type[enum.Enum] | range | type[bool], name: str = ...) -> Expr: ...
+def choose(domain: type[enum.Enum] | range | type[bool] | Sequence[enum.Enum | int], name: str = ...) -> Expr: ...
 def choose(domain: Any, name: str = "choice") -> Expr:
-    """Any value of ``domain``: the action has an instance for each. Traces show it as ``name``."""
+    """Any value of ``domain``: the action has an instance for each. Traces show it as ``name``.
+
+    ``domain`` may also be a sort, or a list of members of one enum or of integers, as in ``choose([1, 2, 4])``.
+    """
     current = recording("choose()", Kind.ACTION)
     if current.loops or current.conditions:
         raise SpecError("choose() inside a for statement or a when block; choose once, before it", where())
@@ -104,9 +110,28 @@ def choose(domain: Any, name: str = "choice") -> Expr:
         raise SpecError(f"choose(): a name must be a Python identifier, not {name!r}", where())
     taken = {s.name for s in (*current.arguments, *current.choices)}
     unique = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
-    symbol: Symbol = domain(unique) if is_sort(domain) else Symbol(unique, check_value_domain(domain, "choose()"))
+    if isinstance(domain, list | tuple):
+        symbol = Symbol(unique, check_value_domain(_domain_around(domain), "choose()"))
+        current.guards.append(Guard(among(symbol, *domain), where()))
+    elif is_sort(domain):
+        symbol = domain(unique)
+    else:
+        symbol = Symbol(unique, check_value_domain(domain, "choose()"))
     current.choices.append(symbol)
     return symbol
+
+
+def _domain_around(options: Sequence[Any]) -> object:
+    """Return the smallest domain that has all ``options``."""
+    if options and all(isinstance(option, enum.Enum) for option in options):
+        return type(options[0])
+    if options and all(type(option) is int for option in options) and max(options) - min(options) < _MAX_SPREAD:
+        return range(min(options), max(options) + 1)
+    raise SpecError(
+        f"choose(): a list must have members of one enum, or integers less than {_MAX_SPREAD:,} apart, not "
+        f"{options!r}; for other values write ite(choose(bool), a, b)",
+        where(),
+    )
 
 
 def after(value: Operand) -> Expr:
