@@ -162,7 +162,7 @@ def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
 
 def trace_rank(result: PropertyVerdict) -> tuple[bool, int]:
     """Shorter traces come first, and safety before all others, because its trace ends in an evidently bad state."""
-    return result.kind in ("possible", "eventually", "leads_to"), len(result.trace or ())
+    return result.kind in ("possible", "eventually", "leads_to", "finitely_often"), len(result.trace or ())
 
 
 def _counterexamples(results: Iterable[PropertyVerdict]) -> list[PropertyVerdict]:

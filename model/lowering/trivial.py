@@ -38,7 +38,7 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
     where = f"({claim.at}). {HOW_TO_MARK}"
     if is_met_initially:
         return replace(verdict, outcome=Outcome.VACUOUS, how=f"{CHECKS_NOTHING}true before any step {where}")
-    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or _reads_guards(claim):
+    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or claim.counted or _reads_guards(claim):
         return verdict
     valid = is_valid(_condition(Grounder(machine), claim))
     if valid and claim.kind.is_universal:

@@ -13,7 +13,7 @@ from model.lowering.lower import Event, EventKind, Program
 from model.prove.arithmetic import Formula
 from model.prove.encoding import Encoding, View
 
-NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
+NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO, PropertyKind.FINITELY_OFTEN)
 """The kinds of properties that only exploration decides."""
 
 

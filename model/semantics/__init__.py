@@ -32,6 +32,7 @@ from model.language import (
 from model.language.machine.passes import Pass, passes
 from model.language.terms.components import Cell
 from model.language.terms.definitions import Definition
+from model.language.terms.properties import NO_FAULT
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
 from model.trace import NamedState, Step, Trace, named_state
@@ -281,6 +282,8 @@ class Explored:
     unreached_premises: set[str] = field(default_factory=set)
     idle: dict[str, int] = field(default_factory=dict)
     stuck: list[int] = field(default_factory=list)
+    undecided: set[str] = field(default_factory=set)
+    """The liveness properties that fail only in runs which stop at an invalid step."""
 
     @property
     def depth(self) -> int:
@@ -315,6 +318,9 @@ class _BreadthFirst:
                 self._check_possible(p)
         if any(p.kind.is_liveness for p in self._properties):
             result.violated.update(violations(self._semantics, result.distance))
+            if result.violated.keys() & NO_FAULT:
+                suspects = violations(self._semantics, result.distance, ignores_invalid=True)
+                result.undecided = suspects.keys() - result.violated.keys()
         result.unreached_premises = {name for name, _ in self._premises_left}
         return result
 
@@ -339,6 +345,7 @@ class _BreadthFirst:
         self._queue.append(state)
         self._note_premises(PropertyKind.ALWAYS, state, None)
         self._note_premises(PropertyKind.LEADS_TO, state, None)
+        self._note_premises(PropertyKind.FINITELY_OFTEN, state, None)
         for p in self._properties:
             if p.kind is PropertyKind.ALWAYS and not s.evaluate(p.condition, state, {}):
                 self._violate(p.name, steps)

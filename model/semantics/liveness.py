@@ -1,15 +1,20 @@
-"""The meaning of ``eventually`` and ``leads_to``: small, slow, obvious, like `model.semantics`, of which it is a part.
+"""The meaning of the liveness properties: small, slow, obvious, like `model.semantics`, of which it is a part.
 
 A run goes on forever: it takes steps, and it may stay in a state as long as it likes. For fairness only a step that
 changes the state counts; such a step of an instance is what "enabled" and "taken" speak of. (Staying and a step that
-changes nothing cannot be told apart; a faulty step has no state after it.) A run is fair to a `Demand` if
+changes nothing cannot be told apart.) A run is fair to a `Demand` if
 
 - weak: its instances are taken infinitely often, or in infinitely many states none of them is enabled;
 - strong: its instances are taken infinitely often, or only in finitely many states any of them is enabled.
 
 `eventually` is violated by a fair run in which the claim never holds; `leads_to` by a fair run with a state in which
-the trigger holds and from which on the claim never does. From some point on a run stays among the states that it
-visits infinitely often, which can all reach each other: so such runs are found among strongly connected sets of states.
+the trigger holds and from which on the claim never does; `finitely_often` by a fair run in which the event happens
+infinitely often. From some point on a run stays among the states that it visits infinitely often, which can all reach
+each other: so such runs are found among strongly connected sets of states.
+
+An invalid step has no state after it, so no run takes it, although fairness may demand that. A run is therefore no
+counterexample if it keeps visiting a state in which an action that the fairness names has an invalid step. If only
+such runs violate a property, it is undecided.
 """
 
 from __future__ import annotations
@@ -20,7 +25,7 @@ from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeAlias
 
-from model.language import Fairness, Machine, Property
+from model.language import Fairness, Machine, Property, PropertyKind
 from model.trace import Trace
 
 if TYPE_CHECKING:
@@ -44,33 +49,51 @@ def demands(machine: Machine, instances: Sequence[Instance], fairness: Sequence[
     found: list[Demand] = []
     for each in fairness:
         groups: dict[tuple[int, ...], set[int]] = {}
-        apart = {one.action: one.parameters for one in each.members()}
+        # By name, because a property that is carried into another machine has copies of the actions.
+        apart = {one.action.name: one.parameters for one in each.members()}
         for number, instance in enumerate(instances):
-            if instance.action in apart:
+            if instance.action.name in apart:
                 env = instance.environment()
-                groups.setdefault(tuple(env[p.uid] for p in apart[instance.action]), set()).add(number)
+                groups.setdefault(tuple(env[p.uid] for p in apart[instance.action.name]), set()).add(number)
         for values, numbers in sorted(groups.items()):
             known = {
                 p.uid: machine.show(p.domain, v) for own in apart.values() for p, v in zip(own, values, strict=True)
             }
-            what = " or ".join(f"{a.name}({', '.join(known.get(p.uid, 'any') for p in a.parameters)})" for a in apart)
+            calls = (f"{a.name}({', '.join(known.get(p.uid, 'any') for p in a.parameters)})" for a in each.actions)
+            what = " or ".join(calls)
             label = str(each) if each.progress else f"{'strong' if each.strong else 'weak'} fairness of {what}"
             found.append(Demand(label, each.strong, frozenset(numbers)))
     return tuple(found)
 
 
-def violations(s: Semantics, distance: Mapping[State, int]) -> dict[str, int]:
+def counted_instances(instances: Sequence[Instance], claim: Property) -> frozenset[int]:
+    """The instances that ``claim`` allows only finitely often."""
+    return frozenset(number for number, instance in enumerate(instances) if instance.action.name in claim.counted)
+
+
+def violations(s: Semantics, distance: Mapping[State, int], *, ignores_invalid: bool = False) -> dict[str, int]:
     """For each violated liveness property, the length of a shortest stem to a violating fair cycle.
 
-    ``distance`` has the depth of every reachable state.
+    ``distance`` has the depth of every reachable state. With ``ignores_invalid``, the undecided ones are included.
     """
     found: dict[str, int] = {}
     steps: Steps = {state: moves(s, state) for state in distance}
+    invalid = {state: set() if ignores_invalid else invalid_steps(s, state) for state in distance}
     for p in s.machine.properties:
         if p.kind.is_liveness:
             asked = demands(s.machine, s.instances, p.fairness)
+            judged = {state for state in distance if not any(d.instances & invalid[state] for d in asked)}
             for env in arguments(s.machine, p):
-                nearest = _nearest(s, p, env, steps, distance, asked)
+                without = {state for state in distance if not s.evaluate(p.condition, state, env)}
+                if p.kind is PropertyKind.FINITELY_OFTEN:
+                    stems = distance
+                    ends = _recurring(
+                        fair_states(judged, steps, asked), steps, without, counted_instances(s.instances, p)
+                    )
+                else:
+                    stems = _stems(s, p, env, steps, distance, without)
+                    ends = fair_states(stems.keys() & judged, steps, asked)
+                nearest = min((stems[state] for state in ends), default=None)
                 if nearest is not None:
                     found[p.name] = min(nearest, found.get(p.name, nearest))
     return found
@@ -87,22 +110,32 @@ def moves(s: Semantics, state: State) -> list[tuple[int, State]]:
     return result
 
 
+def invalid_steps(s: Semantics, state: State) -> set[int]:
+    """The instances that are enabled in ``state``, but write a cell twice or leave a range."""
+    enabled = ((number, instance) for number, instance in enumerate(s.instances) if s.is_enabled(instance, state))
+    return {number for number, instance in enabled if not isinstance(s.fire(instance, state), tuple)}
+
+
 def arguments(machine: Machine, p: Property) -> Iterator[dict[int, int]]:
     """Every combination of values of the property's parameters, by uid."""
     for values in itertools.product(*(machine.values(q.domain) for q in p.parameters)):
         yield {q.uid: v for q, v in zip(p.parameters, values, strict=True)}
 
 
-def _nearest(
-    s: Semantics,
-    p: Property,
-    env: dict[int, int],
-    steps: Steps,
-    distance: Mapping[State, int],
-    asked: Sequence[Demand],
-) -> int | None:
-    """The length of a shortest stem to a violating fair cycle, or None."""
-    without = {state for state in distance if not s.evaluate(p.condition, state, env)}
+def _recurring(fair: set[State], steps: Steps, holds: Set[State], counted: Set[int]) -> set[State]:
+    """The states on ``fair`` cycles that have a state where the event ``holds``, or a ``counted`` step."""
+    found: set[State] = set()
+    for component in components(fair, steps):
+        taken = {number for state in component for number, after in steps[state] if after in component}
+        if component & holds or taken & counted:
+            found |= component
+    return found
+
+
+def _stems(
+    s: Semantics, p: Property, env: dict[int, int], steps: Steps, distance: Mapping[State, int], without: Set[State]
+) -> Mapping[State, int]:
+    """The length of a shortest run to each state in which the goal is owed. It does not hold in those ``without``."""
     if p.trigger is None:
         starts = [state for state in without if distance[state] == 0]
     else:
@@ -117,7 +150,7 @@ def _nearest(
                 if here in without and far < reached.get(here, far + 1):
                     reached[here] = far
                     queue.extend((after, far + 1) for _, after in steps[here])
-    return min((reached[state] for state in fair_states(reached.keys(), steps, asked)), default=None)
+    return reached
 
 
 def fair_states(region: Set[State], steps: Steps, asked: Sequence[Demand]) -> set[State]:
@@ -175,13 +208,17 @@ def refutes(s: Semantics, p: Property, trace: Trace) -> str | None:
     start = trace.loop_start
     loop = states[start:]
     taken = {n for n, before, after in zip(numbers[start:], loop, loop[1:], strict=False) if before != after}
-    enabled = [{number for number, _ in moves(s, state)} for state in loop]
+    enabled = [{number for number, _ in moves(s, state)} | invalid_steps(s, state) for state in loop]
     for d in demands(s.machine, s.instances, p.fairness):
         asked = any(d.instances & e for e in enabled) if d.strong else all(d.instances & e for e in enabled)
         if asked and not d.instances & taken:
             return f"the loop is not fair: {d.label}"
     for env in arguments(s.machine, p):
         lacks = [not s.evaluate(p.condition, state, env) for state in states]
+        if p.kind is PropertyKind.FINITELY_OFTEN:
+            if any(lacks[start:]) or taken & counted_instances(s.instances, p):
+                return None
+            continue
         # Every state of the loop is followed by the whole loop.
         if p.trigger is None:
             begins = [0]

@@ -4,8 +4,8 @@
 def test_my_engine(machine: Machine) -> None: ...
 """
 
-from model.strategies.liveness import live_machines
+from model.strategies.liveness import live_machines, machines_with_recurrence
 from model.strategies.machines import machines
 from model.strategies.wide import wide_machines
 
-__all__ = ["live_machines", "machines", "wide_machines"]
+__all__ = ["live_machines", "machines", "machines_with_recurrence", "wide_machines"]

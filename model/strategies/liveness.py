@@ -15,7 +15,7 @@ from model.strategies.terms import Declared, Scope, Term, boolean, compare_share
 
 @st.composite
 def live_machines(draw: DrawFn, most_states: int = 300) -> Machine:
-    """Like `machines`, with one to three of `eventually` and `leads_to`.
+    """Like `machines`, with one to three liveness properties.
 
     Claims are about all of a machine or about each element of a sort; fairness is weak or strong, of an action, of each
     of its arguments or of some of them, of all actions, or none.
@@ -48,6 +48,20 @@ def _declare(scope: Scope, name: str) -> None:
             parameters,
             lambda symbols: (trigger(symbols), goal(symbols)),
         )
+
+
+@st.composite
+def machines_with_recurrence(draw: DrawFn, most_states: int = 300) -> Machine:
+    """Like `live_machines`, with one `finitely_often` about a condition and one about some actions."""
+    machine = draw(machines(most_states))
+    variables = tuple(Declared(v, v.name, v.sorts, v.domain) for v in machine.variables)
+    scope = Scope(draw, machine, variables, tuple(machine.tables))
+    actions = [action for action in machine.actions if scope.chance(40)] or [scope.pick(machine.actions)]
+    _add(machine.finitely_often(fairness=_fairness(scope)), scope.called("steps_stop"), {}, lambda _: actions)
+    parameters = {"one": scope.pick(scope.sorts)} if scope.chance(40) else {}
+    scope = replace(scope, names=parameters)
+    _add(machine.finitely_often(fairness=_fairness(scope)), scope.called("states_stop"), parameters, _goal(scope))
+    return machine
 
 
 def _add(decorator: Any, name: str, parameters: dict[str, type[Sort]], term: Term) -> None:
@@ -98,4 +112,4 @@ def _fairness(scope: Scope) -> list[Fairness]:
     return found
 
 
-__all__ = ["live_machines"]
+__all__ = ["live_machines", "machines_with_recurrence"]

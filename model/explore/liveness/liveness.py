@@ -1,8 +1,9 @@
-"""Checks ``eventually`` and ``leads_to`` by looking for a fair run that avoids the goal forever.
+"""Checks the liveness properties, by looking for a fair run that avoids the goal forever or repeats an event.
 
 Such a run ends in a cycle or stutters. `core` finds the cycles once. For each property and combination of arguments,
 `fair` finds the fair cycles without the goal, `region` the nearest reachable one, `shortest` a shortest loop there, and
-`stems` a simple path to it. `model.semantics.liveness` defines fairness and violation.
+`stems` a simple path to it. For ``finitely_often``, `recurrence` selects among all fair cycles.
+`model.semantics.liveness` defines fairness and violation.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from numpy.typing import NDArray
 from model.explore.graph import WORK_BYTES, Flags, Graphs
 from model.explore.liveness.core import Core
 from model.explore.liveness.fair import Demanded, FairParts, any_bit, demanded_of, fair_states
+from model.explore.liveness.recurrence import Recurrence
 from model.explore.liveness.region import Region
 from model.explore.liveness.shortest import loops_of
 from model.explore.liveness.stems import simple_way
@@ -26,12 +28,12 @@ from model.explore.search.edges import smallest
 from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
 from model.explore.traces.steps import Steps
-from model.language import Property
+from model.language import Property, PropertyKind
 from model.language.printing.helpers import premise_text
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.lowering.lower import LiveClaim
+from model.lowering.lower import EventKind, LiveClaim
 from model.semantics import Semantics
-from model.semantics.liveness import demands
+from model.semantics.liveness import counted_instances, demands
 from model.trace import Trace, in_steps
 from model.verdict import Outcome, PropertyVerdict
 
@@ -61,6 +63,17 @@ class _Violation:
         return self.stem, len(self.trace) - self.stem
 
 
+@dataclass(frozen=True, slots=True)
+class _Sinks:
+    """Where a fair run that violates a claim can end: it ``stays`` in a state, or goes round a ``fair`` cycle."""
+
+    stays: Flags
+    fair: Flags
+
+    def __bool__(self) -> bool:
+        return bool(self.stays.any() or self.fair.any())
+
+
 class Liveness:
     """Checks up to 64 liveness properties of a complete ``search``. ``of`` describes its states: "all 12 states"."""
 
@@ -73,9 +86,9 @@ class Liveness:
         self._machine: Final = machine
         instances = Semantics(machine).instances
         self._properties: Final = [p for p in machine.properties if p.kind.is_liveness]
-        self._demanded: Final[list[Demanded]] = [
-            demanded_of(demands(machine, instances, p.fairness), len(instances)) for p in self._properties
-        ]
+        self._instances: Final = instances
+        self._asked: Final = [demands(machine, instances, p.fairness) for p in self._properties]
+        self._demanded: Final[list[Demanded]] = [demanded_of(asked, len(instances)) for asked in self._asked]
         self._budget: Final = budget
         self._core: Core | None = None
         self._representatives: Final = representatives(machine, search.program.live)
@@ -100,7 +113,7 @@ class Liveness:
             self._core = Core(self._steps, self.graphs, self._budget)
         worst: _Violation | None = None
         doubts: list[tuple[int, str]] = []
-        triggered, at_once = False, True
+        triggered, at_once, is_undecided = False, True, False
         for i, claim in zip(self._representatives, self._search.program.live, strict=True):
             if claim.property is not p:
                 continue
@@ -111,7 +124,12 @@ class Liveness:
                 raise finding
             triggered |= finding.triggered
             at_once &= finding.at_once
-            found = self._violation(self._core, claim) if finding.suspect else None
+            if not finding.suspect:
+                continue
+            unjudged = self._with_invalid_steps(self._number(claim))
+            found = self._violation(self._core, claim, unjudged)
+            if found is None and unjudged is not None:
+                is_undecided = is_undecided or self._violation(self._core, claim, None) is not None
             if found is not None and found.doubt is not None:
                 doubts.append((found.stem, found.doubt))
             if found is not None and (worst is None or found.size < worst.size):
@@ -119,6 +137,9 @@ class Liveness:
         kind = p.kind.value
         if worst is not None:
             return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _describe(worst), worst.trace, _note(worst, doubts))
+        if is_undecided:
+            how = "it fails only in runs that stop at an invalid step; correct that step first"
+            return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)
         if p.trigger is not None and not triggered:
             if not self._machine._needs_a_case(p):
                 return PropertyVerdict(p.name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
@@ -140,15 +161,15 @@ class Liveness:
         claims = _Claims(self._search, self._steps, some, self._budget.part())
 
         def examine(i: int) -> _Finding | OutOfBudget:
-            inside, triggered = claims.flags(i)
-            starts = inside & triggered
-            if not starts.any():
+            without, triggered = claims.flags(i)
+            is_owed = triggered if some[i].property.counted else without & triggered
+            if not is_owed.any():
                 return _Finding(bool(triggered.any()), at_once=True, suspect=False)
             try:
-                stays, fair = self._sinks(core, self._number(some[i]), inside, starts, claims.budget.part())
+                sinks = self._sinks(core, some[i], without, triggered, None, claims.budget.part())
             except OutOfBudget as out:
                 return out.with_traceback(None)
-            return _Finding(triggered=True, at_once=False, suspect=bool(stays.any() or fair.any()))
+            return _Finding(triggered=True, at_once=False, suspect=bool(sinks))
 
         most = max(
             n for n in range(1, len(some) + 1) if n == 1 or claims.budget.has(n * WORK_BYTES * self._steps.count)
@@ -160,16 +181,40 @@ class Liveness:
     def _number(self, claim: LiveClaim) -> int:
         return next(number for number, p in enumerate(self._properties) if p is claim.property)
 
-    def _sinks(self, core: Core, number: int, inside: Flags, starts: Flags, budget: Budget) -> tuple[Flags, Flags]:
-        """The states ``inside`` where a fair run can stutter forever, and those on fair cycles.
+    def _with_invalid_steps(self, number: int) -> Flags | None:
+        """The states in which an action that property ``number`` assumes to be fair has an invalid step, if any."""
+        program = self._search.program
+        if not any(program.events[event].kind in (EventKind.RANGE, EventKind.WRITE) for event in self._search.first):
+            return None
+        graph, is_fair = program.graph, any_bit(self._demanded[number].of)
+        ways = [
+            graph.both([*instance.conjuncts, graph.either([instance.write_fault, instance.range_fault])])
+            for instance in program.instances
+            if is_fair[instance.number]
+        ]
+        return _bit(self._steps.bits([graph.either(ways)], self._budget), 0)
 
-        If the whole graph is in memory, only states reachable from ``starts`` are included.
+    def _sinks(
+        self, core: Core, claim: LiveClaim, without: Flags, triggered: Flags, unjudged: Flags | None, budget: Budget
+    ) -> _Sinks:
+        """Where the runs that violate ``claim`` end, apart from ``unjudged`` states. Its goal is false in ``without``.
+
+        Only if the whole graph is in memory are the states left out that no run reaches without the goal.
         """
         budget.check_time()
-        budget.take(_FLAGS * len(inside))
+        budget.take(_FLAGS * len(without))
+        number = self._number(claim)
         stays = _bit(self.graphs.busy, number) ^ np.uint8(1)
-        stays &= inside
-        cyclic = inside & core.cyclic
+        stays &= without
+        cyclic = core.cyclic.copy()
+        if unjudged is not None:
+            stays[unjudged != 0] = 0
+            cyclic[unjudged != 0] = 0
+        if claim.property.kind is PropertyKind.FINITELY_OFTEN:
+            fair = fair_states(core.graph, self._demanded[number], cyclic, budget)
+            return _Sinks(stays, self._recurrence(core, claim, without).components_with_event(fair, budget.part()))
+        inside, starts = without, without & triggered
+        cyclic &= inside
         # Reachability comes first if it may save much of the search for fair cycles.
         early = core.whole and _REACH_FIRST * np.count_nonzero(cyclic) > np.count_nonzero(inside)
         reached = core.graph.reachable(starts, inside, budget) if early else inside
@@ -179,24 +224,36 @@ class Liveness:
             reached = core.graph.reachable(starts, inside, budget)
         stays &= reached
         fair &= reached
-        return stays, fair
+        return _Sinks(stays, fair)
 
-    def _violation(self, core: Core, claim: LiveClaim) -> _Violation | None:
-        """The simplest run that violates a claim, if there is one."""
+    def _recurrence(self, core: Core, claim: LiveClaim, without: Flags) -> Recurrence:
+        return Recurrence(core.graph, without, counted_instances(self._instances, claim.property))
+
+    def _violation(self, core: Core, claim: LiveClaim, unjudged: Flags | None) -> _Violation | None:
+        """The simplest run that violates a claim and whose loop avoids the ``unjudged`` states, if there is one."""
         number, budget = self._number(claim), self._budget.part()
-        inside, triggered = _Claims(self._search, self._steps, [claim], budget.part()).flags(0)
-        stays, fair = self._sinks(core, number, inside, inside & triggered, budget)
-        region = Region(self._steps, inside, triggered, stays | fair, budget)
+        without, triggered = _Claims(self._search, self._steps, [claim], budget.part()).flags(0)
+        sinks = self._sinks(core, claim, without, triggered, unjudged, budget)
+        is_recurrent = claim.property.kind is PropertyKind.FINITELY_OFTEN
+        if is_recurrent:  # any run may lead to the loop
+            region = Region(self._steps, np.ones_like(without), _initial(self._steps), sinks.stays | sinks.fair, budget)
+        else:
+            region = Region(self._steps, without, triggered, sinks.stays | sinks.fair, budget)
         if not len(region.found):
             return None
         # Stuttering is the simplest loop.
-        ends, loop, doubt = region.found[stays[region.found] != 0], {}, None
+        ends, loop, doubt = region.found[sinks.stays[region.found] != 0], {}, None
         if not len(ends):
-            parts = FairParts(core.graph, self._demanded[number], fair, region.found, budget)
+            if is_recurrent:
+                recurrence = self._recurrence(core, claim, without)
+                parts = recurrence.parts(self._asked[number], len(self._instances), sinks.fair, region.found, budget)
+            else:
+                parts = FairParts(core.graph, self._demanded[number], sinks.fair, region.found, budget)
             loops, doubt = loops_of(parts, region.found, budget)
             loop = {end: [(int(parts.states[e.target]), e.instance) for e in edges] for end, edges in loops.items()}
             ends = np.array(sorted(loops), np.int64)
-        path, note = simple_way(self._search, self._recovery, region, ends, at_start=claim.trigger is None)
+        at_start = is_recurrent or claim.trigger is None
+        path, note = simple_way(self._search, self._recovery, region, ends, at_start=at_start)
         stem, end = len(path) - 1, path[-1][0]
         steps = loop.get(int(self._steps.offsets[end.shard]) + end.number, [])
         path += [(self._steps.found(state), instance) for state, instance in steps]
@@ -232,9 +289,13 @@ class _Claims:
         """Where the goal of claim ``i`` does not hold, and where the claim starts."""
         if self.claims[i].trigger is not None:
             return _bit(self._bits, i), _bit(self._bits, len(self.claims) + i)
-        initial = np.zeros(self._steps.count, np.uint8)
-        initial[self._steps.at_depth(0)] = 1
-        return _bit(self._bits, i), initial
+        return _bit(self._bits, i), _initial(self._steps)
+
+
+def _initial(steps: Steps) -> Flags:
+    initial = np.zeros(steps.count, np.uint8)
+    initial[steps.at_depth(0)] = 1
+    return initial
 
 
 def _bit(bits: NDArray[Any], number: int) -> Flags:

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from model.export.enums import enums_of
 from model.export.promela import terms
 from model.export.promela.ground import MOST, Environment, Grounder, NeedsStatements
+from model.export.promela.recurrence import Recurrences, has_never_claim
 from model.export.promela.steps import Flags, Steps
 from model.language import Action, Expr, Machine, Property, PropertyKind, SpecError, VariableBase
 from model.language.terms.properties import BUILT_IN
@@ -39,6 +40,7 @@ _NOT_SAID = {
     PropertyKind.POSSIBLE: "Spin cannot express that a state stays reachable",
     PropertyKind.EVENTUALLY: "Spin has no fairness for actions",
     PropertyKind.LEADS_TO: "Spin has no fairness for actions",
+    PropertyKind.FINITELY_OFTEN: "a never claim cannot state its strong fairness",
 }
 
 
@@ -92,6 +94,8 @@ class _Model:
         step_claims = [(p, self.flags[p.name]) for p in machine.properties if self._looked_at(p, PropertyKind.STEP)]
         flags_of_steps = Flags(self.flags[_WRITE], self.flags[_RANGE], step_claims)
         self.steps = Steps(machine, self.grounder, flags_of_steps, self._unused_prefix("new_"), tests_inside)
+        recurring = [claim for claim in machine.properties if has_never_claim(claim)]
+        self.recurrences = Recurrences(machine, recurring, self.steps, self.fresh) if recurring else None
 
     def fresh(self, name: str) -> str:
         """Reserve ``name``, or a similar one if it is taken or invalid in Promela."""
@@ -133,13 +137,14 @@ class _Model:
     def model(self) -> Model:
         """The whole."""
         starts = self.starts
-        loop = list(self.loop())
+        loop = [*self.loop(), *self.probes()]
         lines = [
             *self.head(),
             *self.definitions(),
             *self.declarations(starts[0] if len(starts) == 1 else None),
             "",
             *self.hidden(),
+            *(self.recurrences.declarations() if self.recurrences else ()),
             "",
             "active proctype machine() {",
             *self.beginning(starts if len(starts) > 1 else []),
@@ -147,8 +152,10 @@ class _Model:
             *loop,
             "  od",
             "}",
+            *self.never_claims(),
         ]
-        left_out = tuple((p.name, _NOT_SAID[p.kind]) for p in self.machine.properties if p.kind in _NOT_SAID)
+        not_said = (p for p in self.machine.properties if p.kind in _NOT_SAID and not has_never_claim(p))
+        left_out = tuple((p.name, _NOT_SAID[p.kind]) for p in not_said)
         return Model(self.machine.name, "\n".join(lines) + "\n", len(starts), left_out)
 
     # ---- declarations
@@ -244,7 +251,8 @@ class _Model:
         for action in self.machine.actions:
             first = True
             for env in self.grounder.bindings(action.symbols, {}):
-                statements = self.steps.step(action, env)
+                note = self.recurrences.note(action, env) if self.recurrences else None
+                statements = self.steps.step(action, env, note)
                 if statements is not None:
                     if first:
                         yield from comment(f"{action.name}: {action.doc}" if action.doc else action.name)
@@ -270,6 +278,26 @@ class _Model:
                     yield from (line + (" */" if line is lines[-1] else "") for line in lines[1:])
                 else:
                     yield from self._never(p, p.condition)
+
+    def probes(self) -> Iterator[str]:
+        """The further options of the loop that the never claims need."""
+        if self.recurrences is None:
+            return
+        for claim, switch in self.recurrences.switches.items():
+            yield f"#ifdef {switch}"
+            for statements in self.recurrences.probes(claim):
+                yield from _statements(statements)
+            yield "#endif"
+
+    def never_claims(self) -> Iterator[str]:
+        """Each ``finitely_often``, with the commands that check it."""
+        if self.recurrences is None:
+            return
+        for claim, switch in self.recurrences.switches.items():
+            yield from ("", *comment(f"{claim.name}: {claim.doc} An acceptance cycle violates it.", ""))
+            build = "gcc -O2 -w -DNOREDUCE -DVECTORSZ=8192 -o pan pan.c"
+            yield f"/* spin -D{switch} -o2 -a {self.machine.name}.pml; {build}; ./pan -a -m1000000 */"
+            yield from (f"#ifdef {switch}", *self.recurrences.never_claim(claim), "#endif")
 
     def _call(self, action: Action, env: Environment) -> str:
         shown = (self.machine.show(s.domain, env[s.uid]) for s in action.symbols)

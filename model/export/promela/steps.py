@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -41,8 +41,11 @@ class Steps:
         self.most = 0
         self.used: set[str] = set()
 
-    def step(self, action: Action, env: Environment) -> list[str] | None:
-        """The statements of an instance, the guard first; None if it can never fire."""
+    def step(self, action: Action, env: Environment, note: Callable[[Term], str] | None = None) -> list[str] | None:
+        """The statements of an instance, the guard first; None if it can never fire.
+
+        ``note`` makes one more statement from the condition that the step changes the state.
+        """
         scratch = Scratch(self.temporary)
         grounder = self.grounder.using(scratch)
         guard, test = self._conditions(grounder, [each.condition for each in action.guards], env)
@@ -50,9 +53,30 @@ class Steps:
             return None
         values, clash = effect(grounder, scratch, action.updates, env)
         lines = self._assert(self.flags.write, terms.negation(clash)) if clash.constant != 0 else []
-        cells = grounder.cells
-        changed = {n: value for n, value in values.items() if n < len(cells) and value.text != cells[n].text}
+        changed = self._changed(values)
+        if note is not None:
+            lines.append(note(self._moves(changed)))
         return self._option(guard, test, [*lines, *self._changes(grounder, scratch, changed)], scratch)
+
+    def can_move(self, action: Action, env: Environment, scratch: Scratch) -> Term:
+        """Whether an instance is enabled, and would change the state."""
+        grounder = self.grounder.using(scratch)
+        guard = terms.both([grounder.ground(each.condition, env) for each in action.guards])
+        values, _ = effect(grounder, scratch, action.updates, env)
+        return terms.both([guard, self._moves(self._changed(values))])
+
+    def unguarded(self, statements: list[str], scratch: Scratch) -> list[str]:
+        """The statements of an option that is always enabled."""
+        self.most = max(self.most, len(scratch.names))
+        return ["0 == 0", *scratch.around(statements)]
+
+    def _changed(self, values: Mapping[int, Term]) -> dict[int, Term]:
+        """Those of ``values`` that belong to the state, and may be new."""
+        cells = self.grounder.cells
+        return {n: value for n, value in values.items() if n < len(cells) and value.text != cells[n].text}
+
+    def _moves(self, changed: Mapping[int, Term]) -> Term:
+        return terms.either([terms.different(value, self.grounder.cells[n]) for n, value in changed.items()])
 
     def failure(self, condition: Expr, flag: str) -> list[str] | None:
         """The statements of an option that fails where ``condition`` holds; None if it never does."""
@@ -70,8 +94,7 @@ class Steps:
         for action in self.machine.actions:
             for env in grounder.bindings(action.symbols, {}):
                 ways.append(terms.both([grounder.ground(each.condition, env) for each in action.guards]))
-        always = terms.truth(True)
-        return self._option(always, always, self._assert(flag, terms.either(ways)), scratch)
+        return self.unguarded(self._assert(flag, terms.either(ways)), scratch)
 
     def _conditions(self, grounder: Grounder, conditions: list[Expr], env: Environment) -> tuple[Term, Term]:
         """Divide ``conditions`` into the guard of an option and the test inside it."""

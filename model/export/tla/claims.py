@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from model.export.tla.expressions import WIDTH, Writer, comment, hanging, indented
 from model.export.tla.names import Names
 from model.export.tla.stages import condition_lines
-from model.language import Expr, Fairness, Machine, Op, Property, PropertyKind, Read
+from model.language import Action, Expr, Fairness, Machine, Op, Property, PropertyKind, Read
 from model.language.terms.properties import BUILT_IN
 from model.language.terms.walking import walk
 
@@ -107,7 +107,7 @@ class Claims:
         yield from ("", *self._definition(doc, name, [" \\/ ".join(ends)]))
 
     def liveness(self, p: Property) -> list[str]:
-        """``eventually`` and ``leads_to``, under the fairness that they assume."""
+        """A liveness property, under the fairness that it assumes."""
         names = self.writer.naming.bind(p.parameters, {})
         claim = self._at_last(p, names)
         if p.parameters:
@@ -127,8 +127,14 @@ class Claims:
         return [f"{fair} ==", *indented(demands), "", *self._definition(p.doc, self.name(p), lines)]
 
     def _at_last(self, p: Property, names: Names) -> list[str]:
-        """``<>(goal)``, ``(trigger) ~> (goal)``."""
+        """``<>(goal)``, ``(trigger) ~> (goal)``, ``<>[](goal)`` or ``<>[][~action]_vars``."""
+        if p.counted:
+            steps = [self._step_of(action, {}) for action in self.machine.actions if action.name in p.counted]
+            some = " \\/ ".join(f"({step})" for step in steps) or "FALSE"
+            return [f"<>[][~({some})]_{self.vars}"]
         goal = self._of_states(p.condition, names)
+        if p.kind is PropertyKind.FINITELY_OFTEN:
+            return hanging("<>[]", goal)
         if p.trigger is None:
             return hanging("<>", goal)
         trigger = self._of_states(p.trigger, names)
@@ -156,15 +162,19 @@ class Claims:
         shared = self.writer.naming.bind(fairness.apart, {})
         for one in fairness.members():
             names = {own.uid: shared[s.uid] for own, s in zip(one.parameters, fairness.apart, strict=True)}
-            rest = tuple(s for s in one.action.parameters if s.uid not in names)
-            names = self.writer.naming.bind(rest, names)
-            call = self.writer.call(self.calls[id(one.action)][0], [names[s.uid] for s in one.action.parameters])
-            parts.append(f"\\E {self.writer.bounds(rest, names)} : {call}" if rest else call)
+            parts.append(self._step_of(one.action, names))
         some = parts[0] if len(parts) == 1 else " \\/ ".join(f"({part})" for part in parts)
         demand = f"{sign}_{self.vars}({some})"
         if fairness.apart:
             return f"\\A {self.writer.bounds(fairness.apart, shared)} : {demand}"
         return demand
+
+    def _step_of(self, action: Action, names: Names) -> str:
+        """A step of ``action``, with any values of the parameters that have no ``names``."""
+        rest = tuple(s for s in action.parameters if s.uid not in names)
+        names = self.writer.naming.bind(rest, names)
+        call = self.writer.call(self.calls[id(action)][0], [names[s.uid] for s in action.parameters])
+        return f"\\E {self.writer.bounds(rest, names)} : {call}" if rest else call
 
     def _demands(self, fairness: Fairness) -> int:
         """The number of combinations of the separate parameters."""

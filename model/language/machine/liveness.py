@@ -1,4 +1,4 @@
-"""Declares the liveness properties `eventually` and `leads_to`."""
+"""Declares the liveness properties `eventually`, `leads_to` and `finitely_often`."""
 
 from __future__ import annotations
 
@@ -7,19 +7,20 @@ import sys
 from collections.abc import Callable
 from dataclasses import replace
 from types import FunctionType
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from model.language.machine import checks
-from model.language.python.errors import Location, SpecError, where
+from model.language.python.errors import Location, SpecError, standing_at, where
 from model.language.python.marks import is_property_marked
-from model.language.terms import partial
+from model.language.terms import enabling, partial
 from model.language.terms.amendments import parameters_among, reader
 from model.language.terms.environments import Rerun
-from model.language.terms.expressions import Expr, Quantified, lift
-from model.language.terms.fairness import check_fairness
+from model.language.terms.expressions import Const, Expr, Quantified, lift
+from model.language.terms.fairness import check_fairness, declared_action
 from model.language.terms.properties import Property, PropertyKind
 from model.language.terms.tracing import Kind, record
 from model.language.terms.types import INT
+from model.language.terms.walking import disjunction
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -56,18 +57,24 @@ def declaration(
 
         def read() -> Property:
             _, result = record(name, Kind.PROPERTY, function, parameters, machine)
-            trigger = None
             bound = frozenset(p.uid for p in parameters)
-            if kind is PropertyKind.LEADS_TO:
-                if not isinstance(result, tuple) or len(result) != 2:
-                    raise SpecError(f"{name} must return a pair (trigger, response), not {result!r}", at)
-                first, result = result
-                trigger = checks.claim(reader(machine), name, first, bound, at)
-            expr = checks.claim(reader(machine), name, result, bound, at)
+            trigger, expr, counted = _statement(reader(machine), kind, name, result, bound, at)
             premises = () if trigger is None else (Quantified("any", parameters, trigger) if parameters else trigger,)
             doc = inspect.cleandoc(function.__doc__ or "")
             is_intended = is_property_marked(function.__code__, expr.at)
-            claim = Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed, is_intended=is_intended)
+            claim = Property(
+                name,
+                doc,
+                kind,
+                expr,
+                premises,
+                at,
+                parameters,
+                trigger,
+                assumed,
+                is_intended=is_intended,
+                counted=counted,
+            )
             return claim if rank is None else replace(claim, rank=levels_of_rank(machine, claim, rank, declared_at))
 
         rerun = Rerun.of((function, rank), read)
@@ -75,6 +82,41 @@ def declaration(
         partial.check_property(machine, machine.properties[-1])
 
     return declare
+
+
+class _Statement(NamedTuple):
+    """These fields of a `Property`."""
+
+    trigger: Expr | None
+    condition: Expr
+    counted: tuple[str, ...] = ()
+
+
+def _statement(
+    machine: Machine, kind: PropertyKind, name: str, result: object, bound: frozenset[int], at: Location
+) -> _Statement:
+    """Return what the property ``name`` states by returning ``result``."""
+
+    def checked(condition: object) -> Expr:
+        return checks.claim(machine, name, condition, bound, at)
+
+    if kind is PropertyKind.EVENTUALLY:
+        return _Statement(None, checked(result))
+    if kind is PropertyKind.LEADS_TO:
+        if not isinstance(result, tuple) or len(result) != 2:
+            raise SpecError(f"{name} must return a pair (trigger, response), not {result!r}", at)
+        return _Statement(checked(result[0]), checked(result[1]))
+    listed = result if isinstance(result, tuple | list) else [result]
+    if listed and all(map(declared_action, listed)):
+        with standing_at(at):
+            actions = [machine._action_of(action, name) for action in listed]
+            can_fire = disjunction([enabling.enabled(action, ()) for action in actions])
+            return _Statement(can_fire, Const(True), tuple(action.name for action in actions))
+    if listed is result:
+        raise SpecError(f"{name} must return one condition, or one or several actions, not {result!r}", at)
+    event = checked(result)
+    with standing_at(event.at):
+        return _Statement(event, ~event)
 
 
 def levels_of_rank(machine: Machine, claim: Property, rank: FunctionType, at: Location) -> tuple[Expr, ...]:

@@ -23,6 +23,7 @@ from model.language.machine.relinking import Unlinker
 from model.language.machine.versions import is_recent
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
 from model.language.python.marks import is_property_marked
+from model.language.python.origins import reading_in
 from model.language.slips import aliases
 from model.language.terms import enabling, partial
 from model.language.terms.amendments import Amendments, is_rerun, reader
@@ -463,13 +464,15 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
             raise SpecError(f"action {name} writes nothing", at)
         if python_state is not None and recorded.stage is not None:
             aliases.note_handed_out(recorded, python_state.handed_out(), at)
-        carry_values(recorded)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
-        guards, updates = tuple(recorded.guards), partial.with_checks(self, name, recorded.updates)
-        action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks))
-        if recorded.stage is not None:
-            action = replace(action, later_stages=tuple(recorded.stages[1:]))
-            action = replace(action, guards=tuple(map(action.placed, guards)))
+        # A variation takes an expression without a stage for one that was computed outside the action.
+        with reading_in(recorded.stages[0]):
+            carry_values(recorded)
+            guards, updates = tuple(recorded.guards), partial.with_checks(self, name, recorded.updates)
+            action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks))
+            if recorded.stage is not None:
+                action = replace(action, later_stages=tuple(recorded.stages[1:]))
+                action = replace(action, guards=tuple(map(action.placed, guards)))
         if python_state is not None:
             self._audit.aliases[name] = list(aliases.findings(recorded))
         return action
@@ -573,6 +576,22 @@ class Machine(DataDeclarations, SourceRecord, ReleaseRecord, Displayed, Director
         def waiting_apps_are_served(a: App) -> tuple[Expr, Expr]: return waiting[a], served[a]
         """
         return liveness.declaration(self, PropertyKind.LEADS_TO, body, fairness, rank)
+
+    def finitely_often(
+        self, body: None = None, *, fairness: Sequence[Fairness] | None = None, rank: Callable[..., Any] | None = None
+    ) -> Callable[[F], F]:
+        """Something stops for good in every fair run, as with TLA+'s ``<>[]``. This rules out a loop.
+
+        The property returns one or several actions, or a condition that must be false from some point on. A step that
+        changes nothing does not count. If it never happens at all, the property is vacuous.
+
+            @m.finitely_often(fairness=[])
+            def preemption_stops(): return preempt
+
+            @m.finitely_often(fairness=[weak(each(pods_gone))])
+            def no_flopping(j: Job) -> Expr: return phase[j] == Phase.EVICTING
+        """
+        return liveness.declaration(self, PropertyKind.FINITELY_OFTEN, body, fairness, rank)
 
     def terminal(self, body: F) -> F:
         """Declare an intended end: a state where ``body`` holds is not a deadlock."""

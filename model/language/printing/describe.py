@@ -9,7 +9,7 @@ import copy
 import enum
 import itertools
 import keyword
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from model.language.machine.machine import Action, Machine
@@ -17,7 +17,7 @@ from model.language.machine.relinking import inlined
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Operand, Quantified, Read, Symbol
 from model.language.terms.fairness import Fairness
-from model.language.terms.properties import Property
+from model.language.terms.properties import Property, PropertyKind
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import Update
 from model.language.terms.types import EnumType, domain_type
@@ -273,12 +273,21 @@ class _Writer:
             names: Names = {p.uid: p.name for p in each.parameters}
             fair = f"(fairness=[{', '.join(map(self.fairness, each.fairness))}])" if each.kind.is_liveness else ""
             parameters = ", ".join(f"{p.name}: {self.classes[p.domain]}" for p in each.parameters)  # type: ignore[index]
-            result = "Expr | bool" if each.trigger is None else "tuple[Expr | bool, Expr | bool]"
+            result, parts = self._returned(each, names)
             yield from ("", f"@m.{each.kind.value}{fair}", f"def {each.name}({parameters}) -> {result}:")
             if doc := each.doc if self.docs is None else self.docs.get(each.name):
                 yield f"{_INDENT}{doc!r}"
-            parts = (each.condition,) if each.trigger is None else (each.trigger, each.condition)
-            yield f"{_INDENT}return {', '.join(self.bare(part, names) for part in parts)}"
+            yield f"{_INDENT}return {', '.join(parts)}"
+
+    def _returned(self, claim: Property, names: Names) -> tuple[str, Sequence[str]]:
+        """The type of what the function of ``claim`` returns, and its parts."""
+        if claim.counted:
+            return "object", claim.counted
+        if claim.kind is PropertyKind.FINITELY_OFTEN:
+            return "Expr | bool", [self.bare(claim.event, names)]
+        if claim.trigger is None:
+            return "Expr | bool", [self.bare(claim.condition, names)]
+        return "tuple[Expr | bool, Expr | bool]", [self.bare(claim.trigger, names), self.bare(claim.condition, names)]
 
     def fairness(self, fairness: Fairness) -> str:
         """A liveness property's fairness, as source."""

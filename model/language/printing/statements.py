@@ -19,7 +19,8 @@ from model.language.python.errors import Location
 from model.language.python.origins import Site
 from model.language.terms.definitions import as_written, expressions_of, stage_of, uses_in
 from model.language.terms.expressions import Const, Expr, Let, Op, Read, Symbol
-from model.language.terms.properties import Property
+from model.language.terms.fairness import Fairness
+from model.language.terms.properties import Property, PropertyKind
 from model.language.terms.tracing import Guard, Stage, Update
 from model.language.terms.types import describe_domain
 from model.language.terms.variables import VariableBase
@@ -63,12 +64,22 @@ def doc_summary(doc: str) -> str:
 
 def _claim(machine: Machine, claim: Property, wording: Wording) -> Iterator[str]:
     yield from _lets((each for each in (claim.trigger, claim.condition) if each is not None), wording)
-    if claim.trigger is not None:
-        yield f"whenever {wording.text(claim.trigger, {})}"
-    yield ("eventually " if claim.kind.is_liveness else "") + wording.text(claim.condition, {})
-    for each in claim.fairness:
-        others = ", ".join(action.name for action in machine.actions if action not in each.actions)
-        yield f"assuming progress({others and f'but {others}'})" if each.progress else f"assuming {each}"
+    if claim.kind is PropertyKind.FINITELY_OFTEN:
+        yield f"only finitely often {', '.join(claim.counted) or wording.text(claim.event, {})}"
+    else:
+        if claim.trigger is not None:
+            yield f"whenever {wording.text(claim.trigger, {})}"
+        yield ("eventually " if claim.kind.is_liveness else "") + wording.text(claim.condition, {})
+    yield from (f"assuming {fairness_text(machine, fairness)}" for fairness in claim.fairness)
+
+
+def fairness_text(machine: Machine, fairness: Fairness) -> str:
+    """Return one assumption of a liveness property."""
+    if not fairness.progress:
+        return str(fairness)
+    named = {action.name for action in fairness.actions}
+    others = ", ".join(action.name for action in machine.actions if action.name not in named)
+    return f"progress(but {others})" if others else "progress()"
 
 
 def _body(action: Action, wording: Wording) -> Iterator[str]:

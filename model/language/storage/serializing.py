@@ -133,8 +133,8 @@ class NodeWriter:
             fields["sorts"] = list(part.sorts.values())
         elif isinstance(part, Table):
             fields["values"] = sorted(part.values.items())
-        elif isinstance(part, Property) and part.rank:
-            fields["rank"] = part.rank
+        elif isinstance(part, Property):
+            fields |= {name: getattr(part, name) for name in ("rank", "counted") if getattr(part, name)}
         elif isinstance(part, Expr) and part.stands_for is not None:
             fields["stands_for"] = part.stands_for
         return kind.__name__, fields

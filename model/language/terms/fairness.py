@@ -13,7 +13,7 @@ fairness says what must. Without any fairness no progress can be claimed, as in 
 
 Weak fairness is for what stays enabled until it happens (a timer, a worker that comes to its task); strong fairness for
 what others can disable in between (a place on a node that somebody else may take). A step that changes nothing counts
-neither as enabled nor as taken, and neither does a faulty one, which has no state after it.
+neither as enabled nor as taken. An invalid step has no state after it, so a run that needs one is not judged.
 """
 
 from __future__ import annotations
@@ -125,11 +125,16 @@ def _paired(use: str, first: Each, other: Each) -> tuple[Symbol, ...]:
     return paired
 
 
-def _declared(use: str, function: object) -> Action:
+def declared_action(function: object) -> Action | None:
+    """Return the action that ``function`` is or has declared, if any."""
     from model.language.terms.components import Action
 
     found = function if isinstance(function, Action) else getattr(function, "__gangproof_action__", None)
-    if not isinstance(found, Action):
+    return found if isinstance(found, Action) else None
+
+
+def _declared(use: str, function: object) -> Action:
+    if (found := declared_action(function)) is None:
         raise SpecError(f"{use} takes an action, declared by @m.action before, found {function!r}", where())
     return found
 

@@ -34,6 +34,7 @@ class PropertyKind(enum.Enum):
     POSSIBLE = "possible"
     EVENTUALLY = "eventually"
     LEADS_TO = "leads_to"
+    FINITELY_OFTEN = "finitely_often"
     TERMINAL = "terminal"
     INITIALLY = "initially"
 
@@ -45,7 +46,7 @@ class PropertyKind(enum.Enum):
     @property
     def is_liveness(self) -> bool:
         """Whether only an infinite run can violate it."""
-        return self in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO)
+        return self in (PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO, PropertyKind.FINITELY_OFTEN)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -53,7 +54,8 @@ class Property:
     """A named claim. It is vacuous unless each of ``premises`` holds somewhere.
 
     For a liveness property, ``condition`` must eventually hold in every fair run, or after each ``trigger``, for all
-    values of ``parameters``.
+    values of ``parameters``. For `finitely_often` it must hold from some point on, and no ``counted`` action be taken.
+    The ``trigger`` is then the event, or that a counted action is enabled.
     """
 
     name: str
@@ -79,6 +81,16 @@ class Property:
     """Whether a variation has given it an exception, which ``doc`` does not mention."""
     rank: tuple[Expr, ...] = field(default=(), kw_only=True)
     """For a liveness property, the numbers that its author expects to fall. Only a hint, so no digest includes it."""
+    counted: tuple[str, ...] = field(default=(), kw_only=True)
+    """The names of the actions that `finitely_often` is about, if it is not about states."""
+
+    @property
+    def event(self) -> Expr:
+        """The opposite of ``condition``. For `finitely_often` this is what its author wrote, unless it is weakened."""
+        match self.condition:
+            case Op(op="~", args=(operand,)):
+                return operand
+        return ~self.condition
 
 
 class AllCases(Op):

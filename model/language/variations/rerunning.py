@@ -70,7 +70,9 @@ def run_again(machine: Variation, part: Part, amendments: Amendments, helpers: C
     if isinstance(new, Action):
         return replace(new, must_fire=part.must_fire, rerun=part.rerun)
     premises = () if part.is_auxiliary else new.premises
-    return replace(part, condition=new.condition, trigger=new.trigger, premises=premises, rank=new.rank)
+    return replace(
+        part, condition=new.condition, trigger=new.trigger, premises=premises, rank=new.rank, counted=new.counted
+    )
 
 
 def differ(machine: Variation, first: Part, second: Part) -> bool:

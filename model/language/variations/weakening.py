@@ -21,6 +21,8 @@ def weakened(machine: Machine, claim: Property, unless: Callable[..., Operand]) 
     """Return ``claim``, which also holds where ``unless`` does; see `Variation.weaken`."""
     if not isinstance(unless, FunctionType):
         raise SpecError("unless takes a function, as in lambda: crashed", where())
+    if claim.counted:
+        raise SpecError(f"{claim.name} is about actions, so it has no condition to weaken; declare it anew", where())
     if not is_rerun():
         machine._check_code(unless)
     known = _named_symbols(claim)
@@ -78,5 +80,8 @@ def _with_exception(condition: Expr, exception: Expr, unbound: set[int], as_prem
 def with_fairness(claim: Property, fairness: tuple[Fairness, ...]) -> Property:
     """Return the liveness property ``claim`` with another fairness."""
     if not claim.kind.is_liveness:
-        raise SpecError(f"{claim.name} is no eventually or leads_to property, so it assumes no fairness", where())
+        raise SpecError(
+            f"{claim.name} is no eventually or leads_to property, and no finitely_often, so it assumes no fairness",
+            where(),
+        )
     return replace(claim, fairness=fairness)

@@ -57,7 +57,7 @@ CHAPTERS: Final = (
     Chapter(
         "Variables and constants",
         "A domain is `bool`, an enum, or a `range` of integers.",
-        ("variable", "scalar", "constant", "mapping", "initially"),
+        ("variable", "scalar", "constant", "mapping", "named_element", "initially"),
         Machine,
         "m.",
     ),
@@ -91,7 +91,7 @@ CHAPTERS: Final = (
     Chapter(
         "Properties",
         "A decorated function that returns the condition; its name and docstring appear in the results.",
-        ("always", "step", "sometimes", "possible", "eventually", "leads_to", "auxiliary"),
+        ("always", "step", "sometimes", "possible", "eventually", "leads_to", "finitely_often", "auxiliary"),
         Machine,
         "m.",
     ),

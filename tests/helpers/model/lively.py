@@ -20,7 +20,10 @@ def check_liveness(machine: Machine) -> tuple[Explored, dict[str, PropertyVerdic
         answer = found[p.name]
         stem = expected.violated.get(p.name)
         assert answer.kind == p.kind.value
-        if stem is None:
+        if p.name in expected.undecided:
+            assert answer.outcome is Outcome.UNKNOWN, answer
+            assert "invalid step" in answer.how
+        elif stem is None:
             vacuous = p.must_apply and p.name in expected.unreached_premises
             assert answer.outcome is (Outcome.VACUOUS if vacuous else Outcome.HOLDS), answer
             assert answer.trace is None

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import subprocess
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -24,7 +25,7 @@ from model.export.promela import promela
 from model.export.tla import Module, tla
 from model.language import Expr, Machine, PropertyKind, require
 from model.language.terms.properties import BUILT_IN
-from model.strategies import live_machines, machines
+from model.strategies import live_machines, machines, machines_with_recurrence
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED, mutants
@@ -38,6 +39,7 @@ from tests.helpers.model.peers_agreement import (
     expected_of,
     goals_of,
 )
+from tests.helpers.model.preemption import FLOPPING, flopping
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 from tests.model.export.test_tla import machine_of_all
@@ -255,3 +257,56 @@ def test_random_liveness(tmp_path: Path) -> None:
         assert (found.violated == "temporal") is bool(wrong), f"TLC found {found.violated}, violated are {wrong}"
 
     some_machines(live_machines(100), example_count(6, full=15), agrees)
+
+
+# ---- finitely_often
+
+
+def tlc_finds_a_loop(machine: Machine, name: str, folder: Path) -> bool:
+    module = tla(machine)
+    head = module.configuration.partition("INVARIANTS")[0]
+    return run_tlc(replace(module, configuration=f"{head}PROPERTIES {name}\n"), folder).violated == "temporal"
+
+
+def spin_finds_a_loop(machine: Machine, name: str, folder: Path) -> bool:
+    """Run the commands that the model prints. -A ignores the assertions of the other properties."""
+    text = promela(machine).text
+    (folder / f"{machine.name}.pml").write_text(text)
+    (commands,) = re.findall(rf"/\* (spin -Dcheck_{name} .*) \*/", text)
+    line = f"set -e; {commands.replace('-O2', '-O0')} -A -w20"
+    said = subprocess.run(["sh", "-c", line], cwd=folder, capture_output=True, text=True, check=True).stdout
+    has_cycle = "acceptance cycle (at depth" in said
+    assert has_cycle or "errors: 0" in said, said
+    return has_cycle
+
+
+FINDS_A_LOOP = {"spin": spin_finds_a_loop, "tlc": tlc_finds_a_loop}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("peer", PEERS)
+@pytest.mark.parametrize(("parameters", "violated"), FLOPPING)
+def test_finitely_often(peer: str, parameters: dict[str, bool], violated: set[str], tmp_path: Path) -> None:
+    needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
+    machine = flopping(**parameters)
+    names = ("preemption_stops", "no_flopping")
+    assert {name for name in names if FINDS_A_LOOP[peer](machine, name, tmp_path)} == violated
+    if not violated:  # the additions leave the states as they are
+        assert PEERS[peer](machine, expected(machine, idle_steps=peer == "spin"), tmp_path) is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("peer", PEERS)
+def test_random_finitely_often(peer: str, tmp_path: Path) -> None:
+    needs(missing_for_spin() if peer == "spin" else missing_for_tlc())
+
+    def agrees(machine: Machine) -> None:
+        violated = semantics.explore(machine).violated
+        if violated.keys() & BUILT_IN[1:]:
+            return
+        left_out = dict((promela if peer == "spin" else tla)(machine).left_out)
+        for claim in machine.properties:
+            if claim.kind is PropertyKind.FINITELY_OFTEN and claim.name not in left_out:
+                assert FINDS_A_LOOP[peer](machine, claim.name, tmp_path) is (claim.name in violated), claim.name
+
+    some_machines(machines_with_recurrence(100), example_count(6, full=30), agrees)

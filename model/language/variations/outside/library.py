@@ -22,7 +22,7 @@ CONTAINER_METHODS: Final = frozenset(("send", "__next__", "__enter__")).union(
 DECLARING: Final = (
     *("state", "replace_helper", "add_members", "add_guard", "replace_guard", "replace_write", "weaken"),
     *("action", "always", "sometimes", "possible", "terminal", "variable", "scalar"),
-    *("auxiliary", "initially", "eventually", "leads_to", "drop_guard", "drop_write", "excuse"),
+    *("auxiliary", "initially", "eventually", "leads_to", "finitely_often", "drop_guard", "drop_write", "excuse"),
 )
 """Attributes by which an unknown object is taken for a machine."""
 

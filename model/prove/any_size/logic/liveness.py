@@ -11,7 +11,10 @@
    response does not.
 4. `stages` shows that there is no such state.
 
-A step that leaves a range does not count for fairness, so a run may stop before it. The invariant must therefore
+This also proves `finitely_often`, because by part 1 each action stops. Its trigger is true wherever its condition is
+false, so by the other parts the condition holds in the last state.
+
+A run cannot go on through a step that leaves a range, although fairness may demand it. The invariant must therefore
 include every end that is known. At an unknown end, the claim is about a variable without that bound.
 """
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from model.language import Expr, Fairness, Machine, Sort, all_, any_, choose, each, require, strong, weak
+from model.language import Expr, Fairness, Machine, Sort, all_, any_, choose, each, ite, require, strong, weak
 from model.verdict import Outcome, PropertyVerdict
 from tests.helpers.model.lively import check_liveness
 
@@ -266,8 +266,8 @@ def test_a_run_that_ends_stays_in_its_last_state(terminal: bool) -> None:
     assert loop_of(found) == (["count()", "jam()"], [])
 
 
-def test_a_faulty_step_is_no_way_out() -> None:
-    """A faulty step has no successor, so fairness cannot force it."""
+def test_a_run_that_stops_at_an_invalid_step_decides_nothing() -> None:
+    """Fairness demands the step, so the run is no counterexample. It has no successor, so nothing is proved either."""
     m = Machine("overflow")
     x = m.scalar("x", range(2), init=0)
 
@@ -280,7 +280,29 @@ def test_a_faulty_step_is_no_way_out() -> None:
         return x == 5
 
     found = answer(m)
-    assert loop_of(found) == (["grow()"], [])
+    assert found.outcome is Outcome.UNKNOWN
+    assert found.trace is None
+
+
+def test_an_invalid_step_hides_no_real_loop() -> None:
+    m = Machine("both")
+    x = m.scalar("x", range(4), init=0)
+
+    @m.action
+    def slip() -> None:
+        require(x == 1)
+        x.next = 9
+
+    @m.action
+    def go() -> None:
+        require(x != 1)
+        x.next = ite(x == 0, choose([1, 2]), 5 - x)
+
+    @m.eventually(fairness=[m.progress()])
+    def never() -> Expr:
+        return x == 5
+
+    assert loop_of(answer(m)) == (["go(2)"], ["go(1)", "go(1)"])
 
 
 # ---- leads_to
