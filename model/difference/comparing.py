@@ -5,6 +5,7 @@ from __future__ import annotations
 import difflib
 import re
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -23,10 +24,11 @@ from model.explain.stepping import Run
 from model.explore import INTERRUPTED, Exploration, Progress
 from model.explore.search.limits import out_of_time
 from model.explore.traces.steps import Numbers, Steps
-from model.language import Expr, Machine, PropertyKind
+from model.language import Action, Expr, Location, Machine, PropertyKind
 from model.language.printing.helpers import HelperWording, enabled_text
 from model.language.printing.statements import Part, behaviour
 from model.language.printing.wording import Wording
+from model.language.terms.walking import walk
 from model.semantics import Semantics
 from model.trace import Trace
 from model.verdict import Outcome, PropertyVerdict, Verdict, typed
@@ -175,15 +177,36 @@ def never_run(old: Machine, new: Machine, edits: Sequence[Edited], verdict: Verd
     changes = {each.name: each.change for each in edits if each.kind == "action"}
     edited = [each for each in new.actions if each.name in changes]
     has_any_fired = any(verdict.coverage.actions[each.name] for each in edited)
-    inherited = {block.at for action in old.actions for block in action.blocks}
     for action in edited:
         # Other sizes change the text of an action too.
         is_proposed = is_same_scope or changes[action.name] == "added"
         is_excused = not action.must_fire and (has_any_fired or not is_same_scope)
         if is_proposed and not is_excused and not verdict.coverage.actions[action.name]:
             yield action.name
-    added = {block.at for action in edited for block in action.blocks} - inherited
-    yield from (f"the when block at {at}" for at in verdict.never_entered or () if at in added)
+    if verdict.never_entered:
+        added = _added_blocks(old, new, edited)
+        yield from (f"the when block at {at}" for at in verdict.never_entered if at in added)
+
+
+def _added_blocks(old: Machine, new: Machine, edited: Sequence[Action]) -> set[Location]:
+    """Return where ``edited`` have ``when`` blocks that ``old`` lacks. An edited copy has its blocks on other lines."""
+    old_blocks = _block_texts(old, old.actions)
+    old_texts = set(old_blocks.values())
+    return {at for at, text in _block_texts(new, edited).items() if at not in old_blocks and text not in old_texts}
+
+
+def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, frozenset[tuple[str, ...]]]:
+    """Return the conditions and the writes of each ``when`` block, as they are listed."""
+    wording = HelperWording(machine, constructs=True)
+    texts: dict[Location, set[tuple[str, ...]]] = defaultdict(set)
+    for action in actions:
+        for block in action.blocks:
+            texts[block.at].add((action.name, *(wording.text(condition, {}) for condition in block.conditions)))
+            for update in action.updates:
+                if any(part is block.conditions[-1] for part in walk(update.condition, update.value)):
+                    operands = (wording.text(part, {}) for part in (*update.indices, update.value))
+                    texts[block.at].add((update.variable.name, "+=" if update.adds else "=", *operands))
+    return {at: frozenset(lines) for at, lines in texts.items()}
 
 
 def no_longer_firing(old: Verdict, new: Verdict) -> list[str]:
