@@ -47,12 +47,21 @@ class QuantityJson(TypedDict):
     bounds: list[int]
 
 
+class AssumptionsJson(TypedDict):
+    """The fairness under which a lasso is a counterexample, and the calls that its loop enables but never takes."""
+
+    fairness: list[str]
+    always_enabled: list[str]
+    sometimes_enabled: list[str]
+
+
 class EvidenceJson(TypedDict):
-    """Why the trace violates its property."""
+    """Why the trace violates its property. Only a lasso has assumptions."""
 
     heading: str
     reasons: list[ReasonJson]
     quantities: list[QuantityJson]
+    assumptions: AssumptionsJson | None
 
 
 class TraceJson(TypedDict):

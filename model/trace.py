@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from model.json_types import EvidenceJson, StepJson
+from model.json_types import AssumptionsJson, EvidenceJson, StepJson
 from model.notebook import Displayed
 
 if TYPE_CHECKING:  # the review of a cluster has traces, but needs no spec language
@@ -49,6 +49,7 @@ _START = "initial state"
 _LOOP = "      --- the loop:"
 _BACK = "      --- back to step {}, and repeat forever"
 _STAYS = "      --- and stays so forever"
+_MAX_CALLS = 6  # a line or two
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,6 +89,40 @@ class Quantity:
 
 
 @dataclass(frozen=True, slots=True)
+class Assumptions:
+    """The ``fairness`` of a lasso, and the calls that its loop never takes although all or some states enable them."""
+
+    fairness: tuple[str, ...]
+    always_enabled: tuple[str, ...] = ()
+    sometimes_enabled: tuple[str, ...] = ()
+
+    @property
+    def text(self) -> str:
+        """The same in sentences."""
+        sentences = [f"Fairness: {', '.join(self.fairness) or 'none'}."]
+        if self.always_enabled:
+            sentences.append(f"Never taken, although it stays enabled: {_few_calls(self.always_enabled)}.")
+        if self.sometimes_enabled:
+            sentences.append(f"Never taken, although enabled at times: {_few_calls(self.sometimes_enabled)}.")
+        if self.always_enabled:
+            sentences.append("If the real system must take such a step, add it to the fairness.")
+        return " ".join(sentences)
+
+    def to_json(self) -> AssumptionsJson:
+        """The same as JSON."""
+        return {
+            "fairness": list(self.fairness),
+            "always_enabled": list(self.always_enabled),
+            "sometimes_enabled": list(self.sometimes_enabled),
+        }
+
+
+def _few_calls(calls: Sequence[str]) -> str:
+    """Of many calls, name only their actions, so that none is hidden."""
+    return ", ".join(calls if len(calls) <= _MAX_CALLS else dict.fromkeys(call.partition("(")[0] for call in calls))
+
+
+@dataclass(frozen=True, slots=True)
 class Evidence:
     """Why a run violates a property. ``claim`` is the property's description."""
 
@@ -99,6 +134,8 @@ class Evidence:
     """The indices of the cells and helpers that violate the property, also in the cases that ``reasons`` omits."""
     place: str = field(default="", compare=False, repr=False, kw_only=True)
     """Such as "After step 7", if ``heading`` says only where the property is violated."""
+    assumptions: Assumptions | None = field(default=None, compare=False, repr=False, kw_only=True)
+    """Only a lasso has them."""
 
     @property
     def brief_heading(self) -> str:
@@ -109,6 +146,8 @@ class Evidence:
         """The heading and the reasons, within ``width`` columns."""
         heading = self.brief_heading if is_brief else self.heading
         lines = [(0, heading + (":" if self.reasons else ".")), *((r.depth + 1, r.text) for r in self.reasons)]
+        if self.assumptions is not None:
+            lines += [(0, ""), (0, self.assumptions.text)]
         return "\n".join(
             textwrap.fill(
                 text,
@@ -135,6 +174,7 @@ class Evidence:
                 }
                 for q in self.quantities
             ],
+            "assumptions": None if self.assumptions is None else self.assumptions.to_json(),
         }
 
 

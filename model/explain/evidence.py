@@ -10,14 +10,17 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
+from model.explain.neglected import assumptions
 from model.explain.reasons import Comparison, Reasoner
 from model.explain.scenes import illustrated
 from model.explain.unreachable import unreachable_parts
 from model.language import After, Const, Expr, Machine, Property, PropertyKind, Quantified
-from model.language.printing.helpers import HelperWording
+from model.language.printing.helpers import HelperWording, wording_of_explanations
+from model.language.printing.statements import doc_summary
 from model.language.terms.expressions import Let
 from model.language.terms.walking import children, walk
 from model.semantics import Environment, Fault, Instance, Semantics, State
+from model.semantics.liveness import arguments
 from model.trace import Evidence, Quantity, Reason, Trace, named_state, show
 from model.verdict import BUILT_IN_CLAIMS, Outcome, PropertyVerdict
 
@@ -53,7 +56,7 @@ class _Explainer:
 
     @functools.cached_property
     def _wording(self) -> HelperWording:
-        return HelperWording(self._machine, constructs=True)
+        return wording_of_explanations(self._machine)
 
     def explained(self, verdict: PropertyVerdict) -> PropertyVerdict:
         trace = verdict.trace
@@ -77,8 +80,10 @@ class _Explainer:
         elif claim is None:
             heading = f"No action is enabled {_place(len(trace))}"
             evidence = Evidence(built_in, heading, _few(self._blocked(states[-1])))
+        elif trace.loop_start is None:
+            evidence = self._of_claim(claim, states, None)
         else:
-            evidence = self._of_claim(claim, states, trace.loop_start)
+            evidence = self._of_lasso(claim, trace, states, trace.loop_start)
         return replace(verdict, trace=replace(trace, evidence=evidence))
 
     def _work(self, claim: Property | None, trace: Trace) -> int:
@@ -153,8 +158,32 @@ class _Explainer:
                 text = reason.text if reason else f"{self._wording.text(guard, env)} is false"
                 yield Reason(0, f"{semantics.call(instance)}: {text}")
 
+    def _of_lasso(self, claim: Property, trace: Trace, states: list[State], loop_start: int) -> Evidence:
+        if claim.counted:
+            steps = enumerate(trace.steps[loop_start:], loop_start + 1)
+            number, step = next((number, step) for number, step in steps if step.action in claim.counted)
+            heading = f"{step.call} is taken again and again, as in step {number}"
+            evidence = Evidence(doc_summary(claim.doc), heading, ())
+        elif claim.kind is PropertyKind.FINITELY_OFTEN:
+            evidence = self._of_recurring_state(claim, states, loop_start)
+        else:
+            evidence = self._of_claim(claim, states, loop_start)
+        if self._work(None, trace) > _MAX_WORK:
+            return evidence
+        return replace(evidence, assumptions=assumptions(self._semantics, claim, states[loop_start:]))
+
+    def _of_recurring_state(self, claim: Property, states: list[State], loop_start: int) -> Evidence:
+        """Explain the first state of the loop in which the event of a `finitely_often` holds."""
+        cases = itertools.product(range(loop_start, len(states)), arguments(self._machine, claim))
+        step, env = next((i, env) for i, env in cases if not self._semantics.evaluate(claim.condition, states[i], env))
+        reasons = self._reasons(Reasoner(self._semantics, self._wording, states[step]), claim.event, env, needed=False)
+        how_often = "stays true forever" if loop_start == len(states) - 1 else "is true again and again"
+        heading = f"{self._wording.text(claim.event, env)} {how_often}. {_place(step).capitalize()}"
+        involved = _indices(" ".join([heading, *(reason.text for reason in reasons)]))
+        return Evidence(doc_summary(claim.doc), heading, _few(reasons), involved=involved)
+
     def _of_claim(self, claim: Property, states: list[State], loop_start: int | None) -> Evidence:
-        last, doc = len(states) - 1, " ".join(claim.doc.partition("\n\n")[0].split())
+        last, doc = len(states) - 1, doc_summary(claim.doc)
         if claim.is_generated:
             return Evidence(doc, f"An index is none {_place(last)}", ())
         is_step = claim.kind is PropertyKind.STEP
@@ -203,8 +232,7 @@ class _Explainer:
     def _witnesses(self, claim: Property, states: list[State], loop_start: int) -> Iterator[tuple[Environment, int]]:
         """Yield the arguments for which a lasso violates ``claim``, each with the step after which its goal is owed."""
         holds = self._semantics.evaluate
-        for values in itertools.product(*(self._machine.values(each.domain) for each in claim.parameters)):
-            env = {each.uid: raw for each, raw in zip(claim.parameters, values, strict=True)}
+        for env in arguments(self._machine, claim):
             if not claim.kind.is_liveness:
                 yield env, 0
                 return

@@ -10,9 +10,10 @@ from typing import Final
 from model.errors import QueryError
 from model.explain.calls import read_call
 from model.explain.reasons import Ordering, Reasoner
+from model.explain.timers import timer_fact
 from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
-from model.language.printing.helpers import HelperWording
+from model.language.printing.helpers import wording_of_explanations
 from model.language.printing.wording import Wording
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
@@ -177,6 +178,8 @@ class _Teller:
             return self._after_writes(expr, env)
         if isinstance(expr, Let) and expr.definition.is_encoding:
             return replace(self.part(expr.body, env), text=self._wording.text(expr, env))
+        if (fact := timer_fact(self._semantics, self._wording, expr, self._state, env)) is not None:
+            return Part(self._wording.text(expr, env), bool(self._raw(expr, env)), compared=fact)
         inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
         shown = tuple(inside[:_MAX_PARTS])
         value = self._wording.value(expr, self._raw(expr, env))
@@ -192,7 +195,7 @@ class _Teller:
 
     def _ordering(self, expr: Ordering, env: Environment) -> Part:
         """Show shares and keys as the spec writes them, because their encoding is unreadable."""
-        wording, value = HelperWording(self._machine, constructs=True), bool(self._raw(expr, env))
+        wording, value = wording_of_explanations(self._machine), bool(self._raw(expr, env))
         compared = Reasoner(self._semantics, wording, self._state).compared(expr, env)
         parts = () if value or compared else (self.part(expr.args[0], env),)
         return Part(wording.text(expr, env), value, parts, compared=compared)

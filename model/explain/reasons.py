@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from fractions import Fraction
 from typing import Final, TypeAlias
 
+from model.explain.timers import timer_fact
 from model.language import After, Const, Expr, Ite, Op, Quantified, Read, Share, Symbol
 from model.language.printing.helpers import HelperWording
 from model.language.terms.expressions import Let
@@ -48,6 +49,9 @@ class Reasoner:
     def reasons(self, expr: Expr, env: Environment, depth: int = 0) -> Iterator[Reason]:
         """Yield the facts that give the condition ``expr`` its value. Facts about constants are left out."""
         if not _reads(expr) or depth > _MAX_DEPTH:
+            return
+        if (fact := timer_fact(self._semantics, self._wording, expr, self._state, env)) is not None:
+            yield Reason(depth, fact)
             return
         value = bool(self._raw(expr, env))
         is_encoded = self._wording.is_construct(expr) and not isinstance(expr, Ordering)

@@ -80,7 +80,7 @@ class _Interpreter(Semantics):
 
     @functools.cached_property
     def wording(self) -> HelperWording:
-        return HelperWording(self.machine)
+        return HelperWording(self.machine, functions=True)
 
 
 class Run(Displayed):

@@ -18,8 +18,9 @@ from numpy.typing import NDArray
 from gangproof._aliases import ignores_released_argument
 from model.coverage import Blocked, Conjunct
 from model.explore.codegen.native import Native
-from model.language import Action, Expr
-from model.language.terms.walking import conjunction, in_text, operands
+from model.language import Action, Expr, Guard
+from model.language.terms.walking import conjunction, in_text
+from model.language.variations.guards import conditions_of, shown_guard
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.semantics import Semantics
@@ -35,11 +36,23 @@ Patterns = Counter[int]
 
 
 def conjuncts_of(action: Action) -> list[Expr]:
-    """The conjuncts of an action's guard, split at ``&``."""
-    parts = [part for guard in action.guards for part in operands(guard.condition, "&")]
-    if len(parts) > MAX_CONJUNCTS:
-        parts[MAX_CONJUNCTS - 1 :] = [conjunction(tuple(parts[MAX_CONJUNCTS - 1 :]))]
-    return parts
+    """The conjuncts of an action's guard, split at each ``&`` that ``require`` is written with."""
+    return [guard.condition for guard in _guards_of(action)]
+
+
+def _guards_of(action: Action) -> list[Guard]:
+    guards = conditions_of(action)
+    if len(guards) > MAX_CONJUNCTS:
+        rest = guards[MAX_CONJUNCTS - 1 :]
+        guards[MAX_CONJUNCTS - 1 :] = [Guard(conjunction(tuple(guard.condition for guard in rest)), rest[0].at)]
+    return guards
+
+
+def _texts(guards: list[Guard]) -> list[str]:
+    """The source of each guard. Where a Python loop has made several from one source, their values tell them apart."""
+    sources = list(map(shown_guard, guards))
+    is_unique = {source: count == 1 for source, count in Counter(sources).items()}
+    return [source if is_unique[source] else in_text(g.condition) for g, source in zip(guards, sources, strict=True)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +81,8 @@ class Blockers:
 
     def explain(self, action: Action, states: States) -> Blocked:
         """The conjuncts that block ``action`` in ``states``."""
-        conjuncts = conjuncts_of(action)
+        guards = _guards_of(action)
+        conjuncts = [guard.condition for guard in guards]
         all_instances = [i for i in self._semantics.instances if i.action is action]
         room = min(self._most_cases // max(1, self._count), MAX_CONDITIONS // max(1, len(conjuncts)))
         instances = [
@@ -79,13 +93,13 @@ class Blockers:
         together: Patterns = sum(found, Counter())
         full = (1 << len(conjuncts)) - 1
         reports = []
-        for number, conjunct in enumerate(conjuncts):
+        for number, (guard, text) in enumerate(zip(guards, _texts(guards), strict=True)):
             bit = 1 << number
             alone = [patterns[full ^ bit] for patterns in found]
             most = max(alone)
             nearest = instances[alone.index(most)].arguments if most else None
             false = sum(n for pattern, n in together.items() if not pattern & bit)
-            reports.append(Conjunct(in_text(conjunct), str(conjunct.at), false, sum(alone), nearest, most))
+            reports.append(Conjunct(text, str(guard.at), false, sum(alone), nearest, most))
         return Blocked(
             action.name,
             len(all_instances),

@@ -12,6 +12,7 @@ from types import CellType, CodeType, FunctionType
 
 from model.language.data.base import Derived
 from model.language.data.mappings import MappingTable
+from model.language.data.named import NamingTable
 from model.language.machine.machine import Machine
 from model.language.printing.constructs import construct_text, source_node
 from model.language.printing.wording import ATOM, COMPARISON, Wording
@@ -32,10 +33,12 @@ class HelperWording(Wording):
     """Shows the result of a helper as its call. ``definitions`` collects the helpers that were shown.
 
     With ``constructs``, an operation on a set, channel or timer is shown as its source, with the names of that source.
+    With ``functions``, a helper that is passed a named function is shown as its call too. A listing expands that one.
     """
 
-    def __init__(self, machine: Machine, *, constructs: bool = False) -> None:
+    def __init__(self, machine: Machine, *, constructs: bool = False, functions: bool = False) -> None:
         super().__init__(machine)
+        self._functions = functions
         self._constructs = constructs
         self._helpers: dict[int, Call] = {}
         self._operations: set[int] = set()
@@ -63,7 +66,7 @@ class HelperWording(Wording):
         if site is not None and site is not user and not isinstance(expr, Symbol | Const):
             running = () if user is None else list(user.call.stack())
             finished = [each for each in site.call.stack() if each.is_helper and each not in running]
-            finished = [each for each in finished if _can_be_shown(each)]
+            finished = [each for each in finished if _can_be_shown(each, self._functions)]
             if finished:
                 self._helpers.setdefault(id(expr), finished[-1])
             if site.is_construct:
@@ -120,6 +123,8 @@ class HelperWording(Wording):
         match expr:
             case Op(op="==", args=(Lookup(table=MappingTable(name=name), indices=(source, target)), Const(raw=1))):
                 return f"{name}[{self.text(source, env)}] == {self.text(target, env)}", COMPARISON
+            case Op(op="==", args=(Lookup(table=NamingTable(name=name), indices=(element,)), Const(raw=1))):
+                return f"{self.text(element, env)} == {name}", COMPARISON
             case Let(definition=definition, arguments=arguments) if definition.origin is not None and not env:
                 # It is listed inside its in_order loops, so their variables need no mention.
                 own = tuple(each for each in arguments if not isinstance(each, Symbol) or each.uid not in self._looped)
@@ -190,10 +195,15 @@ def _call(name: str, arguments: list[str], captured: list[str]) -> str:
     return f"{name}({', '.join(filter(None, (*arguments, *captured)))})"
 
 
-def _can_be_shown(call: Call) -> bool:
+def _can_be_shown(call: Call, with_functions: bool) -> bool:
     """Return whether a call says what it computes. An operator's method, or one that is given a function, does not."""
     is_operator = call.code.co_name.startswith("__")
-    return not is_operator and call.has_its_arguments and not any(map(_is_opaque, call.arguments.values()))
+    given = [value for value in call.arguments.values() if not (with_functions and _is_named_function(value))]
+    return not is_operator and call.has_its_arguments and not any(map(_is_opaque, given))
+
+
+def _is_named_function(value: object) -> bool:
+    return isinstance(value, FunctionType) and value.__name__.isidentifier()
 
 
 def _is_opaque(value: object) -> bool:
@@ -230,9 +240,14 @@ def _not_passed(call: Call, result: Expr) -> list[Symbol]:
     return sorted({s.uid: s for s in free_symbols(result) if s.uid not in given}.values(), key=lambda each: each.uid)
 
 
+def wording_of_explanations(machine: Machine) -> HelperWording:
+    """Return the wording that stays closest to what the author of ``machine`` wrote."""
+    return HelperWording(machine, constructs=True, functions=True)
+
+
 def premise_text(machine: Machine, premise: Expr) -> str:
     """Return a premise of one of the properties of ``machine``, with the names of its helpers."""
-    return HelperWording(machine, constructs=True).text(premise, {})
+    return wording_of_explanations(machine).text(premise, {})
 
 
 def enabled_text(wording: Wording, meaning: Enabled, env: Mapping[int, int]) -> tuple[str, int]:
@@ -251,6 +266,8 @@ def _literal(value: object) -> str:
     """Return the text of an argument, or nothing for one that only carries the spec's variables, such as ``self``."""
     if isinstance(value, enum.Enum | VariableBase | Table | Derived):
         return value.name
+    if isinstance(value, FunctionType):
+        return value.__name__
     if isinstance(value, tuple | list):
         return f"[{', '.join(map(_literal, value))}]" if len(value) <= _MAX_ITEMS else "..."
     if isinstance(value, dict):

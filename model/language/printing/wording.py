@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Mapping
 
 from model.language.machine.machine import Machine
 from model.language.terms.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import BooleanTable
+from model.language.terms.walking import free_symbols, unused_name
 
 _STRENGTH = {
     "|": 1,
@@ -84,13 +84,19 @@ class Wording:
                 return f"{first} {_WORDS.get(op, op)} {self._within(right, env, strength + 1)}", strength
             case Quantified(kind=kind, symbols=symbols, body=body):
                 outer, self._bound = self._bound, dict(self._bound)
+                visible = self._visible_names(expr, env)
                 for symbol in symbols:
-                    names = itertools.chain([symbol.name], (f"{symbol.name}_{i}" for i in itertools.count(2)))
-                    self._bound[symbol.uid] = next(n for n in names if n not in self._bound.values())
+                    self._bound[symbol.uid] = unused_name(symbol.name, {*visible, *self._bound.values()})
                 loops = " ".join(f"for {self._bound[s.uid]} in {self._domain(s)}" for s in symbols)
                 text, self._bound = self.text(body, env), outer
                 return f"{kind}({text} {loops})", ATOM
         raise TypeError(f"not an expression: {expr!r}")
+
+    def _visible_names(self, expr: Expr, env: Mapping[int, int]) -> set[str]:
+        """The names of the parameters that ``expr`` mentions. A helper's quantifier may use the same ones."""
+        if self.is_as_released:
+            return set()
+        return {symbol.name for symbol in free_symbols(expr) if symbol.uid not in env and symbol.uid not in self._bound}
 
     def _within(self, expr: Expr, env: Mapping[int, int], strength: int) -> str:
         text, own = self._text(expr, env)

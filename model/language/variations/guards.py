@@ -30,6 +30,15 @@ def guard_text(guard: Guard) -> str:
     return in_text(guard.condition) if node is None else ast.unparse(node)
 
 
+def shown_guard(guard: Guard) -> str:
+    """Return `guard_text` without the second pair of parentheses that `ast` puts around a generator in a call."""
+    text, node = guard_text(guard), _node(guard)
+    for part in () if node is None else ast.walk(node):
+        if isinstance(part, ast.GeneratorExp):
+            text = text.replace(f"({ast.unparse(part)})", ast.unparse(part))
+    return text
+
+
 @dataclass(frozen=True, slots=True)
 class Place:
     """A guard or write that was selected by the ``text`` that `show` prints.
