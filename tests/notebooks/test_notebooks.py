@@ -22,6 +22,11 @@ PROMISED = {
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
+    "ray_idle_workers": [
+        r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*enabled at times: create\(",
+        "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
+        r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed: HOLDS",
+    ],
     "review_a_proposal": [
         "proposal: HOLDS.*quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
         "HOLDS repair [^.]*any.{1,2}number.{1,2}of[^.<]*every.{1,2}quota.*one_large_gang_reserves +HOLDS",

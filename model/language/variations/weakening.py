@@ -80,8 +80,6 @@ def _with_exception(condition: Expr, exception: Expr, unbound: set[int], as_prem
 def with_fairness(claim: Property, fairness: tuple[Fairness, ...]) -> Property:
     """Return the liveness property ``claim`` with another fairness."""
     if not claim.kind.is_liveness:
-        raise SpecError(
-            f"{claim.name} is no eventually or leads_to property, and no finitely_often, so it assumes no fairness",
-            where(),
-        )
+        kinds = "eventually or leads_to property, and no finitely_often"
+        raise SpecError(f"{claim.name} is no {kinds}, so it assumes no fairness", where())
     return replace(claim, fairness=fairness)
