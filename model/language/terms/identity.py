@@ -7,6 +7,7 @@ false in every state. The text of a helper does not show which of the two it get
 from __future__ import annotations
 
 import ast
+import contextlib
 import enum
 from collections.abc import Callable
 from types import CodeType, FrameType
@@ -34,9 +35,17 @@ def call_checked(body: Callable[[], object]) -> tuple[object, bool]:
         if event == "opcode" and (message := _mistake(frame)):
             mistakes.append((message, line_of(frame)))
 
-    watch = Watch(_needs_watching, check)
+    def enter(frame: FrameType) -> bool:
+        code = frame.f_code
+        # Nearly every frame is the language's, so that test comes first.
+        if code.co_filename.startswith(LANGUAGE) or not (owner_of(frame).is_users and tests_identity(code)):
+            return False
+        locks.enter_context(BORROWING)  # two threads that trace one function would disturb each other
+        return True
+
+    watch = Watch(enter, check)
     try:
-        with BORROWING:  # two threads that trace one function would disturb each other
+        with contextlib.ExitStack() as locks:
             result = watch.call(body, shares_events=True)
     finally:
         if mistakes:  # which may also be the cause of a later error
@@ -50,12 +59,6 @@ def tests_identity(code: CodeType) -> bool:
     nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
     has_test = any(step.opname in ("IS_OP", "TEST_NONE") for step in bytecode.instructions(code))
     return has_test or any(map(tests_identity, nested))
-
-
-def _needs_watching(frame: FrameType) -> bool:
-    code = frame.f_code
-    is_language = code.co_filename.startswith(LANGUAGE)  # as nearly every frame is, so this test comes first
-    return not is_language and owner_of(frame).is_users and tests_identity(code)
 
 
 def _mistake(frame: FrameType) -> str | None:
