@@ -1,4 +1,17 @@
-"""What a variation has changed in the Python code of a spec: its helpers and its enums."""
+"""What a variation has changed in the Python code of a spec: its helpers and its enums.
+
+A helper is plain Python, and leaves no trace of itself that a variation could edit. So the variation reads the bodies
+again, and meanwhile each call of the helper goes to its replacement. For example, after
+
+    new.replace_helper("fits", lambda j, old: old(j) & ~held[j])
+
+a body's call ``fits(j)`` runs the lambda. That takes the arguments that it names, and ``old`` calls the helper as it
+was. A second replacement gets the first as ``old``, so the replacements of one helper form a chain.
+
+`Amendments` is the value that a machine keeps. `amending` puts it in force while bodies are read, and
+`redirected_helpers` diverts the calls of one body. Uses of a helper outside the bodies cannot be read again.
+`variations.missed` refuses those.
+"""
 
 from __future__ import annotations
 
@@ -34,15 +47,19 @@ class Replacement:
     helper: FunctionType
     is_method: bool
     signature: inspect.Signature
-    """That of the helper, with the parameters that the replacements have added."""
+    """What a caller may pass: the helper's parameters, and those that the replacements have added."""
     defaults: Mapping[str, object]
-    """The defaults that ``function`` and the earlier replacements give to the helper's parameters."""
+    """The defaults that ``function`` and the earlier replacements give to those parameters."""
     function: FunctionType
+    """A copy of ``written`` with the helper's name, which listings show."""
     written: FunctionType
-    """The user's function, of which ``function`` is a copy with the helper's name."""
+    """The user's own function."""
     own_signature: inspect.Signature
+    """The parameters that ``function`` takes."""
     earlier: Replacement | FunctionType
+    """What ``old`` calls."""
     environment: Environment
+    """The values that the names in ``function`` had when it was given."""
 
     def with_earlier(self) -> list[Replacement]:
         """Return this replacement, and those before it."""
@@ -55,9 +72,9 @@ class Replacement:
     @property
     def stands_alone(self) -> bool:
         """Whether it would be the same without the earlier replacements."""
-        own = self.own_signature.parameters
-        defaults = {name for name, parameter in own.items() if parameter.default is not parameter.empty}
-        return OLD not in own and defaults >= self.defaults.keys()
+        calls_old = OLD in self.own_signature.parameters
+        inherits_a_default = self.defaults.keys() - _defaults_of(self.own_signature).keys()
+        return not calls_old and not inherits_a_default
 
 
 @dataclass(frozen=True)
@@ -86,15 +103,12 @@ class Amendments:
             known += [name for name in earlier.signature.parameters if name not in signature.parameters]
             signature = earlier.signature
         parameters_among(function, [*known, OLD], plain.__name__)  # raises for an unknown one
-        defaults = {} if earlier is None else dict(earlier.defaults)
-        for name, parameter in own.parameters.items():
-            if name != OLD and parameter.default is not parameter.empty:
-                defaults[name] = parameter.default
+        inherited_defaults = {} if earlier is None else earlier.defaults
         replacement = Replacement(
             helper=plain,
             is_method=plain is not helper,
             signature=_with_new_parameters(signature, own),
-            defaults=defaults,
+            defaults={**inherited_defaults, **_defaults_of(own)},
             function=copy_of(function, plain.__name__),
             written=function,
             own_signature=own,
@@ -109,13 +123,23 @@ class Amendments:
         return Amendments(self.helpers, {**enums, old: new})
 
 
+def _defaults_of(signature: inspect.Signature) -> dict[str, object]:
+    """Return the default of each parameter that has one. That of ``old`` is never used."""
+    parameters = (parameter for parameter in signature.parameters.values() if parameter.name != OLD)
+    return {parameter.name: parameter.default for parameter in parameters if parameter.default is not parameter.empty}
+
+
 def _with_new_parameters(signature: inspect.Signature, own: inspect.Signature) -> inspect.Signature:
-    """Return ``signature``, and after its parameters of each kind those that only ``own`` has. They have defaults."""
-    has_star = any(parameter.kind is parameter.VAR_POSITIONAL for parameter in signature.parameters.values())
-    least = inspect.Parameter.KEYWORD_ONLY if has_star else inspect.Parameter.POSITIONAL_OR_KEYWORD
-    new = [parameter for name, parameter in own.parameters.items() if name not in (*signature.parameters, OLD)]
-    new = [parameter.replace(kind=max(parameter.kind, least)) for parameter in new]
-    return signature.replace(parameters=sorted([*signature.parameters.values(), *new], key=lambda found: found.kind))
+    """Return ``signature`` with the parameters that only ``own`` has. These have defaults, so old calls still work."""
+    parameters = list(signature.parameters.values())
+    # After ``*rest``, a new positional parameter would take one of the old arguments.
+    has_star = any(parameter.kind is parameter.VAR_POSITIONAL for parameter in parameters)
+    first_allowed = inspect.Parameter.KEYWORD_ONLY if has_star else inspect.Parameter.POSITIONAL_OR_KEYWORD
+    for name, parameter in own.parameters.items():
+        if name != OLD and name not in signature.parameters:
+            parameters.append(parameter.replace(kind=max(parameter.kind, first_allowed)))
+    # Python wants the kinds in order. The sort is stable, so a new parameter is the last of its kind.
+    return signature.replace(parameters=sorted(parameters, key=lambda parameter: parameter.kind))
 
 
 def _as_old(replaced: Replacement | FunctionType) -> Replacement | FunctionType:
@@ -156,6 +180,7 @@ class Amending:
     arguments: list[object] = field(default_factory=list)
     """What the running body has passed to those helpers. A replacement need not use it."""
     depth: int = 0
+    """How many replacements are running, one inside the other."""
     replaced: dict[str, Action] = field(default_factory=dict)
     """For an action that is read again, the action that it has replaced."""
 
@@ -217,6 +242,7 @@ def redirected_helpers() -> Iterator[list[object]]:
 
 
 def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> object:
+    """Handle a call of a redirected ``helper``."""
     current = AMENDING.get()
     if current is None or helper not in current.amendments.helpers:  # a call in another thread
         return copy_of(helper)(*arguments, **keywords)
@@ -234,30 +260,49 @@ def _dispatch(helper: FunctionType, arguments: tuple[Any, ...], keywords: dict[s
 
 
 def _call(target: Replacement | FunctionType, /, *arguments: Any, **keywords: Any) -> object:
+    """Call a link of the chain with the arguments that were meant for the helper."""
     if isinstance(target, FunctionType):
         return target(*arguments, **keywords)
-    given = target.signature.bind_partial(*arguments, **keywords)
-    given.arguments = OrderedDict({**target.defaults, **given.arguments})
-    given.apply_defaults()
-    for name in target.signature.parameters.keys() - given.arguments.keys():
-        raise SpecError(f"{target.helper.__name__} needs the argument {name}", where())
-    owner = arguments[:1] if target.is_method else ()
-    known = OrderedDict({OLD: _Old(functools.partial(_call, target.earlier, *owner)), **given.arguments})
-    call = inspect.BoundArguments(target.own_signature, known)
-    call.apply_defaults()  # which also drops the arguments that the function does not take
+    return _run_as_declared(target, _own_arguments(target, arguments, keywords))
 
-    # A replacement keeps the values of its names. If it has not used them yet, the new ones may be meant.
-    # A body that is read again has itself set the names back.
-    rebound = target.environment.rebound()
-    if not rebound or target.environment.has_run or is_rerun():
-        result = target.environment.run(lambda: target.function(*call.args, **call.kwargs))
-        if not rebound or not isinstance(result, GeneratorType | FunctionType):  # these read their names later
-            return result
-    name = rebound[0].name
-    raise SpecError(
-        f"the replacement of {target.helper.__name__} reads {name}, which has changed since replace_helper; "
+
+def _own_arguments(
+    replacement: Replacement, arguments: tuple[Any, ...], keywords: dict[str, Any]
+) -> inspect.BoundArguments:
+    """Name the arguments of a call of the helper, add ``old``, and keep those that ``replacement`` takes."""
+    given = replacement.signature.bind_partial(*arguments, **keywords)
+    given.arguments = OrderedDict({**replacement.defaults, **given.arguments})
+    given.apply_defaults()
+    if missing := [name for name in replacement.signature.parameters if name not in given.arguments]:
+        raise SpecError(f"{replacement.helper.__name__} needs the argument {missing[0]}", where())
+    owner = arguments[:1] if replacement.is_method else ()
+    old = _Old(functools.partial(_call, replacement.earlier, *owner))
+    own = inspect.BoundArguments(replacement.own_signature, OrderedDict({OLD: old, **given.arguments}))
+    own.apply_defaults()  # which also drops the arguments that the function does not take
+    return own
+
+
+def _run_as_declared(replacement: Replacement, call: inspect.BoundArguments) -> object:
+    """Run ``replacement`` with the values that its names had when it was given.
+
+    If a name has changed since, and it is unclear which value the user means, raise SpecError.
+    """
+    environment = replacement.environment
+    rebound = environment.rebound()
+    # Once it has run, the old values are in the machine. A body that is read again has itself set the names back.
+    if rebound and not environment.has_run and not is_rerun():
+        raise _changed_name(replacement, rebound[0].name)
+    result = environment.run(lambda: replacement.function(*call.args, **call.kwargs))
+    if rebound and isinstance(result, GeneratorType | FunctionType):  # these would read the new values later
+        raise _changed_name(replacement, rebound[0].name)
+    return result
+
+
+def _changed_name(replacement: Replacement, name: str) -> SpecError:
+    return SpecError(
+        f"the replacement of {replacement.helper.__name__} reads {name}, which has changed since replace_helper; "
         f"set it before, or give the replacement a parameter {name}={name}",
-        definition(target.function.__code__),
+        definition(replacement.function.__code__),
     )
 
 

@@ -18,7 +18,7 @@ PAGE: Final = ROOT / "docs" / "designers" / "language.md"
 
 ENGINES: Final = frozenset(
     """attach attached cells environment_action finish initial_choices note_spec reserve show show_cell values
-    with_auxiliary with_parts""".split()
+    with_auxiliary with_parts without_slips""".split()
 )
 """Methods of a machine that engines call, and specs do not."""
 
