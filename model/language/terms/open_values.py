@@ -1,4 +1,4 @@
-"""Parameters without a value, for proofs about every value. `model.prove.any_size.family.open_family` has the argument.
+"""Parameters without a value, for proofs about every value. `model.prove.any_size.family` has the argument.
 
 An `Open` number stands for a `Term` over the parameters. It can be computed with, become part of an expression, fill a
 constant or be an initial value. The outcome of a comparison is chosen by `Record.decide`. Any other use is recorded
