@@ -1,8 +1,8 @@
-"""One budget of work for the guessing of lemmas, and for all that fails in a run.
+"""One budget of work for all guessing, and for all that fails in a run.
 
 A *try* is the search for one proof of one property, with one set of lemmas. A try that succeeds is free. All other work
-is charged. A try is given up once its failed goals have used its share of what is left. So no try starves
-the others, and no new lemmas are guessed once the budget is spent.
+is charged. A try is given up once its failed goals and its evaluation of samples have used its share of what is left.
+So no try starves the others, and no new lemmas are guessed once the budget is spent.
 
 Work does not depend on the clock, so the same input gives the same answer. Its unit is z3's resource unit.
 """
@@ -10,6 +10,8 @@ Work does not depend on the clock, so the same input gives the same answer. Its 
 from __future__ import annotations
 
 import contextlib
+import contextvars
+import math
 from collections.abc import Callable, Iterator
 from typing import Final, TypeVar
 
@@ -23,18 +25,26 @@ from model.prove.solving import Deadline, work_ceiling, work_done
 
 T = TypeVar("T")
 
-_WORK: Final = 100_000_000
-"""About 50 seconds. Building the spec and exploring it take the rest of a minute."""
+_WORK: Final = 75_000_000
+"""About 45 seconds. Building the spec and exploring it take the rest of a minute. In the benchmarks, nearly every proof
+comes from the first lemmas, and none after more failed work than this."""
 _USUAL_SIZE: Final = 300
-"""The subexpressions of a spec of 100 lines. A larger one has more lemmas that fail, so its budget is in proportion."""
+"""The subexpressions of a spec of 100 lines. A larger one has more lemmas that fail, so it gets more."""
+_MAX_GROWTH: Final = 2
+"""The budget grows with the square root of the size, up to this factor. Only ``effort`` may make a user wait longer."""
 _WORK_PER_CHECK: Final = 300
 """Writing a query often takes longer than solving it. That code checks the deadline once for each subformula."""
 # Guessing evaluates formulas in thousands of states. These take about as long as writing so many subformulas.
 CHECKS_PER_GUESS: Final = 50
 CHECKS_PER_TEMPLATE: Final = 10
 CHECKS_PER_RANDOM_STEP: Final = 3
-_LEAST_SHARE: Final = 0.05
+# An operation on an array of sample values takes about three microseconds, and another for each 400 items.
+_WORK_PER_OPERATION: Final = 6
+_ITEMS_PER_WORK: Final = 200
+_LEAST_SHARE: Final = 0.07
 """Of the whole budget. A try gets this much even at the end, so that the order of the properties matters little."""
+
+_charged: Final[contextvars.ContextVar[Budget | None]] = contextvars.ContextVar("budget", default=None)
 
 
 class Exhausted(Exception):
@@ -46,15 +56,32 @@ def size_of(machine: Machine) -> int:
     return sum(1 for action in machine.actions for _ in walk(action.guard, *expressions_of(action.updates)))
 
 
+@contextlib.contextmanager
+def evaluations_charged_to(budget: Budget | None) -> Iterator[None]:
+    """Let ``budget`` pay for the evaluation of samples inside the block. With None, that is free."""
+    token = _charged.set(budget)
+    try:
+        yield
+    finally:
+        _charged.reset(token)
+
+
+def charge_evaluation(operations: int, items: int) -> None:
+    """Charge ``operations`` on arrays, which have had ``items`` in all. Raises Exhausted or OutOfTime."""
+    if (budget := _charged.get()) is not None:
+        budget.spend(_WORK_PER_OPERATION * operations + items // _ITEMS_PER_WORK)
+
+
 class Budget:
     """The budget for the machine of ``words``, times ``effort``."""
 
     def __init__(self, words: Words, effort: int = 1) -> None:
         self._deadline: Final = words.deadline
+        self._evaluated = 0
         self._meter: Final = z3.SimpleSolver(words.terms.context)
         claims = [claim for claim in words.machine.properties if claim.kind.is_universal]
         size = size_of(words.machine) + sum(1 for claim in claims for _ in walk(claim.condition))
-        self._whole: Final = effort * _WORK * max(size, _USUAL_SIZE) // _USUAL_SIZE
+        self._whole: Final = int(effort * _WORK * min(math.sqrt(max(size / _USUAL_SIZE, 1)), _MAX_GROWTH))
         self._end = self._work() + self._whole
         self._allowed: int | None = None
         """In a try, what its goals may still lose."""
@@ -72,6 +99,17 @@ class Budget:
     def refund(self, work: int) -> None:
         """Take back a charge."""
         self._end += work
+
+    def spend(self, work: int) -> None:
+        """Charge the evaluation of samples. It proves nothing, so it uses the share of a try as a failed goal does."""
+        checks = (self._evaluated + work) // _WORK_PER_CHECK - self._evaluated // _WORK_PER_CHECK
+        self._evaluated += work
+        if checks:  # most operations are too short to be worth a look at the clock
+            self._deadline.charge(checks - 1)
+        if self._allowed is not None:
+            self._allowed -= work
+            if self._allowed <= 0:
+                raise Exhausted
 
     def _work(self) -> int:
         return work_done(self._meter) + _WORK_PER_CHECK * self._deadline.checks

@@ -44,6 +44,7 @@ from model.prove.any_size.logic.terms import (
     same,
     variables_in,
 )
+from model.prove.any_size.search.evaluation import Evaluator, distinct
 
 _MAX_ATOMS = 12
 _MAX_SYMBOLS = 3
@@ -396,7 +397,7 @@ def values_in(expr: Expr, scope: Scope, samples: Samples) -> Column:
 def _rows(scope: Scope, samples: Samples) -> Iterator[tuple[Columns, Column, dict[int, int]]]:
     """The sample states, once for each choice of elements for ``scope``."""
     for machine, states in samples:
-        columns = Columns(machine)
+        columns = Evaluator(machine)
         for positions in itertools.product(*(machine.values(s.domain) for s in scope)):
             yield columns, states, {s.uid: p for s, p in zip(scope, positions, strict=True)}
 
@@ -406,8 +407,8 @@ def _distinct(exprs: Sequence[Expr], scope: Scope, samples: Samples) -> list[tup
     seen: set[bytes] = set()
     found = []
     for columns, states, env in _rows(scope, samples):
-        table = np.stack([columns.value(expr, states, env) for expr in (TRUE, *exprs)], axis=1)
-        numbers = {row.tobytes(): number for number, row in enumerate(table)}
+        table = np.stack([columns.value(expr, states, env) for expr in (TRUE, *exprs)])
+        numbers = {table[:, number].tobytes(): number for number in distinct(table)}
         if new := [number for row, number in numbers.items() if row not in seen]:
             found.append((columns, states[new], env))
             seen.update(numbers)

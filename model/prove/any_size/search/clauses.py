@@ -17,8 +17,9 @@ import numpy as np
 from model.language import Const, Expr, Op, Read
 from model.language.terms.types import BOOL, EnumType
 from model.prove.any_size.logic.terms import all_of, key_of, name_of, op_of
+from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import opposite, uids
-from model.prove.any_size.search.walks import Rows, distinct
+from model.prove.any_size.search.walks import Rows
 
 # Sets of literals are listed up to this number for each length, which takes a tenth of a second.
 _MAX_SETS: Final = 150_000

@@ -38,9 +38,9 @@ from model.prove.any_size.logic.terms import (
     variables_in,
 )
 from model.prove.any_size.search.candidates import Samples, values_in
+from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.stages import cells_of, generalized
 from model.prove.any_size.search.transitions import sample_steps, transitions
-from model.prove.any_size.search.walks import distinct
 from model.prove.solving import limited, limited_work
 
 _PLAIN_TIERS: Final = 2
@@ -68,7 +68,8 @@ class RankSearch:
         self._tiers: Final = [_distinct(bodies) for bodies in tiers]
         self._terms: Final[list[RankTerm]] = []
         self._steps: Final = dict(logic.steps)
-        self._moves: Final[list[_Move]] = []
+        self._moves: Final[dict[str, list[_Move]]] = {}
+        """Those of the actions that have been sampled. A try that is given up leaves the rest to the next."""
         self._idle: Final[set[str]] = set()
         self._guesses: Final[dict[tuple[tuple[int, ...], bool], tuple[Rank, list[str]]]] = {}
         self._use(self._tiers[:_PLAIN_TIERS])
@@ -77,24 +78,25 @@ class RankSearch:
         self._terms[:] = itertools.chain.from_iterable(tiers)
         self._moves.clear()
         self._guesses.clear()
-        for action, step in self._steps.items():
-            self._sample(action, step)
 
     def widen(self, failing: Sequence[str]) -> None:
         """Use all terms. Also sample the ``failing`` actions without the guards that no sample satisfies, such as
         ``size > 100``."""
-        is_new = len(self._terms) < sum(map(len, self._tiers))
+        if len(self._terms) < sum(map(len, self._tiers)):
+            self._use(self._tiers)
         for action in failing:
             step = self._steps[action]
             guards = list(operands(all_of(step.guards), "&"))
             kept = tuple(guard for guard in guards if any(sample_steps(replace(step, guards=(guard,)), self._samples)))
-            self._steps[action] = replace(step, guards=kept)
-            is_new |= len(kept) < len(guards)
-        if is_new:
-            self._use(self._tiers)
+            if len(kept) < len(guards):
+                self._steps[action] = replace(step, guards=kept)
+                self._moves.pop(action, None)
+                self._guesses.clear()
 
-    def _sample(self, action: str, step: Step) -> None:
+    def _sample(self, action: str, step: Step) -> list[_Move]:
         by_direction: dict[tuple[int, ...], set[tuple[int, ...]]] = {}
+        terms = enumerate(self._terms, 1)
+        changing = {number: total([term]) for number, term in terms if variables_in(term.body) & step.written}
         for sample in self._samples:
             self._words.deadline.check()
             if not (taken := list(transitions(step, [sample]))):
@@ -103,23 +105,27 @@ class RankSearch:
             after = np.asfortranarray(np.concatenate([some.after for some in taken]))
             table = np.zeros((1 + len(self._terms), len(before)), np.int64)
             table[0] = (before == after).all(axis=1)
-            for number, term in enumerate(self._terms, 1):
-                if variables_in(term.body) & step.written:
-                    old, new = replace(taken[0], before=before, after=after).values(total([term]))
-                    table[number] = new - old
+            for sign, states in ((-1, before), (1, after)):
+                for number, amount in changing.items():
+                    table[number] += sign * taken[0].columns.value(amount, states, {})
             for is_idle, *change in table[:, distinct(table)].T.tolist():
                 if is_idle:
                     self._idle.add(action)
                 else:
                     by_direction.setdefault(tuple(np.sign(change).tolist()), set()).add(tuple(change))
-        for _, changes in sorted(by_direction.items()):
-            self._moves.append(_Move(action, tuple(sorted(changes, key=lambda row: (sum(map(abs, row)), row)))))
+        return [
+            _Move(action, tuple(sorted(changes, key=lambda row: (sum(map(abs, row)), row))))
+            for _, changes in sorted(by_direction.items())
+        ]
 
     def guess(self, without: Collection[Expr], *, is_cautious: bool) -> tuple[Rank, list[str]]:
         """A rank with none of the bodies in ``without``, and the actions that have a step which does not lower it.
 
         A cautious rank has many small levels, so it does not weigh one term against another where it need not.
         """
+        for action, step in self._steps.items():
+            if action not in self._moves:
+                self._moves[action] = self._sample(action, step)
         usable = [n for n, term in enumerate(self._terms) if not any(term.body is body for body in without)]
         key = (tuple(usable), is_cautious)
         if key not in self._guesses:
@@ -132,7 +138,7 @@ class RankSearch:
         tiers = [[number for number in usable if number < end] for end in ends if end <= len(self._terms)]
         choices = list(itertools.product((True, False), tiers))
         levels = []
-        moves = self._moves
+        moves = [move for action in self._steps for move in self._moves[action]]
         while moves:
             tries = (self._weights(moves, numbers, by_action, is_cautious) for by_action, numbers in choices)
             if (weights := next(filter(None, tries), None)) is None:

@@ -22,8 +22,9 @@ from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, both, is_const, key_of, minus, op_of, plus, same, times
 from model.prove.any_size.search.candidates import Scope, variables_in
+from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import Phrases, is_local, opposite, uids
-from model.prove.any_size.search.walks import Array, Rows, distinct
+from model.prove.any_size.search.walks import Array, Rows
 from model.prove.any_size.search.weights import signs
 
 Parts = list[tuple[int, Expr]]

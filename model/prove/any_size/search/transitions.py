@@ -11,6 +11,7 @@ from model.language import Expr, Machine, Read, Symbol
 from model.language.terms.indexing import bound_symbol
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.search.candidates import Samples
+from model.prove.any_size.search.evaluation import Evaluator
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +35,7 @@ def sample_steps(
     """For each choice of arguments, and of the ``others``, the samples in which ``step`` is enabled."""
     symbols = (*step.symbols, *others)
     for machine, states in samples:
-        columns = Columns(machine)
+        columns = Evaluator(machine)
         for values in itertools.product(*(machine.values(symbol.domain) for symbol in symbols)):
             env = {symbol.uid: value for symbol, value in zip(symbols, values, strict=True)}
             enabled = states

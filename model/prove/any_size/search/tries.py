@@ -10,9 +10,10 @@ from typing import Final, NamedTuple
 from model.prove.any_size.search.budget import Budget, Exhausted
 from model.prove.any_size.search.support import Support
 
-# Of what is left of the budget. The first share is small, because other lemmas often make the proof easy.
-_FIRST_SHARE: Final = 0.25
+# Of what is left of the budget. The first share is the smaller, because other lemmas often make the proof easy.
+_FIRST_SHARE: Final = 1 / 3
 _SECOND_SHARE: Final = 0.75
+_SHARE_ASIDE: Final = 0.25
 
 
 class _Try(NamedTuple):
@@ -32,9 +33,11 @@ class Tries:
         self._given_up: Final[list[_Try]] = []
         self._cost_of_given_up: Final = Counter[str]()
 
-    def make(self, name: str, support: Support, prove: Callable[[Support], None]) -> None:
-        """Call ``prove`` if the property ``name`` is open."""
-        self._run(_Try(name, support, prove), _FIRST_SHARE)
+    def make(
+        self, name: str, support: Support, prove: Callable[[Support], None], *, is_last_hope: bool = False
+    ) -> None:
+        """Call ``prove`` if the property ``name`` is open. The last hope of a run gets its second share at once."""
+        self._run(_Try(name, support, prove), _SECOND_SHARE if is_last_hope else _FIRST_SHARE)
 
     def _run(self, tried: _Try, share: float) -> None:
         if not self._is_open(tried.name):
@@ -62,7 +65,7 @@ class Tries:
     @contextlib.contextmanager
     def aside(self) -> Iterator[None]:
         """The block only explains a failure or shortens a proof, so it is left once it has used a share."""
-        with contextlib.suppress(Exhausted), self.budget.trying(lambda: False, _FIRST_SHARE):
+        with contextlib.suppress(Exhausted), self.budget.trying(lambda: False, _SHARE_ASIDE):
             yield
 
     def finished(self, name: str, supports: Sequence[Support]) -> list[Support]:

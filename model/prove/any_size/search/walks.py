@@ -24,8 +24,9 @@ from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.termwise import size_facts
-from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP
+from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP, charge_evaluation
 from model.prove.any_size.search.candidates import Samples, Scope
+from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.weights import large_numbers
 
 Array = NDArray[Any]
@@ -55,6 +56,11 @@ class States:
 
     def value(self, expr: Expr, env: Mapping[int, Array]) -> Array:
         """The raw values of ``expr``, which broadcast against the arrays in ``env``."""
+        values = self._computed(expr, env)
+        charge_evaluation(1, values.size)
+        return values
+
+    def _computed(self, expr: Expr, env: Mapping[int, Array]) -> Array:
         if isinstance(expr, Op):
             return _apply(expr.op, [self.value(operand, env) for operand in expr.args])
         if isinstance(expr, Read | Lookup):
@@ -223,9 +229,3 @@ class Walker:
 
 def _shape(sorts: Sequence[type[Sort]], states: States) -> tuple[int, ...]:
     return (*(states.sizes[sort] for sort in sorts), states.count)
-
-
-def distinct(table: Array) -> Array:
-    """The numbers of the distinct columns of ``table``, in the arbitrary order of their hashes."""
-    factors = np.random.default_rng(0).integers(2**62, size=len(table))
-    return np.unique(np.einsum("i,ij->j", factors, table), return_index=True)[1]

@@ -1,5 +1,7 @@
 """What fails uses one budget. Neither its end nor Ctrl-C loses a proof or a reason."""
 
+import itertools
+
 import pytest
 
 import gangproof
@@ -48,6 +50,23 @@ def pool(jobs=2):
     @m.always
     def within_limit():
         return count_(runs[j] for j in Job) <= 7
+
+    return m
+
+
+def countdown(jobs=2):
+    m = Machine("countdown")
+    m.sort(Job, jobs)
+    runs = m.variable("runs", Job, bool, init=True)
+
+    @m.action
+    def end_one(j: Job):
+        require(runs[j])
+        runs[j] = False
+
+    @m.eventually(fairness=[m.progress()])
+    def all_end():
+        return all_(~runs[j] for j in Job)
 
     return m
 
@@ -123,6 +142,35 @@ def test_a_try_that_was_given_up_is_free_once_its_property_is_proved():
     assert run.budget.left < whole
     run.make("within_limit", support, lambda _: unproved.clear())
     assert run.budget.left == whole
+
+
+def test_the_evaluation_of_samples_ends_a_try_and_the_answer_names_the_steps(monkeypatch):
+    monkeypatch.setattr(budget, "_WORK_PER_OPERATION", 10**8)
+    failed = gangproof.prove(countdown, any_size=True, only="all_end")["all_end"].verdict
+    assert failed.outcome is Outcome.UNKNOWN
+    assert "--effort" in failed.how
+    assert "end_one" in failed.how
+
+
+def test_a_search_for_a_rank_goes_on_where_it_was_given_up(monkeypatch):
+    spend, calls = budget.Budget.spend, itertools.count()
+
+    def run_out_now_and_then(self, work):
+        spend(self, work)
+        if self._allowed is not None and next(calls) in (0, 5, 40):
+            raise budget.Exhausted
+
+    monkeypatch.setattr(budget.Budget, "spend", run_out_now_and_then)
+    assert gangproof.prove(countdown, any_size=True, only="all_end").outcome is Outcome.HOLDS
+    assert next(calls) > 40
+
+
+def test_the_budget_of_a_large_spec_is_bounded(monkeypatch):
+    words = Words(pool().finish())
+    usual = budget.Budget(words).left
+    monkeypatch.setattr(budget, "size_of", lambda _: 100_000)
+    assert budget.Budget(words).left == 2 * usual
+    assert budget.Budget(words, effort=3).left == 6 * usual
 
 
 def test_guessing_uses_up_the_budget(monkeypatch):
