@@ -25,7 +25,6 @@ from model.parameters.points import format_values
 from model.parameters.tuples import is_numeric
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
-from model.verdict import changed
 from specs._support.subjects import subject_of
 
 
@@ -46,39 +45,49 @@ class Replay(Replayed, Viewed):
 def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: object) -> Replay:
     """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec.
 
-    If it is no run at the default sizes, it is checked at the numbers that it stores, apart from those that you give.
+    The numbers that the trace stores replace the defaults of those parameters that you do not give.
     """
     built = current_machine(spec, **parameters)
     itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
-    resized = _at_stored_sizes(spec, itf) if isinstance(spec, Instance) else None
-    if resized is None:
+    if not isinstance(spec, Instance):
         return _replay_in_any_release(built, itf)
-    with contextlib.suppress(FileError):
-        if (result := _replay_in_any_release(built, itf)).problem is None:
-            return result
-    result = _replay_in_any_release(resized, itf)
-    sizes = format_values(changed(resized.parameters, built.parameters))
-    return replace(result, warnings=(*result.warnings, f"replayed at the sizes that the trace stores: {sizes}"))
+    stored = _stored_changes(spec, itf)
+    # A bool or an enum is not taken over, because a run of one design is often replayed against another.
+    sizes = {name: value for name, value in stored.items() if is_numeric(value)}
+    result = _replay_at(spec, sizes, itf)
+    if sizes and (result is None or result.problem is not None):
+        with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
+            if (plain := _replay_in_any_release(built, itf)).problem is None:
+                return plain
+    result = result or _replay_in_any_release(built, itf)
+    if result.problem is not None and (switches := {name: stored[name] for name in stored if name not in sizes}):
+        warning = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
+        return replace(result, warnings=(*result.warnings, warning))
+    return result
 
 
-def _at_stored_sizes(instance: Instance, itf: object) -> Machine | None:
-    """Return the machine at the numbers in the trace, if they differ and the spec accepts them.
-
-    A bool or an enum is not taken over, because a run of one design is often replayed against another.
-    """
+def _stored_changes(instance: Instance, itf: object) -> dict[str, Any]:
+    """Return the parameters that have another value in the trace, without those that the user has given."""
     stored = _meta(itf).get("parameters")
     if not isinstance(stored, Mapping):
-        return None
-    sizes = {}
+        return {}
+    changes = {}
     for name, own in instance.machine.parameters.items():
-        value = stored.get(name, own)
-        numbers = tuple(value) if isinstance(value, list) else value
-        if value != own and name not in instance.values and is_numeric(numbers):
-            sizes[name] = numbers
+        if name not in instance.values and (value := stored.get(name, own)) != own:
+            changes[name] = tuple(value) if isinstance(value, list) else value
+    return changes
+
+
+def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay | None:
+    """Replay the trace with these other ``sizes``. Return None if there are none, or if they do not fit."""
+    if not sizes:
+        return None
     try:
-        return instance.given(keywords={**instance.values, **sizes}).machine if sizes else None
+        result = _replay_in_any_release(instance.given(keywords={**instance.values, **sizes}).machine, itf)
     except UserError:
         return None
+    warning = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
+    return replace(result, warnings=(*result.warnings, warning))
 
 
 def _meta(itf: object) -> Mapping[str, Any]:

@@ -94,9 +94,10 @@ class Campaign:
             # A 0 is likely to show the same fault again, but a flipped switch is another design.
             flipped = [fault for fault in self._undeclared.values() if self._is_one_switch(fault)]
             return self._shrunk(counted, WORK_TO_SHRINK), list(self._distinct(flipped))
-        others = list(self._distinct(self._undeclared.values()))
-        counted = next((fault for fault in others if not fault.undeclared), None)
-        return counted, [fault for fault in others if fault.undeclared]
+        shrunk = list(self._distinct(self._undeclared.values()))
+        # Shrinking may show that a fault does not need its undeclared value after all.
+        needs_none = next((fault for fault in shrunk if not fault.undeclared), None)
+        return needs_none, [fault for fault in shrunk if fault.undeclared]
 
     def _points(self) -> Iterator[Point]:
         """The flipped switches come first. Then two thirds are those that a proof draws too, mostly at other sizes."""

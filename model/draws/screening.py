@@ -75,7 +75,11 @@ def _table_values(search: DrawnSearch) -> tuple[Value, ...]:
 
 
 def _other_tables(search: DrawnSearch, declared: Declarations, value: Value) -> Point | None:
-    """A point with another ``value``, other tables and the same layout. A high one is likelier to cross a threshold."""
+    """A point with another ``value``, other tables and the same layout.
+
+    A far higher number comes first, because it is likeliest to cross a threshold in Python code. A spec may reject it,
+    or size a range by the greatest item, so nearer ones follow.
+    """
     greatest, least = search.space.greatest(value.name), min(items_of(search.space.given[value.name]))
     for number in (2 * greatest + 1, greatest + 1, greatest, least - 1):
         point = search.space.point({value.name: number})

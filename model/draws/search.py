@@ -22,7 +22,7 @@ from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
 from model.extent import listed
-from model.language import Machine, PropertyKind
+from model.language import Machine, PropertyKind, SpecError
 from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN
 from model.parameters.points import Point, format_values
@@ -70,7 +70,7 @@ class DrawnSearch:
         self._is_claimed: Final = is_claimed
         self.machine: Final = finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
-        declared = self.declarations(finder.given)
+        declared = declarations_at(finder.build, finder.given)
         self._declares_first: Final = declared is not None and (
             (list(declared.sorts), len(declared.tables)) == (list(self.machine.sorts), len(self.machine.tables))
         )
@@ -185,19 +185,28 @@ class DrawnSearch:
         except OutOfTime:
             raise
         except Exception as error:  # noqa: BLE001 - the user's function may raise anything
-            # The author need not have thought of a 0, so a division by it says nothing.
-            is_worth_telling = self.crash is None and not self.space.undeclared(point)
-            if is_worth_telling and is_crash(error) and not isinstance(original_error(error), ValueError):
+            if self.crash is None and self._is_crash(error, point):
                 sizes = format_values(self.finder.changes(point))
                 self.crash = Note(f"not explored: the spec fails with {sizes}: {error}")
             return None
         self.finder.spent += cost_to_build(machine)
         return machine
 
+    def _is_crash(self, error: Exception, point: Point) -> bool:
+        """Whether ``error`` is a mistake in the spec, and not its way to reject ``point``."""
+        switches = self.space.switches.keys()
+        if not switches >= set(self.space.undeclared(point)):
+            return False  # the author need not have thought of a 0, so a division by it says nothing
+        cause = original_error(error)
+        if isinstance(cause, SpecError) and self.finder.changes(point).keys() <= switches:
+            return True  # the language rejects sizes, but no switch
+        return is_crash(error) and not isinstance(cause, ValueError)
+
     def _on_trial(self, /, **values: Any) -> Machine:
         """The build for `space_of`. That passes tuples for numbers, so any error is a refusal.
 
-        Of other tuples it asks only whether they are accepted and which sorts they resize, which needs no bodies.
+        Of other tuples it asks only whether they are accepted and which sorts they resize, which needs no bodies. The
+        answer is then the given machine with those sorts, which is good for nothing else.
         """
         changes = self.finder.changes(values)
         if not changes:

@@ -17,6 +17,8 @@ _MAX_VALUE: Final = 100_000
 """A spec may list all numbers up to a value."""
 _MAX_UNROLLED: Final = 30
 """For a value that makes the machine itself grow, as the count of a Python loop does."""
+_SWITCHED_ON: Final = (1, 2, 4)
+"""For a number whose default is 0. It may count failures, or be a limit that is not set."""
 _IF_MENTIONED: Final = 20
 """A number that the spec mentions is worth a slower build, so it may exceed those limits by this factor."""
 
@@ -125,7 +127,7 @@ def space_of(
         declared = _declared_numbers(machine, name, default)
         length = tied.get(name) or _length(build, given, name, sizes, tied)
         if asked is None and max(declared) <= 0 and length is None:
-            switches[name] = Switch(others=(1,), declared=tuple(declared))
+            switches[name] = Switch(_SWITCHED_ON, declared=tuple(declared))
             continue
         is_unrolled = name in neighbours and SearchCost(neighbours[name]).to_compile > cost
         limit = _MAX_UNROLLED if is_unrolled else _MAX_VALUE

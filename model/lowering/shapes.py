@@ -93,8 +93,9 @@ class Shapes:
         if not isinstance(expr, Let):
             raise TypeError(f"not an expression: {expr!r}")
         definition = expr.definition
-        if definition.updates:
+        if definition.updates:  # a guard that is read after writes
             return id(definition), _ALL_VARIABLES
+        # The operands are the arguments, so record which of them each free symbol of the body stands for.
         body = self.of(definition.body)
         parameters = [symbol.uid for symbol in definition.parameters]
         return (definition.is_encoding, body.number, *map(parameters.index, body.free)), body.reads

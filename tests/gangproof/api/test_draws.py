@@ -11,6 +11,7 @@ import gangproof
 from gangproof.cli import run
 from gangproof.errors import UsageError
 from gangproof.testing import assert_holds
+from model.deadline import Deadline, OutOfTime
 from model.verdict import Outcome
 from tests.helpers.gangproof.command_line import answer
 
@@ -176,6 +177,38 @@ def test_a_fault_that_needs_an_undeclared_value_is_named_but_counts_only_with_a_
     counted = gangproof.check(edited(*edits, scope), draws=30)
     assert counted.outcome is Outcome.VIOLATED
     assert counted.scopes[-1].scope.name == "drawn"
+
+
+def test_a_trace_replays_at_its_numbers_and_names_its_switches(edited):
+    spec = edited(*GATED)
+    assert run(["check", spec, "is_checked=false", "quota=5", "--trace-format", "itf", "--trace", "run.json"]) == 1
+    assert gangproof.replay(spec, "run.json", is_checked=False).parameters["quota"] == 5
+    other_design = gangproof.replay(spec, "run.json")
+    assert other_design.step == 2
+    assert any("is_checked=false" in warning for warning in other_design.warnings)
+
+
+@pytest.mark.parametrize("mistake", ["undefined", "pods[j] + done[j]"])
+def test_a_mistake_behind_a_switch_gives_a_warning(edited, mistake):
+    result = gangproof.check(edited(GATED[0], (GATE, f"({GATE}) if is_checked else {mistake}")), draws=2)
+    assert any("is_checked=false" in warning for warning in result.warnings)
+
+
+def test_a_limit_that_is_not_set_is_tried_beyond_1(edited):
+    spec = edited(
+        ("quota: int = 4", "quota: int = 4, spare: int = 0"), ("need[j] <= quota", "need[j] <= quota + spare")
+    )
+    (violation,) = gangproof.check(spec, draws=3).draws.undeclared
+    assert violation.parameters == {"spare": 2}
+
+
+@pytest.mark.parametrize(("sizes", "outcome"), [({}, Outcome.UNKNOWN), ({"jobs": 3, "size": 2}, Outcome.VIOLATED)])
+def test_a_stop_between_the_scopes_and_the_draws_loses_no_verdict(edited, monkeypatch, sizes, outcome):
+    def stopped(deadline):
+        raise OutOfTime("interrupted")
+
+    monkeypatch.setattr(Deadline, "check", stopped)
+    assert gangproof.check(edited(PAIRWISE), draws=5, **sizes).outcome is outcome
 
 
 def test_a_given_switch_is_not_flipped(edited):
