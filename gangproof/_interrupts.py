@@ -42,7 +42,8 @@ def interruptible(name: str) -> Iterator[None]:
 
     sys.unraisablehook = repeat_interrupt
     try:
-        yield
+        with _unmasking_interrupts():
+            yield
         if any(retry.is_alive() for retry in retries):
             raise KeyboardInterrupt
     except KeyboardInterrupt as interrupt:
@@ -54,6 +55,18 @@ def interruptible(name: str) -> Iterator[None]:
         sys.unraisablehook = earlier_hook
         for retry in retries:
             retry.cancel()
+
+
+@contextlib.contextmanager
+def _unmasking_interrupts() -> Iterator[None]:
+    """An interrupt early in a run of Hypothesis fails an assertion in its clean-up, which would take its place."""
+    handled = sys.exception()  # the caller may be dealing with an earlier interrupt
+    try:
+        yield
+    except AssertionError as error:
+        if isinstance(error.__context__, KeyboardInterrupt) and error.__context__ is not handled:
+            raise error.__context__ from None
+        raise
 
 
 def answers_when_interrupted(function: Callable[P, R]) -> Callable[P, R]:

@@ -307,10 +307,10 @@ def record(
     """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError."""
     machine = None if machine is None else reader(machine)
     recording = Recording(name, kind, arguments, machine=machine, stages=[Stage((), where())])
-    OPEN.recording = recording
     origins, errors = Origins(sys._getframe()), list[SpecError]()
     tokens = ORIGINS.set(origins), ERRORS.set(errors), STAGE.set(recording.stages[0])
     try:
+        OPEN.recording = recording
         with redirected_helpers() as recording.passed:
             result = _run(name, lambda: body(*arguments), machine)
         for each in errors:
@@ -328,12 +328,12 @@ def record(
     except Exception as error:
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:
+        OPEN.recording = None  # first, because an interrupt here must not make every later spec fail
+        OPEN.quantifiers.clear()
         origins.release_frames()
         ORIGINS.reset(tokens[0])
         ERRORS.reset(tokens[1])
         STAGE.reset(tokens[2])
-        OPEN.recording = None
-        OPEN.quantifiers.clear()
     return recording, result
 
 

@@ -34,6 +34,18 @@ def test_an_interrupt_in_a_callback_of_the_garbage_collector_ends_the_call():
     assert isinstance(pickle.loads(pickle.dumps(raised.value)), KeyboardInterrupt)
 
 
+def test_an_assertion_that_fails_because_of_an_interrupt_does_not_hide_it():
+    @shows_progress()
+    def search():
+        try:
+            signal.raise_signal(signal.SIGINT)
+        finally:
+            raise AssertionError
+
+    with pytest.raises(KeyboardInterrupt):
+        search()
+
+
 @pytest.mark.extended
 @pytest.mark.parametrize("stop", [None, lambda: False])
 def test_an_interrupted_proof_raises_with_its_answer_so_far(stop):
