@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Any, Final
 
 from gangproof.api.check import check
 from gangproof.api.options.arguments import value_text
@@ -106,7 +106,8 @@ def _keeping(instance: Instance, values: dict[str, object]) -> Instance:
 
 def _violations(part: ScopeVerdict, names: Collection[str], seconds: float) -> dict[str, Claimed]:
     coverage = part.verdict.coverage
-    search = Search(part.scope.parameters, coverage.distinct_states, coverage.complete)
+    parameters: dict[str, Any] = dict(part.scope.parameters)
+    search = Search(parameters, coverage.distinct_states, coverage.complete)
     where = f" with {format_values(search.parameters)}" if search.parameters else ""
     found = {}
     for result in part.verdict.properties:
