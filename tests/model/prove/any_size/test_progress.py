@@ -146,9 +146,9 @@ def test_a_harmless_endless_action_does_not_prevent_a_proof():
     assert proved(spec, ENDS).outcome is Outcome.HOLDS
 
 
-def test_a_run_that_stops_at_the_end_of_a_range_does_not_end():
+def test_a_run_that_stops_at_the_end_of_a_range_prevents_a_proof():
     spec = spec_with(pods="range(40)")
-    assert ENDS in violated_at(spec, (1, 40, 40))
+    assert violated_at(spec, (1, 40, 40)) == {"values_in_range"}
     assert proved_blindly(spec, ENDS).outcome is Outcome.UNKNOWN
 
 
