@@ -341,8 +341,7 @@ class Outlooks:
         if outlook in (Outlook.NEVER, Outlook.STUCK):
             if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
-            bad = self._analysis.starts.bad.get(name)
-            support = self._separate_jobs.narrowed(self._support, name, bad.state if bad else None)
+            support = self._separate_jobs.narrowed(self._support, name, self._witness(name, outlook))
             if doubt := support.against_refusal(name, cause, is_hopeless=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
             ending = advice.end_of_wait(self._timers_of(name), self._first[name].definition.style)
@@ -352,6 +351,12 @@ class Outlooks:
             if outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
         return answer
+
+    def _witness(self, name: str, outlook: Outlook) -> State | None:
+        """Return the state that shows a refusal. NEVER says that the gang waits even without the other work."""
+        if (bad := self._analysis.starts.bad.get(name)) is None:
+            return None
+        return self._analysis.alone(name, self._budget) if outlook is Outlook.NEVER else bad.state
 
     def _conditional_start(self, name: str, answer: Answer) -> Answer:
         """Add the conditions that lift the doubts about a start."""

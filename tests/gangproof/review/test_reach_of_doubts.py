@@ -20,6 +20,7 @@ from tests.reference.manifests.test_places_of_settings import (
     KAI_MINIMUM,
     MINIMUM,
     RUNNING,
+    deployment,
     job,
     job_set,
     live_job_of_set,
@@ -108,3 +109,11 @@ def test_a_pod_group_that_may_be_gone_frees_only_its_quota(pods, limit, expected
     later = edited(volcano_job("next", pods), '"a"', '"default"')
     file = written(tmp_path / "c.json", [node(8), queue("default", capability={"cpu": limit}), owner, running, later])
     assert outlooks(file)["default/next"] == expected
+
+
+def test_a_job_that_fits_after_its_sibling_is_not_hopeless_behind_a_service(tmp_path):
+    objects = [node(4), deployment("volcano", MINIMUM), job_set(template(on_job=MINIMUM), template(on_job=MINIMUM))]
+    objects[1]["metadata"]["name"] = "service"
+    file = written(tmp_path / "c.json", objects)
+    assert outlooks(file) == {"default/train-j0": "stuck", "default/train-j1": "unknown"}
+    assert verdict(file, Question.NEVER_STARTS) is Verdict.VIOLATED
