@@ -30,6 +30,11 @@ _ON_SINCE: Final[dict[str, Release]] = {
     "WorkloadPriorityClassDefaulting": (0, 20),
 }
 """The gates that are modelled, with the first release that enables each by default (pkg/features/kube_features.go)."""
+_BACKPORTS: Final[dict[str, tuple[Release, ...]]] = {
+    "FairSharingPreemptWithinNominal": ((0, 15, 6), (0, 16, 3)),
+    "FairSharingPrioritizeNonBorrowing": ((0, 15, 5), (0, 16, 2)),
+}
+"""The patch releases that enable a gate on an earlier branch."""
 DRA_BY_DEFAULT: Final = (0, 18)
 _DRA: Final = ("KueueDRAIntegration", "DynamicResourceAllocation")
 """The gate of the support for DRA, and its earlier name."""
@@ -49,9 +54,14 @@ def running_release(index: Index) -> Release:
 
 def feature_gates(stated: Field | None, release: Release) -> dict[str, bool]:
     """Return the value of each modelled gate."""
-    gates = {name: (release or MODELLED) >= since for name, since in _ON_SINCE.items()}
+    gates = {name: _is_on_by_default(name, release or MODELLED) for name in _ON_SINCE}
     gates |= dict.fromkeys(() if release else _OPT_IN, True)
     return gates | {name: value.boolean() for name, value in (stated.members() if stated else ()) if name in gates}
+
+
+def _is_on_by_default(gate: str, release: Release) -> bool:
+    is_backported = any(release[:2] == patch[:2] and release >= patch for patch in _BACKPORTS.get(gate, ()))
+    return is_backported or release >= _ON_SINCE[gate]
 
 
 def counts_devices(stated: Field | None, release: Release, *, has_mappings: bool) -> bool | None:

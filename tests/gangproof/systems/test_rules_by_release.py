@@ -81,6 +81,24 @@ def test_the_queue_label_of_kai(write, tag, read, other):
     assert gangproof.to_json(gangproof.schedule(file))["doubts"]
 
 
+@pytest.mark.parametrize(
+    ("tag", "expected"),
+    [
+        ("v0.15.4", (False, False)),
+        ("v0.15.5", (True, False)),
+        ("v0.15.6", (True, True)),
+        ("v0.16.1", (False, False)),
+        ("v0.16.2", (True, False)),
+        ("v0.16.3", (True, True)),
+        ("v0.17.0", (True, True)),
+    ],
+)
+def test_the_backported_rules_of_fair_sharing(write, tag, expected):
+    file = write(KUEUE_IMAGE, tag, node(4), kueue_queue("a"), job("", IN_KUEUE))
+    settings = gangproof.load(file).cluster.settings.kueue
+    assert (settings.prefers_non_borrowing, settings.preempts_within_nominal) == expected
+
+
 def ray_job_on_a_tainted_node(**more):
     tainted = node(8) | {"spec": {"taints": [{"key": "pool", "effect": "NoSchedule"}]}}
     tainted["status"]["allocatable"]["memory"] = "8Gi"
