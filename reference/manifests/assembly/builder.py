@@ -345,7 +345,7 @@ class ClusterBuilder:
             if (why := self.collection.unreadable.get(missing)) is not None:
                 return Reason(why, ReasonCode.UNSUPPORTED)
             if kind := self._missing_kind(hold):
-                hold = doubted(hold, kind, self.index, is_live=is_stored(field), message=message)
+                hold = doubted(hold, kind, self.index, gang=field, message=message)
             self.notices.finding(field, f"gang {gang}: {hold}", hold)
         return hold
 

@@ -13,6 +13,7 @@ from reference.cluster import Reason
 from reference.cluster.reasons import MAY_EXIST
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import is_stored
+from reference.parsing.document import Field
 
 _NOT_FOUND: Final = re.compile(r"not found|does not exist|doesn't exist")
 
@@ -30,13 +31,16 @@ def may_have_more(index: Index, kind: str) -> bool:
     return is_live and not index.lists_all(kind)
 
 
-def doubted(hold: Reason, kind: str, index: Index, *, is_live: bool, message: str) -> Reason:
+def doubted(hold: Reason, kind: str, index: Index, *, gang: Field, message: str) -> Reason:
     """Return the hold for a missing object, marked with ``MAY_EXIST`` if the input may only have left the object out.
 
-    ``is_live`` says whether the gang is from an API server, and ``message`` is what the cluster reports about it.
+    ``gang`` is the object that needs it, and ``message`` is what the cluster reports about that.
     """
     name = str(hold.details.get("queue") or hold.details.get("name") or "")
-    if not name or index.lists_all(kind) or is_reported_missing(name, message):
+    is_live = is_stored(gang)
+    # A live gang from another file may be newer than the snapshot, and so may the object.
+    is_listed = index.lists_all(kind) and (not is_live or gang.document in index.snapshots)
+    if not name or is_listed or is_reported_missing(name, message):
         return hold
     if not (is_live or may_have_more(index, kind)):
         return hold

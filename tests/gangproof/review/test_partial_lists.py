@@ -73,6 +73,12 @@ def test_an_object_is_missing_only_from_a_snapshot(kind, tmp_path):
     assert outlooks(as_snapshot(file, **{NOT_COLLECTED: {f"{kind}.example.org": "Failed"}})) == ["unknown"]
 
 
+def test_a_live_pod_from_another_file_may_be_newer_than_the_snapshot(tmp_path):
+    snapshot = as_snapshot(written(tmp_path / "c.json", [node(8), live(queue("a"))]))
+    assert outlooks([snapshot, written(tmp_path / "pods.json", live(*volcano_group("new", 2, 2)[1:]))]) == ["unknown"]
+    assert outlooks([snapshot, written(tmp_path / "job.json", [job(on_pod=IN_GROUP)])]) == ["external"]
+
+
 def test_manifests_are_the_whole_cluster(tmp_path):
     assert outlooks(written(tmp_path / "c.json", [node(8), queue("other"), volcano_job("new", 1)])) == ["external"]
 
