@@ -78,7 +78,7 @@ class Shapes:
         if isinstance(expr, Op):
             return expr.op, 0
         if isinstance(expr, Symbol):
-            return expr.domain, 0
+            return (expr.domain,), 0
         if isinstance(expr, Const):
             return expr.raw, 0
         if isinstance(expr, Read):

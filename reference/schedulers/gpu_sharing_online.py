@@ -12,7 +12,7 @@ from reference.cluster import PODS, Application, Cluster, Constraints, Node, Res
 from reference.framework.fragmentation import PodClass, gpu_resource
 from reference.schedulers.gpu_sharing import Fleet, GpuRule, NodeClass, take_devices, typical_pods
 from reference.schedulers.packing.heuristic import HeuristicScheduler
-from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape
+from reference.schedulers.packing.room import Cell, NodeRule, Room, Rule, Shape
 
 
 class GpuSharingScheduler(HeuristicScheduler):
@@ -61,7 +61,7 @@ class _FleetRoom(Room):
             self._fleet = None
         return shape
 
-    def place(self, rule: NodeRule, shape: Shape) -> list[Cell] | int:
+    def place(self, rule: Rule, shape: Shape) -> list[Cell] | int:
         fleet, cells = self._current(), list[Cell]()
         if not self._held:  # nothing will end and cause a retry, so earlier draws must not decide this one
             fleet.chance.seed(0)

@@ -16,7 +16,7 @@ from model.language.python import stack
 
 T = TypeVar("T")
 
-Tracer: TypeAlias = Callable[[FrameType, str, Any], Any]
+Tracer: TypeAlias = Callable[[FrameType, Any, Any], Any]
 Listener: TypeAlias = Callable[[FrameType, str, Any], None]
 
 WHY_INCOMPLETE: Final = "a debugger, a profiler or another thread has disturbed Python's tracing"

@@ -50,7 +50,10 @@ def follow_mixtures(names: Sequence[str], follow: Callable[[Mixture], Sequence[P
 
 def _endings(paths: Sequence[Path]) -> set[tuple[Region, Location | None]]:
     """The region of each path, with the line of the spec at which it is rejected, if it is."""
-    return {(path.region, path.error and raised_at(original_error(path.error).__traceback__)) for path in paths}
+    return {
+        (path.region, None if path.error is None else raised_at(original_error(path.error).__traceback__))
+        for path in paths
+    }
 
 
 def _examined(names: Sequence[str], records: Collection[Record]) -> list[str]:
