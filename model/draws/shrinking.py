@@ -22,11 +22,13 @@ T = TypeVar("T")
 
 _MAX_TRIES: Final = 300
 """To generate the failing point. These cost no search."""
-_ODDS: Final = 100
-"""That a choice takes its last entry. A point of fifty choices then comes up within a few tries."""
+_POSITIONS: Final = 100
+"""A choice draws one of so many positions, and takes its last entry for each one beyond the list. Into a wider range,
+Hypothesis would mix the constants of all imported modules, and the result would depend on those."""
+# Short lists let a point of fifty choices come up within the tries, and each entry may cost a search.
 _MAX_ALIKE: Final = 3
-_MAX_LISTED: Final = 12
-"""Below a greater number, only the low numbers and its halves are tried. Each try is a search."""
+_MAX_LOW: Final = 6
+_MAX_HALVINGS: Final = 4
 
 
 class OutOfWork(BaseException):
@@ -79,13 +81,13 @@ def _simpler(value: Value, default: int, item: int) -> list[int]:
     """The numbers to try in place of ``item``, the simplest first, and then ``item``."""
     if item == default:
         return [item]
-    low = range(value.least, min(item, value.least + _MAX_LISTED))
-    halves = (item >> shift for shift in range(item.bit_length(), 0, -1))
+    low = range(value.least, min(item, value.least + _MAX_LOW))
+    halves = (item >> shift for shift in range(_MAX_HALVINGS, 0, -1))
     return [default, *low, *(half for half in halves if low.stop <= half < item), item]
 
 
 def _mostly_last(draw: st.DrawFn, options: Sequence[T]) -> T:
     if len(options) == 1:
         return options[0]
-    position = draw(st.sampled_from(range(_ODDS * len(options))))
+    position = draw(st.sampled_from(range(_POSITIONS)))
     return options[min(position, len(options) - 1)]
