@@ -8,16 +8,15 @@
 After the first call, ``burst`` no longer depends on ``quota``, and every later call agrees with that. So no call shows
 the fault, and this module reads the source. It starts from the objects that exist outside the user's functions, follows
 them through assignments, arguments and results, and reports each one that is written. Names are matched without regard
-to the order of statements, so it may report too much. It does not see a write by a library.
+to the order of statements, so it may report too much. A library's function is taken to change its
+first argument only if it is called as a statement, as ``heappush`` is.
 """
 
 from __future__ import annotations
 
 import ast
-import enum
 import inspect
-from collections.abc import Callable, Hashable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator
 from types import CodeType, FunctionType
 from typing import Any, Final
 
@@ -26,27 +25,22 @@ from model.language.python import bytecode
 from model.language.python.bindings import Captured
 from model.language.python.redirection import code_of
 from model.language.python.source import source_of
-from model.language.terms.environments import Environment
+from model.language.terms.environments import Environment, wrapped_by
+from model.prove.any_size.family.places import Place, places, wrapped
 
-_WRITING_METHODS: Final = ("append", "appendleft", "add", "extend", "insert", "put", "setdefault", "update", "pop")
-_IMMUTABLE: Final = (int, float, str, bytes, range, frozenset, enum.Enum, enum.EnumType, type(None))
-
-
-@dataclass(frozen=True)
-class Place:
-    """An object or a variable that outlives a call. A new load of its file gives another place."""
-
-    identity: Hashable
-    name: str = field(compare=False)
+_COPYING: Final = ("list", "tuple", "dict", "sorted", "reversed", "iter", "copy", "values")
+_PAIRING: Final = ("enumerate", "zip", "items")
+_TAKING: Final = ("get", "setdefault", "pop", "next", "min", "max")
 
 
 def kept_state(spec: Callable[..., object]) -> list[Place]:
     """Return the places that ``spec`` and the user's functions behind it may write, and also read."""
     functions = [_Function(found) for found in Environment(spec).functions() if owner_of(found).is_users]
     _follow_aliases(functions)
-    read = {name for function in functions for name in function.names_read()}
-    places = {place for function in functions for place in function.written() if place.name in read}
-    return sorted(places, key=lambda place: place.name)
+    names = {name for function in functions for name in function.names_read()}
+    read = {place for function in functions for place in function.places_read()}
+    written = {place for function in functions for place in function.written() if place.is_writable}
+    return sorted((place for place in written if place.name in names or place in read), key=lambda place: place.name)
 
 
 class _Function:
@@ -61,29 +55,59 @@ class _Function:
         self._unexplained: Final = [] if definition or is_generated else Environment(function).changeable_names()
         """Without the source, whatever can change counts as read and written."""
         self.nodes: Final = list(ast.walk(definition)) if definition else []
-        self.aliases: Final = {name: {Place(id(value), name)} for name, value in _outside_objects(function)}
+        self.aliases: Final = {name: places(name, [value]) for name, value in _outside_values(function).items()}
         """The places that each name may lead to. For the name "f()", those that the function f may return."""
 
     def places_of(self, node: ast.AST | None) -> set[Place]:
-        """Return the places of which the value of ``node`` may be a part."""
+        """Return the places that the value of ``node`` may be, or may hold in new containers."""
         match node:
             case ast.Name(name):
                 return self.aliases.get(name, set())
-            case ast.Attribute(owner) | ast.Subscript(owner) | ast.Starred(owner) | ast.NamedExpr(value=owner):
-                return self.places_of(owner)
-            case ast.Call(ast.Attribute(owner, "get" | "setdefault" | "values" | "items")):
-                return self.places_of(owner)
-            case ast.Call(ast.Name("vars" | "getattr"), [owner, *_]):
-                return self.places_of(owner)
-            case ast.Call(ast.Name("globals")):
-                return {Place(id(self._function.__globals__), "globals")}
-            case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
-                return self.aliases.get(f"{name}()", set())
-            case ast.BoolOp(values=parts) | ast.Tuple(parts):
+            case ast.Attribute(owner, name):
+                return {part for place in self.places_of(owner) for part in place.attribute(name)}
+            case ast.Subscript(owner, ast.Slice()):
+                return wrapped(self._items_of(owner))
+            case ast.Subscript(owner) | ast.Starred(owner):
+                return self._items_of(owner)
+            case ast.NamedExpr(value=value):
+                return self.places_of(value)
+            case ast.Call():
+                return self._results_of(node)
+            case ast.BoolOp(values=parts):
                 return set().union(*map(self.places_of, parts))
             case ast.IfExp(_, first, second):
                 return self.places_of(first) | self.places_of(second)
+            case ast.Tuple(parts) | ast.List(parts):
+                return wrapped(set().union(*map(self.places_of, parts)))
+            case ast.Dict(keys, values):
+                pairs = zip(keys, values, strict=True)
+                return wrapped(set().union(*(self.places_of(v) if k else self._items_of(v) for k, v in pairs)))
+            case ast.ListComp(item) | ast.GeneratorExp(item) | ast.DictComp(value=item):
+                return wrapped(self.places_of(item))
         return set()
+
+    def _items_of(self, *nodes: ast.expr) -> set[Place]:
+        return {item for node in nodes for place in self.places_of(node) for item in place.items()}
+
+    def _results_of(self, call: ast.Call) -> set[Place]:
+        found = {result for place in self.places_of(call.func) for result in place.result()}
+        match call.func:
+            case ast.Name("globals"):
+                return places("globals", [self._function.__globals__])
+            case ast.Name("vars" | "getattr") if call.args:
+                return {Place((place.identity, "any part"), place.name) for place in self.places_of(call.args[0])}
+            case ast.Name(name):
+                sources = call.args
+            case ast.Attribute(owner, name):
+                sources = [owner]
+            case _:
+                return found
+        found |= self.aliases.get(f"{name}()", set())
+        if name in _TAKING:
+            return found | self._items_of(*sources)
+        if name in _COPYING:
+            return found | wrapped(self._items_of(*sources))
+        return found | wrapped(wrapped(self._items_of(*sources))) if name in _PAIRING else found
 
     def written(self) -> Iterator[Place]:
         """Yield the places that it may write."""
@@ -96,47 +120,74 @@ class _Function:
                 cells = zip(code_of(self._function).co_freevars, self._function.__closure__ or (), strict=True)
                 yield from (Place(id(cell), name) for name, cell in cells if name in node.names)
             else:
-                yield from self.places_of(_written_by(node))
+                yield from self._changed_by(node)
+
+    def _changed_by(self, node: ast.AST) -> Iterator[Place]:
+        """Yield the objects that ``node`` itself may change."""
+        match node:
+            case ast.Subscript(owner, ctx=ast.Store() | ast.Del()) | ast.Attribute(owner, ctx=ast.Store() | ast.Del()):
+                yield from self.places_of(owner)
+            case ast.AugAssign(target):
+                yield from self.places_of(target)
+            case ast.Attribute(owner, method):  # which may be called later, under another name
+                yield from (place for place in self.places_of(owner) if place.is_changed_by(method, gets_values=False))
+            case ast.Expr(ast.Call(function, [first, *_])) if self._is_of_a_library(function):
+                yield from self.places_of(first)
+            case ast.Call(ast.Name("setattr" | "delattr" | "next"), [owner, *_]):
+                yield from self.places_of(owner)
+            case ast.Call(ast.Attribute(ast.Name("dict" | "list" | "set" | "object"), method), [owner, *_]):
+                yield from (place for place in self.places_of(owner) if place.is_changed_by(method, gets_values=True))
+            case ast.Call(function, arguments, keywords):
+                yield from (place for place in self.places_of(function) if place.is_changed_by_call())
+                values = (*arguments, *(keyword.value for keyword in keywords))
+                if isinstance(function, ast.Attribute) and not all(isinstance(each, ast.Constant) for each in values):
+                    owners = self.places_of(function.value)
+                    yield from (place for place in owners if place.is_changed_by(function.attr, gets_values=True))
+
+    def _is_of_a_library(self, function: ast.expr) -> bool:
+        if isinstance(function, ast.Attribute):
+            return any(place.is_library for place in self.places_of(function.value))
+        value = self._function.__globals__.get(getattr(function, "id", ""))
+        return inspect.isbuiltin(value) or (inspect.isfunction(value) and owner_of(value) is Owner.LIBRARY)
 
     def names_read(self) -> Iterator[str]:
-        """Yield the names and attributes that it reads. A statement such as ``LOG.append(line)`` only writes."""
-        statements = [node.value for node in self.nodes if isinstance(node, ast.Expr)]
-        targets = [node for node in self.nodes if isinstance(node, ast.Subscript | ast.Attribute)]
-        only_written = set(map(_written_by, (*statements, *targets)))
+        """Yield the names and attributes that it reads."""
         yield from self._unexplained
+        yield from (node.attr for node in self.nodes if isinstance(node, ast.Attribute))
+        yield from (node.id for node in self._reads() if isinstance(node, ast.Name))
+
+    def places_read(self) -> set[Place]:
+        """Return the objects that it reads, under whatever name, or through a bound method."""
+        found = {place for node in self._reads() for place in self.places_of(node)}
+        return found.union(*(places(place.name, wrapped_by(place.value)) for place in found))
+
+    def _reads(self) -> Iterator[ast.expr]:
+        only_written = set(map(_only_written_by, self.nodes))
+        only_written |= {node for node in self.nodes if isinstance(node, ast.Attribute) and node.value in only_written}
         for node in self.nodes:
-            if isinstance(node, ast.Attribute):
-                yield node.attr
-            elif isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load) and node not in only_written:
-                yield node.id
+            if isinstance(node, ast.Name | ast.Attribute | ast.Subscript) and isinstance(node.ctx, ast.Load):
+                if node not in only_written:
+                    yield node
 
 
-def _written_by(node: ast.AST) -> ast.expr | None:
-    """Return the object that ``node`` changes, if it is a write."""
+def _only_written_by(node: ast.AST) -> ast.expr | None:
+    """Return the object from which ``node`` takes no value, as in ``LOG.append(line)``."""
     match node:
         case ast.Subscript(owner, ctx=ast.Store()) | ast.Attribute(owner, ctx=ast.Store()):
             return owner
-        case ast.Call(ast.Name("setattr" | "next"), [owner, *_]):
-            return owner
-        case ast.Call(ast.Attribute(owner, method)) if method in _WRITING_METHODS:
+        case ast.Expr(ast.Call(ast.Name("setattr" | "next"), [owner, *_]) | ast.Call(ast.Attribute(owner))):
             return owner
     return None
 
 
-def _outside_objects(function: FunctionType) -> Iterator[tuple[str, object]]:
-    """Yield the global, captured and default values of ``function`` that can change, each with its name."""
+def _outside_values(function: FunctionType) -> dict[str, Any]:
+    """Return the global, captured and default values of ``function``, by name."""
     code = code_of(function)
     values: dict[str, Any] = {name: function.__globals__.get(name) for name in _global_names(code)}
     for name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
         values[name] = next(iter(Captured(cell, name).values), None)
     parameters = inspect.signature(function, follow_wrapped=False).parameters
-    values |= {name: parameter.default for name, parameter in parameters.items()}
-    for name, value in values.items():
-        is_definition = inspect.ismodule(value) or inspect.isclass(value) or inspect.isfunction(value)
-        owner = owner_of(value if is_definition else type(value))
-        if owner.is_users or (owner is Owner.LIBRARY and not is_definition):
-            if not isinstance(value, _IMMUTABLE):
-                yield name, value
+    return values | {name: parameter.default for name, parameter in parameters.items()}
 
 
 def _global_names(code: CodeType) -> Iterator[str]:
@@ -164,14 +215,13 @@ def _flows(function: _Function, functions: list[_Function]) -> Iterator[tuple[_F
     definitions = [(owner, node) for owner in functions for node in owner.nodes if isinstance(node, ast.FunctionDef)]
     for node in function.nodes:
         match node:
-            case (
-                ast.Assign([*_, target], value)
-                | ast.AnnAssign(target, value=ast.expr() as value)
-                | ast.NamedExpr(target, value)
-                | ast.For(target, value)
-            ):
-                names = (name for name in getattr(target, "elts", [target]) if isinstance(name, ast.Name))
-                yield from ((function, value, function, name.id) for name in names)
+            case ast.Assign(targets, value):
+                pairs = (pair for target in targets for pair in _bindings(target, value))
+                yield from ((function, part, function, name) for name, part in pairs)
+            case ast.AnnAssign(target, value=ast.expr() as value) | ast.NamedExpr(target, value):
+                yield from ((function, part, function, name) for name, part in _bindings(target, value))
+            case ast.For(target, values) | ast.comprehension(target, values):
+                yield from ((function, part, function, name) for name, part in _bindings(target, _item_of(values)))
             case ast.FunctionDef(name):
                 results = [part.value for part in ast.walk(node) if isinstance(part, ast.Return) and part.value]
                 yield from ((function, result, caller, f"{name}()") for result in results for caller in functions)
@@ -181,9 +231,25 @@ def _flows(function: _Function, functions: list[_Function]) -> Iterator[tuple[_F
                         yield from ((function, value, owner, key) for key, value in _arguments(node, definition))
 
 
+def _bindings(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr]]:
+    """Yield each name in ``target``, with the part of ``value`` that it gets."""
+    match target, value:
+        case ast.Name(name), _:
+            yield name, value
+        case ast.Tuple(names), ast.Tuple(values) if len(names) == len(values):
+            yield from (pair for name, part in zip(names, values, strict=True) for pair in _bindings(name, part))
+        case ast.Tuple(names) | ast.List(names), _:
+            yield from (pair for name in names for pair in _bindings(name, _item_of(value)))
+
+
+def _item_of(values: ast.expr) -> ast.expr:
+    return ast.Starred(values, ast.Load())
+
+
 def _arguments(call: ast.Call, definition: ast.FunctionDef) -> Iterator[tuple[str, ast.expr]]:
     """Yield the parameters of ``definition`` with their values in ``call``."""
     parameters = [parameter.arg for parameter in (*definition.args.posonlyargs, *definition.args.args)]
     is_method = parameters[:1] in (["self"], ["cls"])
-    yield from zip(parameters, [call.func, *call.args] if is_method else call.args, strict=False)
+    receiver = call.func.value if isinstance(call.func, ast.Attribute) and definition.name != "__call__" else call.func
+    yield from zip(parameters, [receiver, *call.args] if is_method else call.args, strict=False)
     yield from ((keyword.arg, keyword.value) for keyword in call.keywords if keyword.arg)

@@ -11,12 +11,23 @@ import pytest
 from model.prove.any_size.family.kept_state import kept_state
 
 OUTSIDE = """
-import types
+import collections, contextvars, fractions, functools, heapq, logging, math, os, types
 from model.language import Machine
 TABLE, ITEMS, FIRST = {}, [], None
 OPTIONS = types.SimpleNamespace(burst=None)
 
+NESTED, SIZES = {"limits": {}, "base": 1}, [1, 2]
+HOLDER, SAME, LOG = ([],), ITEMS, logging.getLogger("spec")
+BURST, TENTH, COUNTS = contextvars.ContextVar("burst"), fractions.Fraction(1, 10), collections.Counter()
+remember, look_up = TABLE.setdefault, TABLE.get
+remember_burst = functools.partial(TABLE.setdefault, "burst")
+
+@functools.cache
+def cached():
+    return {}
+
 class Settings:
+    base = 1
     burst = None
     def remember(self, value):
         self.burst = self.burst or value
@@ -64,6 +75,29 @@ advance = counter()
         ("store(TABLE, quota)", ["TABLE"]),
         ("SETTINGS.remember(quota)", ["SETTINGS"]),
         ("return advance()", ["count"]),
+        ("return cached().setdefault('burst', quota)", ["cached"]),
+        ("seen = ITEMS; seen += [quota]; return seen[0]", ["ITEMS"]),
+        ("options = TABLE; options |= {'burst': quota} | options", ["TABLE"]),
+        ("return remember('burst', quota)", ["remember"]),
+        ("return remember_burst(quota)", ["remember_burst"]),
+        ("keep = TABLE.setdefault; return keep('burst', quota)", ["TABLE"]),
+        ("return dict.setdefault(TABLE, 'burst', quota)", ["TABLE"]),
+        ("heapq.heappush(ITEMS, quota); return ITEMS[0]", ["ITEMS"]),
+        ("COUNTS.subtract(burst=quota); return COUNTS['burst']", ["COUNTS"]),
+        ("BURST.set(BURST.get(quota)); return BURST.get()", ["BURST"]),
+        ("return os.environ.setdefault('BURST', str(quota))", ["os"]),
+        ("ITEMS.append(quota); return SAME[0]", ["ITEMS"]),
+        ("TABLE.setdefault('burst', quota); return look_up('burst')", ["TABLE"]),
+        ("HOLDER[0].append(quota); return HOLDER[0][0]", ["HOLDER"]),
+        ("return dict(NESTED)['limits'].setdefault('burst', quota)", ["NESTED"]),
+        ("return [part.setdefault('burst', quota) for _, part in NESTED.items()]", ["NESTED"]),
+        ("for part in [TABLE]: part.setdefault('burst', quota)", ["TABLE"]),
+        ("tokens = Machine('m').variable('tokens', init=list(tokens)); tokens[0] = 1 - tokens[0]", []),
+        ("total = SIZES[0]; total += quota; base = Settings.base; base += quota", []),
+        ("for index, size in enumerate(SIZES): size += index", []),
+        ("sizes = SIZES[:]; sizes += [quota]; options = {**NESTED}; options['burst'] = quota", []),
+        ("LOG.info(quota); print(SIZES); return look_up(quota) + cached().get(quota) + SIZES.index(quota)", []),
+        ("return math.prod(SIZES) + TENTH.limit_denominator(quota) + os.environ.get('BURST', quota)", []),
         ("return quota + TABLE.get('burst', 0) + len(ITEMS) + SETTINGS.read()", []),
         ("options = dict(TABLE); options['burst'] = quota; store(options, quota)", []),
         ("global FIRST; FIRST += 1; ITEMS.append(quota); TABLE['last'] = quota", []),
@@ -74,7 +108,7 @@ advance = counter()
 def test_the_places_that_are_written(
     body: str, names: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (tmp_path / "spec.py").write_text(f"{OUTSIDE}\ndef design(quota, memo={{}}):\n    {body}")
+    (tmp_path / "spec.py").write_text(f"{OUTSIDE}\ndef design(quota, memo={{}}, tokens=(1, (2, 3))):\n    {body}")
     script = ModuleType("script")
     monkeypatch.setitem(sys.modules, "script", script)
     exec(compile((tmp_path / "spec.py").read_text(), tmp_path / "spec.py", "exec"), vars(script))  # noqa: S102
