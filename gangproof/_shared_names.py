@@ -37,20 +37,29 @@ class _Finder:
             forget_owners()
         if not below:
             return _with_our_submodules(PathFinder.find_spec(name))
-        ours = ROOT / package
-        if len(below) > 1 or not _is_module(ours / below[0]):
-            # The user's folder may have joined ``sys.path`` after the package was imported.
-            found = PathFinder.find_spec(name, path)
-            return found or PathFinder.find_spec(name, list(map(str, _users_folders(name, sys.path))))
-        if _is_users(package):
-            if owner_of(_importer()) is Owner.USER and _namesake(name, sys.path):
-                return None  # the project may have nothing to do with gangproof, whose pytest plugin is always loaded
-            sys.modules[package].__class__ = _UsersPackage
-        if _namesake(name, sys.path) is None:
-            return None
-        _refuse_namesake(name, _importer())
-        _watch_import_statements()
-        return PathFinder.find_spec(name, [str(ours)])
+        if len(below) == 1 and _is_module(ROOT / package / below[0]):
+            return _find_ours(name)
+        return PathFinder.find_spec(name, path) or _find_in_users_folders(name)
+
+
+def _find_in_users_folders(name: str) -> ModuleSpec | None:
+    """The user's folder may have joined ``sys.path`` after the package was imported."""
+    return PathFinder.find_spec(name, list(map(str, _users_folders(name, sys.path))))
+
+
+def _find_ours(name: str) -> ModuleSpec | None:
+    """Find a submodule that we have. None leaves it to Python, which finds ours unless the user has it too."""
+    package = name.partition(".")[0]
+    is_in_both = _namesake(name, sys.path) is not None
+    if _is_users(package):
+        if is_in_both and owner_of(_importer()) is Owner.USER:
+            return None  # the project may have nothing to do with gangproof, whose pytest plugin is always loaded
+        _protect_names_in(package)
+    if not is_in_both:
+        return None
+    _refuse_namesake(name, _importer())
+    _watch_import_statements()  # no finder is asked for this name again
+    return PathFinder.find_spec(name, [str(ROOT / package)])
 
 
 FINDER: Final = _Finder()
@@ -62,6 +71,10 @@ class _UsersPackage(ModuleType):
     def __setattr__(self, name: str, value: object) -> None:
         if not (name in vars(self) and isinstance(value, ModuleType) and owner_of(value).is_ours):
             super().__setattr__(name, value)
+
+
+def _protect_names_in(package: str) -> None:
+    sys.modules[package].__class__ = _UsersPackage
 
 
 def install() -> None:
