@@ -20,10 +20,9 @@ from model.language.machine.provenance import Provenance
 from model.language.machine.traps import check_code
 from model.language.machine.versions import Release
 from model.language.python.errors import SpecError
-from model.language.python.redirection import code_of
 from model.language.slips import Audit
 from model.language.terms.environments import Environment, spec_frames
-from model.language.terms.identity import tests_identity
+from model.language.terms.identity import is_users_identity_test
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine
@@ -50,7 +49,7 @@ class SourceRecord:
         scopes = [code for code, _ in self._audit.scopes.values()]
         self._audit.note_functions(check_code(function, variables, scopes))
         if not (self._audit.may_test_identity or owner_of(function).is_shipped):
-            self._audit.may_test_identity = Environment(function).may_call_any(_tests_identity)
+            self._audit.may_test_identity = Environment(function).may_call_any(is_users_identity_test)
 
     def _out_of_date(self) -> OutOfDate | None:
         return out_of_date(self._provenance, self._audit.scopes.values())
@@ -90,7 +89,3 @@ class ReleaseRecord:
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
     _former_states: list[object] = field(default_factory=list, init=False)
-
-
-def _tests_identity(function: FunctionType) -> bool:
-    return owner_of(function).is_users and tests_identity(code_of(function))

@@ -5,6 +5,7 @@
 - `aliases`: a second name for a variable must not be kept while the variable changes.
 - `working_copies`: a second name through which a variable is written must not be used as a copy.
 - `misread`: Python must mean what the code seems to say.
+- `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
 - `trivial`: a property must depend on the state, and a step property on the step.
 
 The comment ``# intended`` accepts a line. Certain mistakes are errors instead, raised while the spec is read.
@@ -209,7 +210,7 @@ class Audit:
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:
         from model.language.python.watching import WHY_INCOMPLETE
-        from model.language.slips import dead_code, lost, misread, trivial, undeclared
+        from model.language.slips import dead_code, lost, misread, outside_bodies, trivial, undeclared
         from model.language.slips.names import Names
 
         names = Names()
@@ -227,5 +228,6 @@ class Audit:
                 for rule in (dead_code.findings, misread.findings):
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
+        yield from outside_bodies.findings(machine, names)
         yield from lost.findings(self.lost, names)
         yield from trivial.findings(machine, names)

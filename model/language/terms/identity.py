@@ -1,4 +1,4 @@
-"""Finds an ``is`` that is applied to a value of the state, by watching the operands while a body runs.
+"""Finds an ``is`` that is applied to a value of the state, by watching the operands while a body or a quantifier runs.
 
 ``phase is Phase.DONE`` is right if ``phase`` is one of Python's own members. If it is a cell of a variable, the test is
 false in every state. The text of a helper does not show which of the two it gets, and no class can overload ``is``.
@@ -9,25 +9,29 @@ from __future__ import annotations
 import ast
 import contextlib
 import enum
+import operator
 from collections.abc import Callable
-from types import CodeType, FrameType
-from typing import Final
+from types import CodeType, FrameType, FunctionType
+from typing import Any, Final, TypeVar
 
 from gangproof._owners import owner_of
 from model.language.python import bytecode, stack
 from model.language.python.errors import LANGUAGE, Location, SpecError, definition, line_of, nodes_at
-from model.language.python.redirection import BORROWING
+from model.language.python.redirection import BORROWING, code_of
 from model.language.python.watching import Watch
+from model.language.terms.expressions import Expr
 from model.language.terms.refused import NoPythonValue
+from model.language.terms.types import INT, EnumType
+
+T = TypeVar("T")
 
 USE_EQUALITY: Final = "'is' compares Python objects, not values of the state; use == or !="
 USE_IS_NONE: Final = "'is' compares Python objects, not values of the state; use .is_none()"
 
-_COMPARABLE: Final = (NoPythonValue, enum.Enum, int, str)
-"""What a value of the state may equal. Any other operand is a marker, such as the default of a parameter."""
+_IDENTITY_FUNCTIONS: Final = {"is_": operator.is_, "is_not": operator.is_not}
 
 
-def call_checked(body: Callable[[], object]) -> tuple[object, bool]:
+def call_checked(body: Callable[[], T]) -> tuple[T, bool]:
     """Return the result of ``body``, and whether all of it was seen. Raise SpecError for the first wrong ``is``."""
     mistakes: list[tuple[str, Location]] = []  # an error in a tracer would end all tracing
 
@@ -53,27 +57,56 @@ def call_checked(body: Callable[[], object]) -> tuple[object, bool]:
     return result, watch.is_complete
 
 
+def is_users_identity_test(function: FunctionType) -> bool:
+    """Return whether a user has written ``function``, and it has an ``is``."""
+    return owner_of(function).is_users and tests_identity(code_of(function))
+
+
 @bytecode.per_code
 def tests_identity(code: CodeType) -> bool:
     """Return whether ``code``, or a function nested in it, has an ``is``."""
     nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
     has_test = any(step.opname in ("IS_OP", "TEST_NONE") for step in bytecode.instructions(code))
-    return has_test or any(map(tests_identity, nested))
+    return has_test or not _IDENTITY_FUNCTIONS.keys().isdisjoint(code.co_names) or any(map(tests_identity, nested))
 
 
 def _mistake(frame: FrameType) -> str | None:
     """Return what is wrong with the instruction that ``frame`` is about to run."""
-    operation = stack.steps(frame.f_code)[frame.f_lasti].opname
-    if operation != "IS_OP" and not operation.endswith("_NONE"):
-        return None
-    pair = stack.operands(frame, 2) if operation == "IS_OP" else [*stack.operands(frame, 1), None]
-    # Not `isinstance`, because a proof's stand-in for a parameter records the question for its class.
-    for value, other in (pair, pair[::-1]):
-        if issubclass(type(value), NoPythonValue) and issubclass(type(other), _COMPARABLE):
+    pair = _compared(frame)
+    for value, other in zip(pair, reversed(pair), strict=True):
+        if _may_equal(value, other):
             return USE_EQUALITY
         if other is None and _is_required_element(value, frame):
             return f"{USE_IS_NONE}. If the argument is optional, annotate it with '| None'"
     return None
+
+
+def _compared(frame: FrameType) -> list[object]:
+    """Return the two operands, if ``frame`` is about to test their identity."""
+    step = stack.steps(frame.f_code)[frame.f_lasti]
+    if step.opname == "IS_OP":
+        return stack.operands(frame, 2)
+    if step.opname.endswith("_NONE"):
+        return [*stack.operands(frame, 1), None]
+    # 3.11 calls a built-in function at PRECALL, once it has specialised that instruction.
+    if step.opname in ("PRECALL", "CALL") and step.argval == 2:
+        *callees, left, right = stack.operands(frame, 4)
+        if any(callee is function for callee in callees for function in _IDENTITY_FUNCTIONS.values()):
+            return [left, right]
+    return []
+
+
+def _may_equal(value: Any, other: object) -> bool:
+    """Whether ``value`` is of the state, and may equal ``other``. If it cannot, then ``other`` is a marker."""
+    # Not `isinstance`, because a proof's stand-in for a parameter records the question for its class.
+    kind = type(other)
+    if not issubclass(type(value), NoPythonValue):
+        return False
+    if issubclass(kind, enum.Enum) and issubclass(type(value), Expr):
+        if type(value.type) is EnumType:
+            return value.type.cls.__name__ == kind.__name__  # a variation may have given the enum more members
+        return issubclass(kind, int) and value.type == INT
+    return issubclass(kind, NoPythonValue | int | str)
 
 
 def _is_required_element(value: object, frame: FrameType) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from types import GeneratorType
 from typing import Any, TypeVar
 
+from gangproof._owners import owner_of
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import (
     Const,
@@ -21,6 +22,7 @@ from model.language.terms.expressions import (
     ite,
     logic,
 )
+from model.language.terms.identity import call_checked
 from model.language.terms.properties import AllCases
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import OPEN, Quantifier
@@ -64,10 +66,13 @@ def cases_of(word: str, generator: object) -> list[tuple[tuple[Symbol, ...], obj
     if not isinstance(generator, GeneratorType) or generator.gi_frame is None:
         raise SpecError(f"{word} takes one generator over sorts, as in {word}(x[a] for a in App)", at)
     quantifier = Quantifier(generator.gi_frame)
+    # No one else watches a quantifier that the spec's function evaluates outside any body.
+    is_unwatched = OPEN.recording is None and not OPEN.quantifiers and owner_of(quantifier.frame).is_users
+    # A loop over a sort yields once. Loops over Python values, such as a range, are unrolled.
+    cases = ((tuple(quantifier.symbols), body) for body in itertools.islice(generator, MAX_CASES + 1))
     OPEN.quantifiers.append(quantifier)
     try:
-        # A loop over a sort yields once. Loops over Python values, such as a range, are unrolled.
-        bodies = [(tuple(quantifier.symbols), body) for body in itertools.islice(generator, MAX_CASES + 1)]
+        bodies = call_checked(lambda: list(cases))[0] if is_unwatched else list(cases)
     finally:
         del OPEN.quantifiers[-1:]
     if len(bodies) > MAX_CASES:

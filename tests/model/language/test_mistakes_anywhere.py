@@ -15,12 +15,14 @@ from gangproof._user_files import neighbours_in
 from model.language import SpecError
 
 HEAD = """
-import enum, random
+import enum, operator, random
 from model.language import *
 class Job(Sort): pass
 class Phase(enum.Enum):
     NEW = 0
     DONE = 1
+class Marker(enum.Enum):
+    UNSET = 0
 weights, counts = iter([4, 1]), [0]
 def can_start(j): return j == j
 """
@@ -57,6 +59,8 @@ MISTAKES = [
     "held[j] = 1\nfree.next = held[j]",
     "held[j] = ite(phase[j] is Phase.DONE, 1, 0)",
     "held[j] = ite(any(p is Phase.DONE for p in [phase[j]]), 1, 0)",
+    "held[j] = ite(operator.is_(phase[j], Phase.DONE), 1, 0)",
+    "def both(a, b):\n    return b if a is True else a & b\nrequire(both(free > 0, held[j] < 2))",
     "held[j] = ite(holder is None, 1, 0)",
     "j.held = 1",
     "counts[0] += 1\nheld[j] = counts[0]",
@@ -75,6 +79,9 @@ RIGHT = [
     "held[j] = ite(phase[j] == Phase.DONE, 1, 0)",
     "held[j] = ite(holder.is_none(), 1, 0)",
     "held[j] = sum(member is Phase.DONE for member in Phase)",
+    "def size(given):\n    return 1 if given is Marker.UNSET else given\nheld[j] = size(free + 1)",
+    "def given(value):\n    return value is not Marker.UNSET\nheld[j] = given(phase[j]) + given(holder)",
+    "held[j] = sum(operator.is_(member, Phase.DONE) for member in Phase)",
     "options = {'last': Phase.DONE}\nheld[j] = 1 if options['last'] is Phase.DONE else 2",
 ]
 
@@ -86,6 +93,8 @@ def files_with(code: str, place: str) -> dict[str, str]:
     helper = f"def {CALL}:\n{textwrap.indent(code, '    ')}\n"
     nested = textwrap.indent(helper, "    ") if place == "nested helper" else ""
     body = code if place in ("body", "specs") else CALL
+    if place == "outside":
+        nested, body = textwrap.indent(code, "    "), "held[j] = total"
     spec = SPEC.format(nested=nested, body=textwrap.indent(body, " " * 8))
     if module := MODULES.get(place):
         return {"design.py": f"from {module} import *\n{spec}", module.replace(".", "/") + ".py": HEAD + helper}
@@ -144,6 +153,49 @@ def test_a_wrong_is_is_found_in_a_method_and_through_other_functions(code: str, 
     (found,) = reports(code, "subfolder")
     assert "rules.py" in found
     assert "use ==" in found
+
+
+HELPERS = """
+mode = m.scalar("mode", Phase, init=Phase.NEW)
+def cost(value, size=Marker.UNSET):
+    return ite(value is Phase.DONE, 1 if size is Marker.UNSET else size, free)
+def twice(value):
+    return 2 * cost(value=value)
+def either(value):
+    return ite(value is Phase.DONE if isinstance(value, Phase) else value == Phase.DONE, 1, 0)
+def present_cost():
+    return ite(mode is Phase.DONE, 1, free)
+class Rules:
+    def cost(self, value):
+        return ite(operator.is_not(value, Phase.NEW), 1, free)
+rules = Rules()
+"""
+
+
+@pytest.mark.parametrize(
+    "total",
+    [
+        "sum_(ite(phase[k] is Phase.DONE, 1, held[k]) for k in Job)",
+        "sum_(cost(phase[k]) for k in Job)",
+        "sum_({'cost': cost}['cost'](phase[k]) for k in Job)",
+        "ite(mode is Phase.DONE, 1, free)",
+        "ite(has_stepped is True, 1, free)",
+        "cost(mode)",
+        "twice(mode)",
+        "present_cost()",
+        "rules.cost(mode)",
+    ],
+)
+def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) -> None:
+    assert any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
+
+
+@pytest.mark.parametrize(
+    "total",
+    ["sum_(cost(Phase.DONE, held[k]) for k in Job)", "cost(Phase.NEW, free + 1)", "twice(Phase.DONE)", "either(mode)"],
+)
+def test_a_right_is_is_accepted_outside_the_bodies(total: str, reports: Reports) -> None:
+    assert not any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
 
 
 def test_an_optional_element_may_be_tested_for_none(reports: Reports) -> None:

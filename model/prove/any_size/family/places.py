@@ -127,5 +127,5 @@ def _can_change(value: object) -> bool:
         return owner_of(value).is_users
     owner = owner_of(type(value))
     # By Python's convention, an object that is hashed by its value, such as a Fraction or a Path, never changes.
-    is_hashed_by_value = isinstance(value, Hashable) and type(value).__eq__ is not object.__eq__
+    is_hashed_by_value = type(value).__eq__ is not object.__eq__ and getattr(value, "__hash__", None) is not None
     return owner.is_users or (owner is Owner.LIBRARY and not is_hashed_by_value)
