@@ -33,8 +33,11 @@ HERE = Path(__file__).parent
 LINK = re.compile(r"\[(?P<text>[^\]\n]+)\]\((?P<target>[^)\s#:]+)\)")
 SUBPAGES = {
     "docs/install": ["/examples/*/README"],
-    "docs/designers/findings": ["/specs/reproducing"],
-    "docs/reference/schedulers": ["/reference/**"],
+    "docs/results/findings": ["/specs/reproducing"],
+    "docs/reference/designs": ["/specs/*/README"],
+    "docs/reference/schedulers": ["schedulers/*", "/reference/**"],
+    "bench/README": ["live/README"],
+    "ARCHITECTURE": ["/gangproof/analysis/README"],
     "notebooks/README": ["data/README"],
 }
 """Pages that the manual's contents do not list, by the page under which they stand in the navigation."""

@@ -67,7 +67,7 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Your own policy gets the basic rules. Add others with --option features=topology,elastic or features=all.
 
     With --spec and --driver, the spec must allow each step that the scheduler takes. NAME=VALUE sets a parameter of the
-    spec. See docs/designers/drivers.md, and `gangproof example own-driver`.
+    spec. See docs/specs/drivers.md, and `gangproof example own-driver`.
 
     Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 the scheduler did too little to test.
     """

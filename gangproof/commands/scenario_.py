@@ -18,7 +18,7 @@ def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
     """Run test scenarios against the reference schedulers.
 
     Each FILE is a JSON file or a directory of them. A scenario lists events and the results expected after them. See
-    docs/designers/scenarios.md for the format.
+    docs/reference/scenarios.md for the format.
 
     Exit status: 0 all pass, 1 a scenario fails, 2 bad input.
     """

@@ -103,7 +103,7 @@ def command(
     """Simulate jobs on a cluster, or random runs of a spec.
 
     Jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
-    output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/designers/simulation.md.
+    output has waiting times, utilisation, fragmentation, cost and fairness; see docs/placements/simulation.md.
     Several policies or seeds give one table. The policy optimal has the least mean completion time without preemption.
     A TRACE needs no cluster if it is an SWF log, or with --nodes.
 

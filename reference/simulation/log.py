@@ -1,4 +1,4 @@
-"""The log of a run as JSON lines, from which every metric can be recomputed (``docs/designers/simulation.md``).
+"""The log of a run as JSON lines, from which every metric can be recomputed (``docs/placements/simulation.md``).
 
 The first line is a header, and each other line an ``Entry``. Entries by the simulation are the same for all schedulers.
 A scheduler's entries use its own event names, which ``specs/<system>/binding.py`` maps to its spec.

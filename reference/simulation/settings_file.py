@@ -1,4 +1,4 @@
-"""Settings of a simulation as a JSON file; ``docs/designers/simulation.md`` lists the keys."""
+"""Settings of a simulation as a JSON file; ``docs/placements/simulation.md`` lists the keys."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Renders the results as docs/designers/small-scope.md."""
+"""Renders the results as docs/results/small-scope.md."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ pods, selectors, rules between roles, or composites of unequal groups.
 
 
 def page(rows: Sequence[Mapping[str, Any]]) -> str:
-    """Return docs/designers/small-scope.md for the rows of ``results.json``."""
+    """Return docs/results/small-scope.md for the rows of ``results.json``."""
     return "".join([_HEAD, *_promise(rows), _CONCLUSION])
 
 

@@ -1,4 +1,4 @@
-"""The rules of the upstream designs, which specs cite by ID. docs/designers/rules.md maps them to the specs."""
+"""The rules of the upstream designs, which specs cite by ID. docs/reference/designs.md maps them to the specs."""
 
 from __future__ import annotations
 

@@ -35,4 +35,4 @@ def test_every_tutorial_and_how_to_has_an_example_that_is_run() -> None:
     tasks = "".join(chapter for chapter in chapters if chapter.startswith(("Tutorials", "How to")))
     pages = re.findall(r"\]\((.+?)\)", tasks)
     without = [page for page in pages if "```console" not in (ROOT / "docs" / page).read_text(encoding="utf-8")]
-    assert without == ["operators/snapshot.md"]  # it needs a live cluster
+    assert without == ["clusters/snapshot.md"]  # it needs a live cluster

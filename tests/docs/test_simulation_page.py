@@ -1,4 +1,4 @@
-"""What docs/designers/simulation.md shows is what the commands print, and what it says of files can be read."""
+"""What docs/placements/simulation.md shows is what the commands print, and what it says of files can be read."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ import pytest
 from gangproof.cli import run as gangproof
 from tests.helpers.docs.console_blocks import ROOT, Command, blocks, run, steady
 
-PAGE = (ROOT / "docs" / "designers" / "simulation.md").read_text(encoding="utf-8")
-TRACES = (ROOT / "docs" / "designers" / "traces.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "placements" / "simulation.md").read_text(encoding="utf-8")
+TRACES = (ROOT / "docs" / "reference" / "traces.md").read_text(encoding="utf-8")
 
 
 def test_every_command_prints_what_the_page_shows() -> None:
     steps = blocks(PAGE)
     commands = [step for step in steps if isinstance(step, Command)]
-    assert len(commands) == 3
+    assert len(commands) == 5
     for command, printed in zip(commands, run(steps), strict=True):
         assert steady(printed) == steady(command.printed), f"$ {command.line}\n{printed}"
 

@@ -13,7 +13,7 @@ from model.verdict import Outcome
 from specs._support.loading import load_spec
 from tests.helpers.docs.console_blocks import ROOT, File, blocks
 
-TUTORIAL = (ROOT / "docs" / "designers" / "writing-a-spec.md").read_text(encoding="utf-8")
+TUTORIAL = (ROOT / "docs" / "specs" / "writing-a-spec.md").read_text(encoding="utf-8")
 
 
 def spec_with(property_: str, folder: Path) -> Path:

@@ -12,10 +12,9 @@ PAGES = (
     "docs/tutorials/verify-invariants.md",
     "docs/tutorials/greedy-and-optimal.md",
     "docs/tutorials/review-a-design.md",
-    "docs/designers/writing-a-spec.md",
-    "docs/designers/verifying.md",
-    "docs/designers/proving.md",
-    "docs/designers/large-checks.md",
+    "docs/specs/writing-a-spec.md",
+    "docs/specs/verifying.md",
+    "docs/specs/proving.md",
 )
 
 

@@ -28,13 +28,13 @@ def text(name: str) -> str:
 
 
 def test_the_index_lists_every_page_by_its_title() -> None:
-    index = (ROOT / "docs/designers/findings.md").read_text(encoding="utf-8")
+    index = (ROOT / "docs/results/findings.md").read_text(encoding="utf-8")
     listed = set(re.findall(r"\[([^]]+)\]\(\.\./\.\./(specs/\S+/findings/\S+\.md)\)", index))
     assert listed == {(text(n).splitlines()[0][2:], path.relative_to(ROOT).as_posix()) for n, path in PAGES.items()}
 
 
 def test_only_findings_with_manifests_are_listed_for_a_complete_system() -> None:
-    index = (ROOT / "docs/designers/findings.md").read_text(encoding="utf-8")
+    index = (ROOT / "docs/results/findings.md").read_text(encoding="utf-8")
     complete = set(re.findall(r"/([\w-]+)\.md\) \|.*\| complete", index))
     assert complete == {name for name, path in PAGES.items() if path.with_suffix("").is_dir()}
 

@@ -1,7 +1,7 @@
 """YuniKorn's gang scheduling as its first design document states it, with one method per event.
 
 The document is "Gang Scheduling Implementation", the proposal that introduced placeholders. Y1 to Y30 refer to
-docs/designers/rules.md. Where the document is contradictory or silent:
+docs/reference/designs.md. Where the document is contradictory or silent:
 
 - Completed and Killed are entered when the last placeholder's release is confirmed.
 - Waiting means that nothing is allocated or pending, and is entered only from Running. A reserved gang whose real pods

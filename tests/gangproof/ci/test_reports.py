@@ -194,9 +194,7 @@ def test_a_report_replaces_nothing_else(options: str, capsys: pytest.CaptureFixt
 
 
 def workflow() -> str:
-    (text,) = re.findall(
-        r"```yaml\n(.*?)```", (EXAMPLE.parents[1] / "docs" / "reference" / "ci.md").read_text(), re.DOTALL
-    )
+    (text,) = re.findall(r"```yaml\n(.*?)```", (EXAMPLE.parents[1] / "docs" / "specs" / "ci.md").read_text(), re.DOTALL)
     return text
 
 

@@ -1,4 +1,4 @@
-"""Try every run of a small cluster, by the definitions in docs/operators/cluster-verification.md.
+"""Try every run of a small cluster, by the definitions in docs/clusters/reviewing.md.
 
 It imports nothing from the analysis or the transition model, and has no heuristics or solver. Controllers and
 ResourceQuotas are written out here. A subclass adds the steps of one scheduler.

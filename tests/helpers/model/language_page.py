@@ -14,7 +14,7 @@ from model.language import data as data_words
 from model.language.data import BoundedSet, Channel, ElementScalar, Record, Timer
 from tests.helpers.paths import ROOT
 
-PAGE: Final = ROOT / "docs" / "designers" / "language.md"
+PAGE: Final = ROOT / "docs" / "reference" / "language.md"
 
 ENGINES: Final = frozenset(
     """attach attached cells environment_action finish initial_choices note_spec reserve show show_cell values
@@ -62,7 +62,9 @@ CHAPTERS: Final = (
         "m.",
     ),
     Chapter("Initial values", "", ("one_of",)),
-    Chapter("Scopes", "See [how to check them](verifying.md#check-several-scopes).", ("scope",), Machine, "m."),
+    Chapter(
+        "Scopes", "See [how to check them](../specs/verifying.md#check-several-scopes).", ("scope",), Machine, "m."
+    ),
     Chapter("Pictures", "See [the example](notebooks.md#draw-a-spec-as-a-cluster).", ("picture",), Machine, "m."),
     Chapter(
         "Actions",
@@ -102,7 +104,7 @@ CHAPTERS: Final = (
     Chapter("Progress", "", ("progress",), Machine, "m."),
     Chapter(
         "Variations",
-        "`new = gangproof.vary(SPEC)` is a machine that copies SPEC; see [the how-to](changing-a-spec.md).\n"
+        "`new = gangproof.vary(SPEC)` is a machine that copies SPEC; see [the how-to](../specs/changing-a-spec.md).\n"
         "It has these methods too. An action or property that it declares replaces the one of the same name.",
         (
             *("drop_guard", "replace_guard", "add_guard", "drop_write", "replace_write", "extend", "replace_helper"),
@@ -171,7 +173,7 @@ def left_out() -> set[str]:
 
 
 def _preface() -> str:
-    return """Start with [Write a spec](writing-a-spec.md). This page is generated from the docstrings of
+    return """Start with [Write a spec](../specs/writing-a-spec.md). This page is generated from the docstrings of
 [model/language](../../model/language/__init__.py), and [the interpreter](../../model/semantics/__init__.py)
 defines the semantics. Below, `m` is a `Machine`. An integer, a boolean or an enum member
 works wherever an expression does."""

@@ -1,7 +1,7 @@
 """Tiny clusters with every feature, all their valid placements, and the objective values of each.
 
 The enumeration shares nothing with the solver: objectives are computed from names, as
-docs/designers/objectives.md defines them.
+docs/placements/placement.md defines them.
 """
 
 from __future__ import annotations

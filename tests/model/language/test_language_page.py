@@ -1,4 +1,4 @@
-"""docs/designers/language.md is what the docstrings say, and leaves no word out."""
+"""docs/reference/language.md is what the docstrings say, and leaves no word out."""
 
 from __future__ import annotations
 
