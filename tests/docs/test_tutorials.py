@@ -63,9 +63,9 @@ def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str)
 @pytest.mark.parametrize(
     ("right", "wrong"),
     [
-        ("all_(implies(b != a, ~is_reserving(b)) for b in s.App)", "True"),
+        ("fits(promised() + s.size[a])", "fits(s.size[a])"),
         # Nothing gets worse and the proof holds, but the deadlock remains.
-        ("(s.reserved(a) > 0)", "(s.reserved(a) > 1)"),
+        (" & (pods <= sum_(s.capacity[i] for i in s.Instance))", ""),
     ],
 )
 def test_the_review_fails_with_a_broken_repair(steps: dict[str, list[Command | File]], right, wrong, tmp_path) -> None:
