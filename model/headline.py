@@ -137,7 +137,7 @@ def _remarks_on_draws(draws: Draws, in_python: bool) -> Iterator[str]:
         yield draws.remark
     if draws.undeclared:
         yield "To make such a violation count, declare its values with `m.scope`. To exclude them, raise ValueError."
-    searched = f"Only {draws.explored:,} of {draws.asked:,} sets were searched in full"
+    searched = f"Only {draws.explored:,} of {draws.asked:,} drawn sets were searched"
     if draws.ran_out_of == "work":
         more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
         yield f"{searched}, because this spec is costly to build or to search. {more} allows more work."

@@ -19,7 +19,9 @@ from reference.simulation.traces.read import Trace
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 _MAX_NODES: Final = 100_000
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
-_MEMORY_COLUMNS: Final = {"memory_gib": "Gi", "memory_mib": "Mi"}
+_COLUMNS_WITH_UNITS: Final = {"memory_gib": (MEMORY, "Gi"), "memory_mib": (MEMORY, "Mi"), "cpu_milli": (VCORE, "m")}
+_RESOURCE_WORDS: Final = {"gpus": "gpu|accelerator", "cpus": "cpu|core", "memory_gib": r"mem|(?<![a-z])ram"}
+"""The column to write for each resource, and the words by which others seem to mean it."""
 
 
 def cluster_of(groups: Sequence[str]) -> Cluster:
@@ -66,8 +68,9 @@ def _row(row: Mapping[str, str]) -> tuple[int, Node]:
     given, labels = {}, {}
     for column, text in cells.items():
         resource = _resource_name(column)
-        if column.lower() in _MEMORY_COLUMNS:
-            given[MEMORY] = text + _MEMORY_COLUMNS[column.lower()]
+        if column.lower() in _COLUMNS_WITH_UNITS:
+            resource, unit = _COLUMNS_WITH_UNITS[column.lower()]
+            given[resource] = text + unit
         elif resource in (VCORE, MEMORY, PODS) or is_gpu(resource):
             given[resource] = text
         else:
@@ -76,9 +79,19 @@ def _row(row: Mapping[str, str]) -> tuple[int, Node]:
             plural = "gpus" if column == "gpu" else "cpus"
             advice = f"write whole units, and name the column {plural}"
             raise InputError(f"{column}={text} looks like thousandths; {advice}", "", where="nodes")
+    _check_labels(labels, given)
     if not given:
         raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib", where="nodes")
     return count, replace(_node(given, labels, ",".join(map("=".join, cells.items()))), name=name)
+
+
+def _check_labels(labels: Mapping[str, str], given: Mapping[str, str]) -> None:
+    """Refuse a number that seems to be the only amount of a resource. As a label, it would leave that unlimited."""
+    is_given = {"gpus": any(map(is_gpu, given)), "cpus": VCORE in given, "memory_gib": MEMORY in given}
+    for column, text in labels.items():
+        meant = [wanted for wanted, words in _RESOURCE_WORDS.items() if re.search(words, column.lower())]
+        if meant and not is_given[meant[0]] and re.fullmatch(r"[\d.,]+ ?[a-zA-Z]{0,3}", text):
+            raise InputError(f"{column}={text} looks like a resource; name the column {meant[0]}", "", where="nodes")
 
 
 def _resource_name(name: str) -> str:
