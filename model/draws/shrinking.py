@@ -22,13 +22,10 @@ T = TypeVar("T")
 
 _MAX_TRIES: Final = 300
 """To generate the failing point. These cost no search."""
-_POSITIONS: Final = 100
-"""A choice draws one of so many positions, and takes its last entry for each one beyond the list. Into a wider range,
-Hypothesis would mix the constants of all imported modules, and the result would depend on those."""
-# Short lists let a point of fifty choices come up within the tries, and each entry may cost a search.
+_LEAST_RANGE: Final = 99
+"""A choice draws a position up to this, and takes its last entry for each one beyond the list. Into a wider range,
+Hypothesis mixes the constants of all imported modules, so only a long list gets one."""
 _MAX_ALIKE: Final = 3
-_MAX_LOW: Final = 6
-_MAX_HALVINGS: Final = 4
 
 
 class OutOfWork(BaseException):
@@ -67,7 +64,7 @@ def _up_to(draw: st.DrawFn, space: Space, failing: Point) -> Point:
         # The given value is the simplest, and then one number for all elements.
         alike = range(value.least, min(max(own), _MAX_ALIKE) + 1) if len(set(own)) > 1 else ()
         whole = _mostly_last(draw, [given, *alike, None])
-        items = tuple(_mostly_last(draw, _simpler(value, default, item)) for default, item in pairs)
+        items = tuple(_number(draw, value, default, item) for default, item in pairs)
         if whole is not None:
             changes[value.name] = whole
         elif isinstance(failing[value.name], tuple):
@@ -77,17 +74,15 @@ def _up_to(draw: st.DrawFn, space: Space, failing: Point) -> Point:
     return space.widened().point(changes, failing)
 
 
-def _simpler(value: Value, default: int, item: int) -> list[int]:
-    """The numbers to try in place of ``item``, the simplest first, and then ``item``."""
+def _number(draw: st.DrawFn, value: Value, default: int, item: int) -> int:
+    """Draw ``default``, or a number from the least one up to ``item``."""
     if item == default:
-        return [item]
-    low = range(value.least, min(item, value.least + _MAX_LOW))
-    halves = (item >> shift for shift in range(_MAX_HALVINGS, 0, -1))
-    return [default, *low, *(half for half in halves if low.stop <= half < item), item]
+        return item
+    least = min(value.least, item)
+    number = _mostly_last(draw, range(least - 1, item + 1))
+    return default if number < least else number
 
 
 def _mostly_last(draw: st.DrawFn, options: Sequence[T]) -> T:
-    if len(options) == 1:
-        return options[0]
-    position = draw(st.sampled_from(range(_POSITIONS)))
+    position = draw(st.integers(0, max(_LEAST_RANGE, 10 * len(options))))
     return options[min(position, len(options) - 1)]

@@ -97,6 +97,12 @@ def test_a_missing_amount_is_zero_and_place_starts_a_job_without_gpus():
     assert (result.phases[0].value, result.phases[0].bound) == (16_000, 16_000)
 
 
+def test_the_nodes_of_openb_limit_cpus_and_a_numeric_label_stays_one():
+    jobs = [{"name": name, "gpus": 1, "cpus": 60} for name in "ab"]
+    nodes = [{"sn": "n1", "cpu_milli": 64_000, "gpu": 2, "gpu_memory": 80}]
+    assert len(gangproof.place(jobs, nodes=nodes).placement.admitted) == 1
+
+
 def test_a_table_with_weights_keeps_them_as_its_objective():
     jobs = [{"name": "large", "gpus": 8, "weight": 1}, {"name": "dear", "gpus": 1, "weight": 5}]
     assert gangproof.place(jobs, nodes="1:gpu=8").placement.admitted == ("dear",)
@@ -132,6 +138,9 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         ("jobs.xlsx", NODES, "as CSV"),
         (JOBS, (), "needs nodes"),
         (JOBS, [{"gpu": 8000}], "name the column gpus"),
+        (JOBS, [{"num_gpu": 8, "cpus": 64}], "name the column gpus"),
+        (JOBS, [{"gpus": 8, "Cores": 64}], "name the column cpus"),
+        (JOBS, [{"gpus": 8, "ram": "512 GB"}], "name the column memory_gib"),
         (JOBS, [{"name": "a", "size": 8}], "gpus, cpus or memory_gib"),
         (JOBS, [{"name": "a", "gpus": 8}] * 2, "two nodes"),
         (JOBS, 8, "list of dictionaries"),
