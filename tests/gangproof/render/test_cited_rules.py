@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from gangproof.cli import run
-from specs._support import design_rules
 from specs._support.design_rules import RULES
 
 pytestmark = pytest.mark.extended
@@ -25,11 +24,29 @@ def test_a_trace_states_the_rules_of_its_property(capsys: pytest.CaptureFixture[
     assert stated(capsys) == {"Y7", "Y11"}
 
 
-def test_ids_outside_the_bundled_specs_are_left_alone(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    monkeypatch.setattr(design_rules, "__file__", str(tmp_path / "_support" / "design_rules.py"))
-    assert run(STARVING) == 1
+OWN_SPEC = """
+from model.language import Machine
+
+def own() -> Machine:
+    m = Machine("own")
+    is_on = m.scalar("is_on", bool, init=False)
+
+    @m.action
+    def toggle():
+        is_on.next = ~is_on
+
+    @m.always
+    def stays_off():
+        "It stays off (Y7, Y11)."
+        return ~is_on
+
+    return m
+"""
+
+
+def test_ids_outside_the_bundled_specs_are_left_alone(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    (spec := tmp_path / "own.py").write_text(OWN_SPEC)
+    assert run(["check", str(spec)]) == 1
     assert stated(capsys) == set()
 
 
