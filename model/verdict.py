@@ -165,8 +165,9 @@ def trace_rank(result: PropertyVerdict) -> tuple[bool, int]:
     return result.kind in ("possible", "eventually", "leads_to", "finitely_often"), len(result.trace or ())
 
 
-def _counterexamples(results: Iterable[PropertyVerdict]) -> list[PropertyVerdict]:
-    return [result for result in results if result.outcome is Outcome.VIOLATED and result.trace is not None]
+def traced_violations(results: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
+    """Return the ``results`` that are violated and have a counterexample."""
+    return tuple(result for result in results if result.outcome is Outcome.VIOLATED and result.trace is not None)
 
 
 def leading_violation(
@@ -182,7 +183,7 @@ def leading_violation(
         hides_others = result.name in inherited, result.is_known, bool(result.missing_actions)
         return *hides_others, result.name not in leading, trace_rank(result)
 
-    return min(_counterexamples(results), key=rank, default=None)
+    return min(traced_violations(results), key=rank, default=None)
 
 
 def property_named(spec: str, properties: Sequence[PropertyVerdict], name: str) -> PropertyVerdict:
@@ -434,7 +435,7 @@ class Verdict(Displayed):
 
         The trace of a `possible` or liveness property does not end in an evidently bad state.
         """
-        return min(_counterexamples(self.properties), key=trace_rank, default=None)
+        return min(traced_violations(self.properties), key=trace_rank, default=None)
 
     @property
     def leading_violation(self) -> PropertyVerdict | None:

@@ -6,7 +6,7 @@ numbers call for, random walks follow. The budgets count work and not time, so t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -18,7 +18,7 @@ from model.language import Machine, SpecError
 from model.parameters.points import Build, Point, built, format_values
 from model.parameters.tuples import items_of
 from model.proof import Search
-from model.verdict import Outcome, PropertyVerdict
+from model.verdict import PropertyVerdict, traced_violations
 
 _STATES_PER_UNIT: Final = 65_000
 """A point with a limit of this many states may cost one unit of `search_cost`."""
@@ -129,7 +129,7 @@ class Finder:
             walked = simulate(reduced, walks=walks, steps=steps, time_limit=self.deadline.left)
             self.spent += cost.of(walks * steps, 0)
             search = replace(found.search, walks=walks, steps=steps)
-            yield replace(found, search=search, violations=_violations(walked.properties))
+            yield replace(found, search=search, violations=traced_violations(walked.properties))
 
     def changes(self, point: Point) -> dict[str, int | tuple[int, ...]]:
         """The parameters of ``point`` that differ from the given ones."""
@@ -145,8 +145,4 @@ class Finder:
     def _found(self, machine: Machine, point: Point, explored: Exploration) -> Found:
         coverage = explored.verdict.coverage
         search = Search(self.changes(point), coverage.distinct_states, coverage.complete)
-        return Found(machine, point, search, _violations(explored.verdict.properties), coverage.fired)
-
-
-def _violations(verdicts: Sequence[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
-    return tuple(verdict for verdict in verdicts if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None)
+        return Found(machine, point, search, traced_violations(explored.verdict.properties), coverage.fired)

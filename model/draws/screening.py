@@ -23,7 +23,7 @@ from model.language import Machine, SpecError
 from model.language.printing.describe import describe_parts
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import items_of
-from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.verdict import PropertyVerdict, Verdict, traced_violations
 
 _MIN_POINTS: Final = 24
 """Fewer are not worth a program of their own, and the ordinary draws reach them."""
@@ -161,7 +161,8 @@ class _Compiled:
         while size and (batch := list(itertools.islice(accepted, size))):
             points, tables = zip(*batch, strict=True)
             verdict = self.search(tables, _STATES_PER_BATCH)
-            suspects = [Suspect(result.name, points[point_of(result)], self._ask) for result in _violations(verdict)]
+            violations = traced_violations(verdict.properties)
+            suspects = [Suspect(violation.name, points[point_of(violation)], self._ask) for violation in violations]
             yield Batch(points if verdict.coverage.complete else (), suspects)
             if not verdict.coverage.complete:
                 size //= 2
@@ -174,12 +175,9 @@ class _Compiled:
         if declared is None or declared.layout != self._layout or not self._screen.accepts(declared.tables):
             return None
         verdict = self.search([declared.tables], self._search.max_states)
-        return with_missing_actions(_violations(verdict), self._machine, verdict.coverage.fired, self._search.fired)
+        violations = traced_violations(verdict.properties)
+        return with_missing_actions(violations, self._machine, verdict.coverage.fired, self._search.fired)
 
     @functools.cached_property
     def _table_names(self) -> set[str]:
         return {value.name for value in self._space.values}
-
-
-def _violations(verdict: Verdict) -> list[PropertyVerdict]:
-    return [result for result in verdict.properties if result.outcome is Outcome.VIOLATED and result.trace is not None]
