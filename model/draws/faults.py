@@ -42,5 +42,8 @@ def is_about_being_stuck(machine: Machine, name: str) -> bool:
     claim = next((claim for claim in machine.properties if claim.name == name), None)
     if claim is None:
         return name == DEADLOCK_FREE
-    meanings = (part.stands_for for part in walk(claim.condition))
-    return not claim.kind.is_universal or any(meaning and meaning.but is not None for meaning in meanings)
+    if not claim.kind.is_universal:  # neither an invariant nor a step property
+        return True
+    # Both `enabled` and `any_enabled` mark their expression, and only the mark of `any_enabled` has a ``but``.
+    marks = (part.stands_for for part in walk(claim.condition))
+    return any(mark and mark.but is not None for mark in marks)

@@ -1,4 +1,8 @@
-"""The numbers that a spec mentions. A fault that small instances lack often begins at one, as in ``held >= 4``."""
+"""The numbers that a spec mentions. A fault that small instances lack often begins at one, as in ``held >= 4``.
+
+The searches for counterexamples try values near these numbers. A name is ``opened`` if its values or its range follow a
+parameter, so that its present numbers are no thresholds.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,10 @@ def thresholds_in(machine: Machine, properties: Collection[str], opened: Collect
 
 
 def numbers_in_source(machine: Machine) -> list[int]:
-    """The numbers in the functions that declare ``machine``. It does not show that of an ``if quota > 50``."""
+    """The numbers in the functions that declare ``machine``, and in those that they use from the same file.
+
+    Python decides an ``if quota > 50`` while it builds the machine, so `thresholds_in` cannot find that 50.
+    """
     numbers = set()
     waiting = list(machine._audit.scopes.values())
     seen = set()

@@ -1,4 +1,4 @@
-"""Points, and the machines that a spec's function gives for them."""
+"""Builds and compares the machines that a spec's function gives at *points*, which have a value for each parameter."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ Point: TypeAlias = Mapping[str, Any]
 
 @dataclass
 class Reload:
-    """Asks whatever builds the spec to make this call the first after a new load of its file, and to report back."""
+    """A request to load the spec's file again before the next call, so that the spec's caches are empty.
+
+    The caller puts it in `RELOADING`, because a `Build` takes only the spec's parameters. The `Build` fills it in.
+    """
 
     before: Build | None = None
     """The spec's function."""
@@ -35,7 +38,7 @@ _SUMMARIES: Final[Mapping[str, Callable[[Any], int]]] = {"len": len, "max": max,
 
 
 def value_of(term: Term, point: Point) -> Any:
-    """The value of ``term`` at ``point``."""
+    """The value at ``point`` of a term over the parameters, such as ``quota - max(size)``."""
     if isinstance(term, tuple):
         sign, left, right = term
         return OPERATORS[sign](value_of(left, point), value_of(right, point))
@@ -66,8 +69,11 @@ def resized_sorts(machine: Machine, other: Machine) -> tuple[str, ...]:
 
 
 def followers(machine: Machine, other: Machine, varied: Collection[str]) -> list[str]:
-    """The parameters that have another value in ``other``, although only those in ``varied`` were changed. A function
-    with ``**sizes`` has then computed their defaults. ``other`` may have stand-ins."""
+    """The parameters that have another value in ``other``, although only those in ``varied`` were changed.
+
+    A function with ``**sizes`` has then computed their defaults. If a proof has built ``other`` from stand-ins for
+    unknown values, a parameter that holds a stand-in counts as different.
+    """
 
     def differs(name: str, value: object) -> bool:
         items = value if type(value) is list else [value]

@@ -31,6 +31,7 @@ from specs._support.families import ordinary_family
 _MAX_STATES: Final = 20_000
 """At one drawn set. Many small searches find more faults than a few large ones."""
 _MAX_STATES_AT_A_FAULT: Final = 1_000_000
+"""For the second search of a set with a fault. It must reach that fault again, although it checks everything."""
 _IF_NOTHING_FITS: Final = "If your design is not meant for these sizes, raise ValueError for them."
 
 
@@ -49,7 +50,7 @@ def with_draws(
     ]
     verdict = replace(verdict, scopes=tuple(parts), draws=Draws(count))
     if verdict.what_to_run or verdict.coverage.budget == FIRST_VIOLATION:
-        return verdict
+        return verdict  # the notebook's cells are out of date, or the user has asked to stop here
     drawing = _Drawing(scoped[0], parts[0].verdict, explore, deadline, tell)
     if (declared := _declared_fault(verdict, scoped)) is not None:
         verdict = drawing.shrink(verdict, declared)
@@ -60,6 +61,7 @@ def with_draws(
 
 
 def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | None:
+    """Return the leading violation in the declared scopes, unless the spec lists it as known."""
     leading = verdict.leading_violation
     part = verdict.scope_of(leading)
     if leading is None or part is None or leading.is_known:
@@ -89,6 +91,7 @@ class _Drawing:
         family = ordinary_family(instance)
         finder = Finder(family.build, family.parameters, deadline, tell, takes_walks=False)
         written = inspect.unwrap(instance.written)
+        # Only the switches of the user's own function are drawn. Those of a bundled spec select known faults.
         own = inspect.signature(written).parameters if owner_of(written).is_users else ()
         self._search: Final = DrawnSearch(
             finder, max_states=_MAX_STATES, fired=given.coverage.fired, fixed=instance.values, own=own
@@ -107,6 +110,7 @@ class _Drawing:
             campaign.run()
         except OutOfTime as why:
             verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
+        # A fault that needs an undeclared value, such as a 0 or a flipped switch, is only a warning.
         counted, others = campaign.faults()
         undeclared = tuple(self._undeclared(fault, verdict) for fault in others)
 

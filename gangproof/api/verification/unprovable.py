@@ -26,7 +26,9 @@ from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict
 from specs._support.families import SpecFamily
 
 _DRAWS: Final = 100
+"""Few, because the user has asked for a proof and not for a long search."""
 _MORE_DRAWS: Final = 1_000
+"""For the longer search that the answer suggests."""
 _MAX_STATES: Final = 1_000_000
 """At the given sizes. Those of a proof may well be too large for a complete search."""
 
@@ -70,7 +72,7 @@ def search_instead(
         for name, kind in kinds.items()
     }
     # A scope may set a parameter that the proof would not claim. As in `check`, a faulty step always counts.
-    for part in reversed(verdict.scopes):
+    for part in reversed(verdict.scopes):  # so that the first scope with a violation gives the trace
         if all(fixed.get(name, value) == value for name, value in part.scope.parameters.items()):
             claimed |= _violations(part, (*kinds, *NO_FAULT), deadline.spent)
     declared = [*(claim.name for claim in machine.properties if not claim.is_generated), DEADLOCK_FREE]
@@ -79,7 +81,7 @@ def search_instead(
         machine.parameters,
         tuple(claimed.values()),
         left_out=tuple(name for name in declared if name not in claimed),
-        length=-1,
+        length=-1,  # no bounded search has run
         seconds=deadline.spent,
         warnings=verdict.warnings,
     )

@@ -31,7 +31,7 @@ class Recurrence:
     def components_with_event(self, fair: Flags, budget: Budget) -> Flags:
         """Return the states of those components of ``fair`` in which the event happens."""
         graph = self._graph
-        marks = graph.components(fair, budget).marks
+        marks = graph.components(fair, budget).marks  # the component of each state
         with_event = [np.unique(marks[(fair & self._holds) != 0])]
         states = np.flatnonzero(fair)
         if self._counted:
@@ -46,9 +46,12 @@ class Recurrence:
         return fair & np.isin(marks, np.concatenate(with_event)).view(np.uint8)
 
     def parts(self, asked: Sequence[Demand], instances: int, fair: Flags, ends: Numbers, budget: Budget) -> FairParts:
-        """Return the components of ``ends``, in which only the loops with the event meet all demands."""
+        """Return the components of ``fair`` that contain a state of ``ends``, for the search for a loop.
+
+        A loop must meet the fairness demands ``asked``, and have the event. The spec has ``instances`` instances.
+        """
         event = Demand("the event", strong=False, instances=self._counted)
-        # The first demand has the lowest bit of the first word.
         parts = FairParts(self._graph, demanded_of([event, *asked], instances), fair, ends, budget)
+        # The event is the first demand, so it has the lowest bit of the first word.
         parts.enabled[self._holds[parts.states] == 0, 0] |= np.uint64(1)
         return parts

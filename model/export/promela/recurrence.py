@@ -36,6 +36,7 @@ class Recurrences:
         self._steps = steps
         self._instances = Semantics(machine).instances
         self._numbers = {(i.action.name, i.values): number for number, i in enumerate(self._instances, 1)}
+        """Steps count from 1, because ``last`` is 0 after a step that changes nothing."""
         self._fresh = fresh
         self._last = fresh("last_step")
         self._note = fresh("NOTE_STEP")
@@ -58,11 +59,12 @@ class Recurrences:
 
     def probes(self, claim: Property) -> Iterator[list[str]]:
         """Yield the statements of each probe. That for the event sets -1, and those for the demands -2, -3, ..."""
-        yield ["0 == 0", f"{self._last} = 0"]
+        yield ["0 == 0", f"{self._last} = 0"]  # always enabled; begins a round of the claim
         scratch = Scratch(self._steps.temporary)
         grounder = self._steps.grounder.using(scratch)
-        is_calm = terms.both([grounder.ground(claim.condition, env) for env in arguments(self._machine, claim)])
-        yield self._steps.unguarded([f"{self._last} = ({is_calm.text} -> 0 : -1)"], scratch)
+        # The condition of the claim is the opposite of its event.
+        no_event = terms.both([grounder.ground(claim.condition, env) for env in arguments(self._machine, claim)])
+        yield self._steps.unguarded([f"{self._last} = ({no_event.text} -> 0 : -1)"], scratch)
         for number, demand in enumerate(demands(self._machine, self._instances, claim.fairness), 2):
             scratch = Scratch(self._steps.temporary)
             instances = (self._instances[i] for i in sorted(demand.instances))

@@ -24,11 +24,11 @@ S = TypeVar("S", bound=Sort)
 
 
 class NamingTable(Table[Any]):
-    """The table of a named element."""
+    """The table of a named element. Listings and proofs recognize it by this class."""
 
 
 class NamedElement(ComputedElement[S], ReadOnly):
-    """Compare it, assign it, or index with it."""
+    """The element for which its table is 1. A spec may compare it, assign it, or index with it."""
 
     _may_be_none = False
 
@@ -50,7 +50,7 @@ def declare_named_element(machine: Machine, name: str, sort: object, which: obje
     names = machine.sorts[sorts[0]].names
     position = position_of(name, name if which is None else which, names)
     table = NamingTable(name, sorts, {(other,): int(other == position) for other in range(len(names))})
-    table.is_open = True
+    table.is_open = True  # a proof for any size must not rely on its entries at this size
     machine.tables.append(table)
     machine._record_declaration("constant", name)
     element: NamedElement[Any] = NamedElement(table)

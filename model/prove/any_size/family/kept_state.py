@@ -7,9 +7,11 @@
 
 After the first call, ``burst`` no longer depends on ``quota``, and every later call agrees with that. So no call shows
 the fault, and this module reads the source. It starts from the objects that exist outside the user's functions, follows
-them through assignments, arguments and results, and reports each one that is written. Names are matched without regard
-to the order of statements, so it may report too much. A library's function is taken to change its
-first argument only if it is called as a statement, as ``heappush`` is.
+them through assignments, arguments and results, and reports each one that is both written and read. A log that is only
+written does no harm.
+
+Names are matched without regard to the order of statements, so it may report too much. It may also miss a write: a
+library's function is taken to change its first argument only if it is called as a statement, as ``heappush`` is.
 """
 
 from __future__ import annotations
@@ -28,6 +30,8 @@ from model.language.python.source import source_of
 from model.language.terms.environments import Environment, wrapped_by
 from model.prove.any_size.family.places import Place, places, wrapped
 
+# Functions and methods whose result shares the items of a container. It is a new container of those items (copying), a
+# container of tuples of them (pairing), or one of them (taking).
 _COPYING: Final = ("list", "tuple", "dict", "sorted", "reversed", "iter", "copy", "values")
 _PAIRING: Final = ("enumerate", "zip", "items")
 _TAKING: Final = ("get", "setdefault", "pop", "next", "min", "max")
@@ -107,7 +111,9 @@ class _Function:
             return found | self._items_of(*sources)
         if name in _COPYING:
             return found | wrapped(self._items_of(*sources))
-        return found | wrapped(wrapped(self._items_of(*sources))) if name in _PAIRING else found
+        if name in _PAIRING:
+            return found | wrapped(wrapped(self._items_of(*sources)))
+        return found
 
     def written(self) -> Iterator[Place]:
         """Yield the places that it may write."""
@@ -243,6 +249,7 @@ def _bindings(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr
 
 
 def _item_of(values: ast.expr) -> ast.expr:
+    """Return an expression for any item of ``values``. `_Function.places_of` reads ``*values`` as that."""
     return ast.Starred(values, ast.Load())
 
 

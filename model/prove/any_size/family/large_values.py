@@ -59,7 +59,7 @@ class LargeValues:
         if not groups:
             return
         first, *others = groups
-        self._compare_at_large_values(first)
+        self._compare_at_large_values(first)  # which also shows whether any code of the user's runs
         if not any(meter.has_users_code for meter in self._meters):
             return  # the bundled specs have their own tests
         self._refuse_kept_state()
@@ -99,6 +99,7 @@ class LargeValues:
         machine = self._built(point, Reload())
         problem = machine and self.mismatch(point, machine)
         if (machine is None or problem) and not self._is_same_after_reloading:
+            # The new load is another spec than the one being proved, so its difference says nothing.
             machine = self._built(point, reload=None)
             problem = machine and self.mismatch(point, machine)
         if problem:
@@ -112,6 +113,7 @@ class LargeValues:
         spec = reload.before or inspect.unwrap(self.build)
         places = kept_state(spec)
         if places and reload.after and reload.after is not spec and self._is_same_after_reloading:
+            # A new load has renewed the places in the spec's own file. Those that both loads share remain.
             remaining = kept_state(reload.after)
             places = [place for place in places if place in remaining]
         if places:

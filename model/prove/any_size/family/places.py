@@ -27,6 +27,7 @@ _READING_METHODS: Final = frozenset(
 ) - {"__setattr__", "__delattr__", "__init__", "__ior__"}
 """Those that the immutable containers have too, and those of `Counter`."""
 _WRITING_METHODS: Final = frozenset((*dir(list), *dir(set), *dir(dict), *dir(deque), "put")) - _READING_METHODS
+"""Those that only the mutable containers have, and that of `queue.Queue`."""
 
 
 @dataclass(frozen=True)
@@ -45,6 +46,7 @@ class Place:
         if self.wrapping:
             return {replace(self, wrapping=self.wrapping - 1)}
         if isinstance(self.value, defaultdict) and self.value.default_factory not in (int, float, bool, str):
+            # A missing key makes a new item that stays in it, so a write to that item is a write to the whole.
             return {self, *places(self.name, self.value.values())}
         if isinstance(self.value, dict | MappingProxyType):
             return places(self.name, self.value.values())
@@ -87,6 +89,7 @@ class Place:
         Little is known about a library's object. But it can keep a parameter only if its method ``gets_values``.
         """
         found = inspect.getattr_static(self.value, method, _UNKNOWN)
+        # `kept_state` reads the source of a user's method, and finds its writes there.
         is_followed = any(inspect.isfunction(each) and owner_of(each).is_users for each in (found, *wrapped_by(found)))
         is_data = found is not _UNKNOWN and not inspect.isroutine(found)
         if is_followed or is_data or method in _READING_METHODS or inspect.ismodule(self.value):

@@ -1,4 +1,4 @@
-"""Evaluates guesses in many sample states at once, and counts that work.
+"""Evaluates guessed lemmas and ranks in many sample states at once, and charges that work to the search's budget.
 
 A guess nests sums and maps several levels deep, and a plain evaluation repeats the inner ones for every element of the
 outer. Here each quantifier is evaluated once for each value of the symbols that it mentions. A part that is the same in
@@ -101,6 +101,9 @@ def _apply(operator: np.ufunc, left: _Values, right: _Values) -> _Values:
 
 
 def distinct(table: NDArray[Any]) -> NDArray[Any]:
-    """The numbers of the distinct columns of ``table``, in the arbitrary order of their hashes."""
+    """The indices of the distinct columns of ``table``, in the arbitrary order of their hashes.
+
+    The hash is a random linear combination. A collision loses a sample, which can only lead to a worse guess.
+    """
     factors = np.random.default_rng(0).integers(2**62, size=len(table))
     return np.unique(np.einsum("i,ij->j", factors, table), return_index=True)[1]
