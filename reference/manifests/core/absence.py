@@ -15,13 +15,20 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import is_stored
 from reference.parsing.document import Field
 
-_NOT_FOUND: Final = re.compile(r"not found|does not exist|doesn't exist")
+_NOT_FOUND: Final = re.compile(
+    r"""(?P<kind>[\w.]+) ["'<]?(?P<name>[\w./-]+)["'>]? (not found|does not exist|doesn't exist)"""
+)
+"""As in `persistentvolumeclaim "data" not found`, or `LocalQueue team doesn't exist`."""
 
 
-def is_reported_missing(name: str, message: str) -> bool:
-    """Return whether a status message of the cluster says that the object with this name does not exist."""
-    words = re.findall(r"[\w.-]*\w", message)
-    return name.rpartition("/")[2] in words and _NOT_FOUND.search(message) is not None
+def is_reported_missing(kind: str, name: str, message: str) -> bool:
+    """Return whether a status message of the cluster says that the object of this kind and name does not exist."""
+    for report in _NOT_FOUND.finditer(message):
+        stated_kind = report["kind"].partition(".")[0].lower()  # the API server adds the group
+        is_same_name = report["name"].rpartition("/")[2] == name.rpartition("/")[2]
+        if is_same_name and stated_kind and kind.lower().endswith(stated_kind):  # Kueue calls a ResourceFlavor "flavor"
+            return True
+    return False
 
 
 def may_have_more(index: Index, kind: str) -> bool:
@@ -40,7 +47,7 @@ def doubted(hold: Reason, kind: str, index: Index, *, gang: Field, message: str)
     is_live = is_stored(gang)
     # A live gang from another file may be newer than the snapshot, and so may the object.
     is_listed = index.lists_all(kind) and (not is_live or gang.document in index.snapshots)
-    if not name or is_listed or is_reported_missing(name, message):
+    if not name or is_listed or is_reported_missing(kind, name, message):
         return hold
     if not (is_live or may_have_more(index, kind)):
         return hold

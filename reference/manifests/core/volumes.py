@@ -106,7 +106,8 @@ class Volumes:
         if not is_stored(pod.source):
             return False
         has_others = any(is_stored(claim.field) for claim in self._index.in_namespace(*CLAIM, pod.namespace))
-        return (has_others and self._index.lists_all(CLAIM[1])) or is_reported_missing(mount.name, pod.message)
+        is_listed = has_others and self._index.lists_all(CLAIM[1])
+        return is_listed or is_reported_missing(CLAIM[1], mount.name, pod.message)
 
     def _note_nodes(self, pod: Pod, shapes: Shapes, candidates: Mapping[str, int]) -> None:
         for mount, volume in self.of_pod[pod]:

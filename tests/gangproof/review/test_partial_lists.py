@@ -83,11 +83,11 @@ def test_manifests_are_the_whole_cluster(tmp_path):
     assert outlooks(written(tmp_path / "c.json", [node(8), queue("other"), volcano_job("new", 1)])) == ["external"]
 
 
-@pytest.mark.parametrize(("metadata", "expected"), [({}, "external"), ({"resourceVersion": ""}, "unknown")])
-def test_a_snapshot_without_a_time_differs_from_a_list_of_kubectl(metadata, expected, tmp_path):
+@pytest.mark.parametrize("metadata", [{}, {"resourceVersion": ""}])
+def test_a_list_without_a_time_is_no_snapshot(metadata, tmp_path):
     file = written(tmp_path / "c.json", [live(node(8), obj("v1", "Namespace", "default")), *LACKING["Queue"]])
     file.write_text(json.dumps(json.loads(file.read_text()) | {"metadata": metadata}))
-    assert outlooks(file) == [expected]
+    assert outlooks(file) == ["unknown"]
 
 
 @pytest.mark.parametrize(
@@ -95,6 +95,8 @@ def test_a_snapshot_without_a_time_differs_from_a_list_of_kubectl(metadata, expe
     [
         (OTHER_CLAIM, 'persistentvolumeclaim "data" not found.', "external"),
         (OTHER_CLAIM, 'persistentvolumeclaim "data-2" not found.', "unknown"),
+        (OTHER_CLAIM, 'volume data: persistentvolumeclaim "logs" not found.', "unknown"),
+        (OTHER_CLAIM, 'resourceclaim "data" not found.', "unknown"),
         (OTHER_CLASS, "pod has unbound immediate PersistentVolumeClaims.", "external"),
     ],
 )
