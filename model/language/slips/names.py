@@ -145,6 +145,31 @@ class File:
                     return getattr(builtins, name, UNKNOWN)
         return UNKNOWN
 
+    def possible_values(self, node: ast.expr) -> list[object]:
+        """Return the value of ``node``, or all that it may take from a list, tuple or dictionary. Empty if unknown."""
+        if (value := self.value(node)) is not UNKNOWN:
+            return [value]
+        match node:
+            case ast.Subscript(inner, ast.Constant(key)) | ast.Call(ast.Attribute(inner, "get"), [ast.Constant(key)]):
+                return [items[key] for items in map(_items_by_key, self.possible_values(inner)) if key in items]
+            case ast.Subscript(inner, index) if not isinstance(index, ast.Slice):
+                return [item for items in map(_items_by_key, self.possible_values(inner)) for item in items.values()]
+            case ast.Name() if isinstance(self.owner(node), Comprehension):
+                sources = [self._container_of(store) for store in self.uses(node, ast.Store)]
+                return [item for container in sources for item in _items_by_key(container).values()]
+        return []
+
+    def _container_of(self, target: ast.Name) -> object:
+        """Return the container through all of whose values the variable of a comprehension runs, or UNKNOWN."""
+        match next(node for node in self.source.ancestors(target) if isinstance(node, ast.comprehension)):
+            case ast.comprehension(ast.Name(), ast.Call(ast.Attribute(mapping, "values")), ifs=[]):
+                return self.value(mapping)
+            case ast.comprehension(ast.Tuple([_, last]), ast.Call(ast.Attribute(mapping, "items")), ifs=[]):
+                return self.value(mapping) if target is last else UNKNOWN
+            case ast.comprehension(ast.Name(), sequence, ifs=[]) if not isinstance(self.value(sequence), dict):
+                return self.value(sequence)
+        return UNKNOWN
+
     # ---- kinds of values
 
     def always(self, name: ast.Name, holds: Callable[[ast.expr], bool]) -> bool:
@@ -176,8 +201,8 @@ class File:
         return self._symbolic[node]
 
     def _is_symbolic(self, node: ast.expr) -> bool:
-        if (value := self.value(node)) is not UNKNOWN:
-            return isinstance(value, NoPythonValue | VariableBase | Table | Handle)
+        if values := self.possible_values(node):
+            return all(isinstance(value, NoPythonValue | VariableBase | Table | Handle) for value in values)
         match node:
             case ast.Name():
                 return self.sort_of(node) is not None or self.always(node, self.is_symbolic)
@@ -253,6 +278,12 @@ class Names:
         """Record the values of the names of ``code``."""
         if (node := source.tree if is_module_code(code) else source.function(code)) is not None:
             self.of(source).values[node] = values
+
+
+def _items_by_key(container: object) -> Mapping[object, object]:
+    if isinstance(container, list | tuple):
+        return dict(enumerate(container))
+    return container if isinstance(container, dict) else {}
 
 
 def parameters(function: Function) -> list[str]:

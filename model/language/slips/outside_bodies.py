@@ -57,9 +57,9 @@ def _search(
             if ast.dump(value) not in inspected and file.is_symbolic(value) and _is_a_value(file.value(other), domains):
                 yield Location(file.source.file, node.lineno), f"in {quoted(node)}, {USE_EQUALITY}"
     for call in calls:
-        helper = file.value(call.func)
-        if isinstance(helper, FunctionType) and helper not in callers and (entered := _entered(helper, call, file)):
-            yield from _search(*entered, domains, (*callers, helper))
+        for helper in file.possible_values(call.func):
+            if isinstance(helper, FunctionType) and helper not in callers and (entered := _entered(helper, call, file)):
+                yield from _search(*entered, domains, (*callers, helper))
 
 
 def _operands_of_is(node: ast.AST, file: File) -> list[ast.expr]:

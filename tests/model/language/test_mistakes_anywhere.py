@@ -169,6 +169,8 @@ class Rules:
     def cost(self, value):
         return ite(operator.is_not(value, Phase.NEW), 1, free)
 rules = Rules()
+modes, costs, defaults = {"now": mode}, {"plain": cost}, {"last": Phase.DONE, "now": mode}
+listed, nested = [mode], {"all": [mode]}
 """
 
 
@@ -184,6 +186,14 @@ rules = Rules()
         "twice(mode)",
         "present_cost()",
         "rules.cost(mode)",
+        "ite(modes['now'] is Phase.DONE, 1, free)",
+        "cost(defaults.get('now'))",
+        "sum([cost(modes[name]) for name in modes])",
+        "cost(nested['all'][0])",
+        "costs['plain'](mode)",
+        "sum([cost(value) for value in listed])",
+        "sum([cost(value) for value in modes.values()])",
+        "sum([rule(mode) for name, rule in costs.items()])",
     ],
 )
 def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) -> None:
@@ -192,7 +202,15 @@ def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) ->
 
 @pytest.mark.parametrize(
     "total",
-    ["sum_(cost(Phase.DONE, held[k]) for k in Job)", "cost(Phase.NEW, free + 1)", "twice(Phase.DONE)", "either(mode)"],
+    [
+        "sum_(cost(Phase.DONE, held[k]) for k in Job)",
+        "cost(Phase.NEW, free + 1)",
+        "twice(Phase.DONE)",
+        "either(mode)",
+        "costs['plain'](defaults['last'])",
+        "sum([cost(name) for name, value in modes.items()])",
+        "sum([cost(value) for value in listed if isinstance(value, Phase)], free)",
+    ],
 )
 def test_a_right_is_is_accepted_outside_the_bodies(total: str, reports: Reports) -> None:
     assert not any("use ==" in text for text in reports(f"{HELPERS}total = {total}", "outside"))
