@@ -7,8 +7,8 @@
 
 After the first call, ``burst`` no longer depends on ``quota``, and every later call agrees with that. So no call shows
 the fault, and this module reads the source. It starts from the objects that exist outside the user's functions, follows
-them through assignments, arguments and results, and reports each one that is both written and read. A log that is only
-written does no harm.
+them through assignments, arguments, results, containers and attributes, and reports each one that is both written and
+read. A log that is only written does no harm.
 
 Names are matched without regard to the order of statements, so it may report too much. It may also miss a write: a
 library's function is taken to change its first argument only if it is called as a statement, as ``heappush`` is.
@@ -18,7 +18,7 @@ from __future__ import annotations
 
 import ast
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from types import CodeType, FunctionType
 from typing import Any, Final
 
@@ -59,8 +59,12 @@ class _Function:
         self._unexplained: Final = [] if definition or is_generated else Environment(function).changeable_names()
         """Without the source, whatever can change counts as read and written."""
         self.nodes: Final = list(ast.walk(definition)) if definition else []
+        self._classes: Final = [node for node in self.nodes if isinstance(node, ast.ClassDef)]
         self.aliases: Final = {name: places(name, [value]) for name, value in _outside_values(function).items()}
-        """The places that each name may lead to. For the name "f()", those that the function f may return."""
+        """The places that each name may lead to.
+
+        The name "f()" stands for the results of every function f, and ".a" for the attribute a of every object.
+        """
 
     def places_of(self, node: ast.AST | None) -> set[Place]:
         """Return the places that the value of ``node`` may be, or may hold in new containers."""
@@ -68,7 +72,8 @@ class _Function:
             case ast.Name(name):
                 return self.aliases.get(name, set())
             case ast.Attribute(owner, name):
-                return {part for place in self.places_of(owner) for part in place.attribute(name)}
+                assigned = self.aliases.get(f".{name}", set())
+                return assigned | {part for place in self.places_of(owner) for part in place.attribute(name)}
             case ast.Subscript(owner, ast.Slice()):
                 return wrapped(self._items_of(owner))
             case ast.Subscript(owner) | ast.Starred(owner):
@@ -110,9 +115,19 @@ class _Function:
         if name in _TAKING:
             return found | self._items_of(*sources)
         if name in _COPYING:
-            return found | wrapped(self._items_of(*sources))
+            named = {place for keyword in call.keywords for place in self.places_of(keyword.value)}
+            return found | wrapped(self._items_of(*sources) | named)
         if name in _PAIRING:
             return found | wrapped(wrapped(self._items_of(*sources)))
+        return found
+
+    def fields_of_class(self, node: ast.expr) -> list[Sequence[str]]:
+        """Return the fields of each of the user's classes that ``node`` may name. Only a record has fields."""
+        outer = [place.value for place in self.places_of(node) if inspect.isclass(place.value)]
+        found: list[Sequence[str]] = [getattr(cls, "__match_args__", ()) for cls in outer]
+        for local in self._classes:
+            if local.name == getattr(node, "id", None):
+                found.append([ast.unparse(line.target) for line in local.body if isinstance(line, ast.AnnAssign)])
         return found
 
     def written(self) -> Iterator[Place]:
@@ -220,21 +235,45 @@ def _flows(function: _Function, functions: list[_Function]) -> Iterator[tuple[_F
     """Yield each expression of ``function`` that gives a value to a name, with the function which has that name."""
     definitions = [(owner, node) for owner in functions for node in owner.nodes if isinstance(node, ast.FunctionDef)]
     for node in function.nodes:
-        match node:
-            case ast.Assign(targets, value):
-                pairs = (pair for target in targets for pair in _bindings(target, value))
-                yield from ((function, part, function, name) for name, part in pairs)
-            case ast.AnnAssign(target, value=ast.expr() as value) | ast.NamedExpr(target, value):
-                yield from ((function, part, function, name) for name, part in _bindings(target, value))
-            case ast.For(target, values) | ast.comprehension(target, values):
-                yield from ((function, part, function, name) for name, part in _bindings(target, _item_of(values)))
-            case ast.FunctionDef(name):
-                results = [part.value for part in ast.walk(node) if isinstance(part, ast.Return) and part.value]
-                yield from ((function, result, caller, f"{name}()") for result in results for caller in functions)
-            case ast.Call(ast.Name(name) | ast.Attribute(attr=name)):
-                for owner, definition in definitions:
-                    if definition.name in (name, "__call__") and name != "__init__":  # which gets a new object
-                        yield from ((function, value, owner, key) for key, value in _arguments(node, definition))
+        for name, value in _assignments(node, function):
+            is_shared = name.startswith(".") or name.endswith("()")
+            yield from ((function, value, owner, name) for owner in (functions if is_shared else [function]))
+        if isinstance(node, ast.Call):
+            called = _called_names(node, function)
+            for owner, definition in definitions:
+                if definition.name in called:
+                    yield from ((function, value, owner, name) for name, value in _arguments(node, definition))
+
+
+def _assignments(node: ast.AST, function: _Function) -> Iterator[tuple[str, ast.expr]]:
+    """Yield the names that ``node`` sets, other than parameters, each with its value."""
+    match node:
+        case ast.Assign(targets, value):
+            yield from (pair for target in targets for pair in _bindings(target, value))
+        case ast.AnnAssign(target, value=ast.expr() as value) | ast.NamedExpr(target, value):
+            yield from _bindings(target, value)
+        case ast.For(target, values) | ast.comprehension(target, values):
+            yield from _bindings(target, _item_of(values))
+        case ast.FunctionDef(name):
+            results = (part.value for part in ast.walk(node) if isinstance(part, ast.Return) and part.value)
+            yield from ((f"{name}()", result) for result in results)
+        case ast.Call(ast.Attribute(container, "append" | "insert" | "setdefault"), [*_, item]):
+            yield from _bindings(container, ast.List([item], ast.Load()))
+        case ast.Call(callee, arguments, keywords):
+            # A dataclass, a named tuple or a namespace sets its attributes without a statement of the user's.
+            yield from ((f".{keyword.arg}", keyword.value) for keyword in keywords if keyword.arg)
+            for fields in function.fields_of_class(callee):
+                yield from ((f".{field}", value) for field, value in zip(fields, arguments, strict=False))
+
+
+def _called_names(call: ast.Call, function: _Function) -> set[str]:
+    """Return the names of the functions that ``call`` may run."""
+    if function.fields_of_class(call.func):
+        return {"__init__"}
+    match call.func:
+        case ast.Name(name) | ast.Attribute(attr=name):
+            return {name, "__call__"}
+    return set()
 
 
 def _bindings(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr]]:
@@ -242,6 +281,10 @@ def _bindings(target: ast.expr, value: ast.expr) -> Iterator[tuple[str, ast.expr
     match target, value:
         case ast.Name(name), _:
             yield name, value
+        case ast.Attribute(attr=name), _:
+            yield f".{name}", value
+        case ast.Subscript(container), _:
+            yield from _bindings(container, ast.List([value], ast.Load()))
         case ast.Tuple(names), ast.Tuple(values) if len(names) == len(values):
             yield from (pair for name, part in zip(names, values, strict=True) for pair in _bindings(name, part))
         case ast.Tuple(names) | ast.List(names), _:
@@ -258,5 +301,7 @@ def _arguments(call: ast.Call, definition: ast.FunctionDef) -> Iterator[tuple[st
     parameters = [parameter.arg for parameter in (*definition.args.posonlyargs, *definition.args.args)]
     is_method = parameters[:1] in (["self"], ["cls"])
     receiver = call.func.value if isinstance(call.func, ast.Attribute) and definition.name != "__call__" else call.func
+    if definition.name == "__init__":
+        receiver = ast.Constant(None)  # a new object
     yield from zip(parameters, [receiver, *call.args] if is_method else call.args, strict=False)
     yield from ((keyword.arg, keyword.value) for keyword in call.keywords if keyword.arg)

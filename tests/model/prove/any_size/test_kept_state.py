@@ -11,7 +11,7 @@ import pytest
 from model.prove.any_size.family.kept_state import kept_state
 
 OUTSIDE = """
-import collections, contextvars, fractions, functools, heapq, logging, math, os, types
+import collections, contextvars, dataclasses, fractions, functools, heapq, logging, math, os, types
 from model.language import Machine
 TABLE, ITEMS, FIRST = {}, [], None
 OPTIONS = types.SimpleNamespace(burst=None)
@@ -39,6 +39,21 @@ class Builder:
         self.parts = {}
     def declare(self, name):
         self.parts[name] = 1
+
+class Config:
+    def __init__(self, values):
+        self.kept = values
+    def option(self, name, default):
+        return self.kept.setdefault(name, default)
+
+class Derived(Config):
+    def __init__(self):
+        super().__init__(TABLE)
+
+@dataclasses.dataclass
+class Record:
+    options: dict
+    notes: list
 
 SETTINGS = Settings()
 
@@ -92,6 +107,21 @@ advance = counter()
         ("return dict(NESTED)['limits'].setdefault('burst', quota)", ["NESTED"]),
         ("return [part.setdefault('burst', quota) for _, part in NESTED.items()]", ["NESTED"]),
         ("for part in [TABLE]: part.setdefault('burst', quota)", ["TABLE"]),
+        ("return Config(TABLE).option('burst', quota)", ["TABLE"]),
+        ("return Derived().option('burst', quota)", ["TABLE"]),
+        ("return Record(TABLE, []).options.setdefault('burst', quota)", ["TABLE"]),
+        ("return types.SimpleNamespace(own=TABLE).own.setdefault('burst', quota)", ["TABLE"]),
+        ("new = Builder(); new.parts = TABLE; new.declare(quota); return len(new.parts)", ["TABLE"]),
+        ("parts = {}; parts['a'] = TABLE; return parts['a'].setdefault('burst', quota)", ["TABLE"]),
+        ("parts = []; parts.append(TABLE); return parts[0].setdefault('burst', quota)", ["TABLE"]),
+        ("return dict(own=TABLE)['own'].setdefault('burst', quota)", ["TABLE"]),
+        (
+            "@dataclasses.dataclass\n    class Local:\n        own: dict\n    Local(TABLE).own.setdefault(1, TABLE[0])",
+            ["TABLE"],
+        ),
+        ("return Config(dict(TABLE)).option('burst', quota)", []),
+        ("record = Record(TABLE, []); record.notes.append(quota); return record.options.get('burst')", []),
+        ("parts = {}; parts['a'] = TABLE; parts['b'] = quota; return parts['a'].get('burst')", []),
         ("tokens = Machine('m').variable('tokens', init=list(tokens)); tokens[0] = 1 - tokens[0]", []),
         ("total = SIZES[0]; total += quota; base = Settings.base; base += quota", []),
         ("for index, size in enumerate(SIZES): size += index", []),
