@@ -111,7 +111,8 @@ def _watch_import_statements() -> None:
     ) -> ModuleType:
         package, *below = name.split(".")
         if package in SHARED and not level:
-            for submodule in below[:1] or fromlist or ():
+            submodules = below[:1] or fromlist or ()  # `import model.rules`, or `from model import rules`
+            for submodule in submodules:
                 if f"{package}.{submodule}" in sys.modules and not _is_users(f"{package}.{submodule}"):
                     _refuse_namesake(f"{package}.{submodule}", globals or {})
         return earlier(name, globals, locals, fromlist, level)
@@ -139,8 +140,10 @@ def _namesake(name: str, search_path: Iterable[str]) -> Path | None:
         single = folder / f"{submodule}.py"
         if single.is_file():
             return single
+        # Two packages clash only in the files that both have. A single file of ours hides the user's whole package.
+        ours_is_single = (ROOT / package / single.name).exists()
         for file in sorted((folder / submodule).glob("*.py")):
-            if (ROOT / package / file.relative_to(folder)).exists() or (ROOT / package / single.name).exists():
+            if ours_is_single or (ROOT / package / file.relative_to(folder)).exists():
                 return file
     return None
 
@@ -154,6 +157,7 @@ def _users_folders(name: str, search_path: Iterable[str]) -> Iterator[Path]:
 
 
 def _with_our_submodules(spec: ModuleSpec | None) -> ModuleSpec | None:
+    """If ``spec`` is the user's module, let Python look for its submodules in our folder too."""
     if spec is not None and isinstance(spec.loader, SourceFileLoader):
         file = Path(spec.loader.path)
         if not holds_gangproof(file.parents[1] if file.stem == "__init__" else file.parent):

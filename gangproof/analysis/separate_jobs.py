@@ -33,9 +33,10 @@ class SeparateJobs:
 
     def narrowed(self, support: Support, gang: str, rest: State | None) -> Support:
         """Return ``support`` without this doubt if it cannot help the gang, which waits for ever in ``rest``."""
-        if not self._doubts or rest is None or (self._running_jobs(rest) and gang not in self._still_blocked(rest)):
+        if not self._doubts or rest is None:
             return support
-        return support.without(CaveatCode.SEPARATE_JOBS)
+        starts_once_jobs_end = self._running_jobs(rest) and gang not in self._still_blocked(rest)
+        return support if starts_once_jobs_end else support.without(CaveatCode.SEPARATE_JOBS)
 
     def still_deadlocked(self, workloads: list[str], rest: State) -> list[str]:
         """Return the workloads of a deadlock that stay in it, whichever Jobs finish."""

@@ -60,6 +60,7 @@ def weighed_by(cluster: Cluster, resource: str) -> Weighed | None:
     """Return the cluster whose admitted weight is the amount of ``resource``, or None if weights cannot express it."""
     if features(cluster) & (_VARYING_PODS | _NEEDING_OTHERS):
         return None
+    # A negative weight bars a gang from starting, so it must not turn into a reward.
     amounts = [needed_by(gang, resource) if gang.weight >= 0 else 0 for gang in cluster.applications]
     unit = math.gcd(*amounts) or 1
     if sum(amounts) // unit > LARGEST_WEIGHT:

@@ -45,7 +45,7 @@ def with_table(
     shared_gpus: bool = False,
 ) -> Input:
     """Return the cluster of a table of jobs, or else ``source`` itself. Use it within ``pipes_read_once``."""
-    has_nodes = not isinstance(nodes, str | list | tuple) or bool(nodes)
+    has_nodes = not isinstance(nodes, str | list | tuple) or bool(nodes)  # a DataFrame has no truth value
     if isinstance(source, Cluster | LoadResult):
         if has_nodes or columns:
             raise UsageError("`nodes` and `columns` need a table of jobs, but the input is a cluster")
@@ -73,6 +73,7 @@ def with_table(
         raise UsageError("`gang_seed` does not apply to a table of jobs, in which each row is a gang")
     if others or isinstance(nodes, Cluster | LoadResult):
         cluster: Any = others or nodes
+        # A row may ask for a share of a GPU, so files keep their shares. A loaded cluster refuses the option.
         with reading(cluster, system, shared_gpus=bool(others) or shared_gpus) as loaded:
             table = table_reading.waiting_on(loaded, file, text, columns, has_own_cluster=True)
     elif system is not None:

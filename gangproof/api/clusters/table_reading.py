@@ -52,19 +52,25 @@ def idle_cluster(nodes: Any) -> Cluster:
 def waiting_on(
     loaded: Loaded, file: str, text: str, columns: Mapping[str, str] | None, *, has_own_cluster: bool
 ) -> JobTable:
-    """Let the jobs wait behind any gangs of the cluster. As in a simulation, mere nodes limit only what they name."""
-    trace = parse_trace(file, text, loaded.cluster, STEPS_PER_SECOND, None, columns, reads_times=False)
+    """Let the jobs wait behind any gangs of the cluster.
+
+    Nodes such as ``8:gpu=8``, which are not the user's own cluster, do not limit a resource that they leave out.
+    """
+    trace = parse_trace(
+        file, text, loaded.cluster, STEPS_PER_SECOND, throughputs=None, columns=columns, reads_times=False
+    )
     if not trace.workload.jobs:
         raise InputError("the table has no jobs", "", file)
     if not has_own_cluster:
         trace = without_other_resources(trace, loaded.cluster, file)
-    read = with_cards(SimulationInput(loaded.cluster, None, read_settings(None, 0), loaded.warnings), trace)
+    defaults = read_settings(None, 0)
+    read = with_cards(SimulationInput(loaded.cluster, trace=None, given=defaults, warnings=loaded.warnings), trace)
     cluster = read.cluster
     first = 1 + max((status.definition.submitted for status in cluster.gangs().values()), default=-1)
     gangs = [replace(job.application, submitted=first + row) for row, job in enumerate(trace.workload.jobs)]
     if taken := sorted(cluster.gangs().keys() & {gang.name for gang in gangs}):
         raise InputError(f"the cluster already has a gang named {taken[0]!r}; rename that job", "", file)
-    doubts = (*size_warnings(cluster, trace.workload), *trace_warnings(cluster, trace.workload, read.given.settings))
+    doubts = (*size_warnings(cluster, trace.workload), *trace_warnings(cluster, trace.workload, defaults.settings))
     return JobTable(
         replace(cluster, applications=(*cluster.applications, *gangs)),
         warnings=(*map(InputWarning, read.warnings), *trace.warnings, *map(InputWarning, doubts)),

@@ -26,19 +26,20 @@ def comparison_rows(comparison: Comparison, clusters: Mapping[str, Cluster], res
     """
     unit = 1000 if resource == CPU or is_gpu(resource) else 1
 
-    def figures(cluster: Cluster, placement: Placement, nodes: int, behind: Phase | None) -> dict[str, object]:
+    def figures(cluster: Cluster, placement: Placement, nodes: int, open_phase: Phase | None) -> dict[str, object]:
         return {
             "resource": resource,
             "started": amount_started(cluster, placement, resource) / unit,
             "gangs": len(placement.admitted),
             "nodes": nodes,
-            "gap": float(behind.gap) if behind else 0.0,
-            "gap_in": without_resource([behind.name])[0] if behind else None,
+            "gap": float(open_phase.gap) if open_phase else 0.0,
+            "gap_in": without_resource([open_phase.name])[0] if open_phase else None,
         }
 
     best = comparison.shown_solution
     first = comparison.policies[0]
-    unproved = next((phase for phase in first.standing.best or best.phases[:1] if not phase.proven), None)
+    phases = first.standing.best or best.phases[:1]  # without a standing, the solver's first objective decides
+    unproved = next((phase for phase in phases if not phase.proven), None)
     optimum = figures(clusters[first.name], best.placement, best.objective.nodes, unproved)
     rows = []
     for result in comparison.policies:

@@ -24,15 +24,14 @@ def usage_doubts(builder: ClusterBuilder, cluster: Cluster) -> Iterator[Caveat]:
     contents = builder.collection
     if builder.index.lists_all("Pod") or cluster.settings.kueue:  # Kueue charges Workloads, wherever their pods are
         return
-    if contents.uncounted_usage is None:
+    if contents.uncounted_usage is None:  # an edit of the input keeps the first value, since it updates no status
         lost, reported = _on_unknown_nodes(builder, cluster), _in_statuses(builder, cluster)
         leaves = sorted({*lost, *reported})
         contents.uncounted_usage = {
             leaf: largest(lost.get(leaf, NOTHING), reported.get(leaf, NOTHING)) for leaf in leaves
         }
-    for queue in {
-        queue.name: queue for leaf in contents.uncounted_usage for queue in cluster.queues.path(leaf)
-    }.values():
+    affected = {queue.name: queue for leaf in contents.uncounted_usage for queue in cluster.queues.path(leaf)}
+    for queue in affected.values():
         uncounted = total(amounts for leaf, amounts in contents.uncounted_usage.items() if _is_within(leaf, queue))
         yield from _doubts_under(queue, uncounted, cluster)
 
