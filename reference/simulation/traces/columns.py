@@ -105,11 +105,13 @@ def read_mapped(
         expected = f"a table with {', '.join(map(repr, missing))}"
         raise InputError(f"the columns {shorten(found)!r}", expected, file, max(head.line, 1))
     read = read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
-    unread = [name for name in head.columns if name not in names and name.lower() in _UNITS.keys() - {*given, *_TIMES}]
-    if unread and not reads_times:
-        mapping = ",".join(f"{name.lower()}={name}" for name in unread)
-        return read.with_warning(f"only the mapped columns are read; to use more, add --column {mapping}", file)
-    return read
+    unread = [name for name in head.columns if name and name not in names]
+    if reads_times or not unread:
+        return read
+    note = f"only the mapped columns are read, and not {sample(unread, 8)}"
+    if fields := [name for name in unread if name.lower() in _UNITS.keys() - {*given, *_TIMES}]:
+        note += "; to use more, add --column " + ",".join(f"{name.lower()}={name}" for name in fields)
+    return read.with_warning(note, file)
 
 
 def read_layout(

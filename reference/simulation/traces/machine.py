@@ -14,14 +14,13 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.parsing.tables import whole_number
+from reference.simulation.traces.lookalikes import is_amount, is_like_count, resource_column_like, resource_columns
 from reference.simulation.traces.read import Trace
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 _MAX_NODES: Final = 100_000
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
 _COLUMNS_WITH_UNITS: Final = {"memory_gib": (MEMORY, "Gi"), "memory_mib": (MEMORY, "Mi"), "cpu_milli": (VCORE, "m")}
-_RESOURCE_WORDS: Final = {"gpus": "gpu|accelerator", "cpus": "cpu|core", "memory_gib": r"mem|(?<![a-z])ram"}
-"""The column to write for each resource, and the words by which others seem to mean it."""
 
 
 def cluster_of(groups: Sequence[str]) -> Cluster:
@@ -61,37 +60,44 @@ def _group(text: str) -> tuple[int, Node]:
 
 def _row(row: Mapping[str, str]) -> tuple[int, Node]:
     """A column that is not a known resource is a label, such as ``rack``, even if it holds numbers."""
-    cells = {column: text for column, text in row.items() if text}
-    name, count = cells.pop("name", ""), whole_number(cells.pop("count", "1"))
-    if not count:
-        raise InputError(f"count={row['count']}", "a whole number, 1 or more", where="nodes")
+    cells = {_column_name(column): text.strip() for column, text in row.items() if text.strip()}
+    name, stated_count = cells.pop("name", ""), cells.pop("count", None)
+    if not (count := whole_number(stated_count or "1")):
+        raise InputError(f"count={stated_count}", "a whole number, 1 or more", where="nodes")
     given, labels = {}, {}
     for column, text in cells.items():
-        resource = _resource_name(column)
-        if column.lower() in _COLUMNS_WITH_UNITS:
-            resource, unit = _COLUMNS_WITH_UNITS[column.lower()]
+        resource, unit = _COLUMNS_WITH_UNITS.get(column.lower(), (_resource_name(column), ""))
+        if resource in given:
+            raise InputError(f"{column} is the second column for its resource; remove one", "", where="nodes")
+        if resource in (VCORE, MEMORY, PODS) or is_gpu(resource):
             given[resource] = text + unit
-        elif resource in (VCORE, MEMORY, PODS) or is_gpu(resource):
-            given[resource] = text
         else:
             labels[MODEL_LABEL if column == "model" else column] = text
         if column in ("cpu", "gpu", VCORE) and (whole_number(text) or 0) >= DEVICE:
             plural = "gpus" if column == "gpu" else "cpus"
             advice = f"write whole units, and name the column {plural}"
             raise InputError(f"{column}={text} looks like thousandths; {advice}", "", where="nodes")
-    _check_labels(labels, given)
+    _check_labels(labels, given, has_count=stated_count is not None)
     if not given:
         raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib", where="nodes")
     return count, replace(_node(given, labels, ",".join(map("=".join, cells.items()))), name=name)
 
 
-def _check_labels(labels: Mapping[str, str], given: Mapping[str, str]) -> None:
-    """Refuse a number that seems to be the only amount of a resource. As a label, it would leave that unlimited."""
-    is_given = {"gpus": any(map(is_gpu, given)), "cpus": VCORE in given, "memory_gib": MEMORY in given}
+def _column_name(column: str) -> str:
+    """The columns that we read may have any case. A label keeps its own."""
+    column = column.strip()
+    return column.lower() if column.lower() in ("name", "count", "model", "cpu", "gpu") else column
+
+
+def _check_labels(labels: Mapping[str, str], given: Mapping[str, str], *, has_count: bool) -> None:
+    """Refuse a number that seems to be the count, or the only amount of a resource. A label would limit nothing."""
     for column, text in labels.items():
-        meant = [wanted for wanted, words in _RESOURCE_WORDS.items() if re.search(words, column.lower())]
-        if meant and not is_given[meant[0]] and re.fullmatch(r"[\d.,]+ ?[a-zA-Z]{0,3}", text):
-            raise InputError(f"{column}={text} looks like a resource; name the column {meant[0]}", "", where="nodes")
+        if not is_amount(text):
+            continue
+        if is_like_count(column) and not has_count:
+            raise InputError(f"{column}={text} looks like a number of nodes; name the column count", "", where="nodes")
+        if (usual := resource_column_like(column)) and usual not in resource_columns(given):
+            raise InputError(f"{column}={text} looks like a resource; name the column {usual}", "", where="nodes")
 
 
 def _resource_name(name: str) -> str:

@@ -22,6 +22,7 @@ from reference.manifests.openb import GPU
 from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
+from reference.simulation.traces.lookalikes import is_amount, is_like_count, resource_column_like, resource_columns
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.traces.rows import Row, Skipped, whole_row
 from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits, without_spaces
@@ -41,8 +42,6 @@ _WHOLE_UNITS = {
     "memory_gib": (MEMORY, 2**30),
     "memory_mib": (MEMORY, 2**20),
 }
-
-_LIKE_MEMBERS = re.compile(r"(?i)(n|num|number of)?[ _]?(pod|replica|worker|node)s?([ _](count|num))?")
 
 _Sources = Mapping[str, tuple[str, int]]
 """For each time and resource, its column and the size of that column's unit."""
@@ -129,6 +128,7 @@ def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tu
     sources = {name: source for name, source in sources.items() if name not in _TIMES}
     if not sources:
         raise _no_request(file, ", ".join(head.columns), head.line)
+    _refuse_lookalikes(file, text, head, known, lacking=resource_columns(offered) - resource_columns(sources))
     if ignored:
         notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
     return head, sources, notes
@@ -139,13 +139,24 @@ def _header_without_times(file: str, text: str, known: Sequence[str]) -> tables.
     heads = (tables.header(text, known, least) for least in (3, 2, 1))
     if (head := next((head for head in heads if head.columns), None)) is None:
         raise _no_request(file, text.partition("\n")[0].strip(), 1)
-    counts = [column for column in head.columns if _LIKE_MEMBERS.fullmatch(column)]
-    if counts and "members" not in head.columns:
-        text = (
-            f"the column {counts[0]!r} is not read; if it counts the pods of a job, name it members, or else remove it"
-        )
-        raise InputError(text, "", file, head.line)
     return head
+
+
+def _refuse_lookalikes(file: str, text: str, head: tables.Header, known: Sequence[str], lacking: set[str]) -> None:
+    """Raise InputError for a column of amounts that seems to stand for members, or for a column in ``lacking``."""
+    advice = {}
+    for column in head.columns:
+        if column in known:
+            continue
+        if is_like_count(column) and "members" not in head.columns:
+            advice[column] = "if it counts the pods of a job, name it members"
+        elif (usual := resource_column_like(column)) in lacking:
+            advice[column] = f"if it is what a pod asks for, name it {usual} or map it with --column"
+    for _, row in tables.records(file, text, head, advice) if advice else ():
+        for column, what_to_do in advice.items():
+            if not isinstance(row, int) and is_amount(row[column]):
+                problem = f"the column {column!r} is not read; {what_to_do}, or else remove it"
+                raise InputError(problem, "", file, head.line)
 
 
 def _no_request(file: str, columns: str, line: int) -> InputError:

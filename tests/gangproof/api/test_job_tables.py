@@ -143,6 +143,11 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         (JOBS, [{"gpus": 8, "ram": "512 GB"}], "name the column memory_gib"),
         (JOBS, [{"name": "a", "size": 8}], "gpus, cpus or memory_gib"),
         (JOBS, [{"name": "a", "gpus": 8}] * 2, "two nodes"),
+        ([{"num_gpus": 16, "cpus": 1}], "1:gpu=8,cpu=8", "name it gpus"),
+        ([{"gpus": 1, "Memory (GB)": 600}], "1:gpu=8,memory=64Gi", "name it memory_gib"),
+        ([{"gpus": 1, "# Nodes": 4}], NODES, "name it members"),
+        (JOBS, [{"gpus": 8, "num_nodes": 4}], "name the column count"),
+        (JOBS, [{"gpus": 8, "gpu": 4}], "second column"),
         (JOBS, 8, "list of dictionaries"),
         (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
         (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
@@ -171,3 +176,18 @@ def test_the_ranking_and_the_worst_case_of_a_table_count_gpus(table):
 
 def test_the_advice_names_no_command_that_cannot_read_the_table():
     assert "explain-pending" not in str(gangproof.compare(JOBS, "first-fit", nodes="1:gpu=3", witness=False))
+
+
+def test_a_column_that_cannot_change_the_answer_is_only_ignored():
+    jobs = [{"gpus": 1, "gpu_memory": 80, "ram": 64, "score": 3, "nodes": "a b"}]
+    assert first_fit(jobs, "1:gpu=8,cpu=8").placement.admitted == ("job-1",)
+
+
+def test_the_columns_of_nodes_may_have_any_case():
+    nodes = first_fit(JOBS, [{"Name": "dgx", "Count": 2, "GPUs ": 8}]).snapshot.nodes
+    assert [node.name for node in nodes] == ["dgx-1", "dgx-2"]
+
+
+def test_a_mapping_names_every_column_that_it_leaves_out():
+    (warning,) = first_fit([{"n": 1, "replicas": 4}], columns={"gpus": "n"}).warnings
+    assert "not replicas" in warning
