@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Final, NamedTuple
 
 from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Operator, Requirement, Resources, TaskGroup
@@ -13,7 +14,7 @@ from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces import values
-from reference.simulation.traces.rows import Converted, Row, Submission, convert, whole_row
+from reference.simulation.traces.rows import Converted, Row, Submission, convert, prepare_waiting_job, whole_row
 from reference.simulation.traces.swf import is_swf, swf_lines
 from reference.simulation.traces.values import MEMORY_UNITS, PROCESSOR_UNITS, TIME_UNITS, NoJob
 
@@ -104,7 +105,8 @@ def read_mapped(
         found = ", ".join(head.columns) or first_line
         expected = f"a table with {', '.join(map(repr, missing))}"
         raise InputError(f"the columns {shorten(found)!r}", expected, file, max(head.line, 1))
-    read = read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
+    layout = Layout(columns) if reads_times else _layout_of_waiting_jobs(columns)
+    read = read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
     unread = [name for name in head.columns if name and name not in names]
     if reads_times or not unread:
         return read
@@ -112,6 +114,12 @@ def read_mapped(
     if fields := [name for name in unread if name.lower() in _UNITS.keys() - {*given, *_TIMES}]:
         note += "; to use more, add --column " + ",".join(f"{name.lower()}={name}" for name in fields)
     return read.with_warning(note, file)
+
+
+def _layout_of_waiting_jobs(columns: Mapping[str, Column]) -> Layout:
+    requests = [column.name for field, column in columns.items() if field in _AMOUNTS]
+    members = columns["members"].name if "members" in columns else ""
+    return Layout(columns, partial(prepare_waiting_job, requests=requests, members=members))
 
 
 def read_layout(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeVar
 
@@ -11,7 +11,7 @@ from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
-from reference.simulation.traces.values import Ambiguous, NoJob, refuse_grouped_digits
+from reference.simulation.traces.values import Ambiguous, NoJob, refuse_grouped_digits, refuse_unit
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
@@ -80,6 +80,16 @@ def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
         for column in numbers:
             refuse_grouped_digits(record.get(column, ""), column)
     return record
+
+
+def prepare_waiting_job(row: Row, requests: Collection[str], members: str) -> None:
+    """Fill the empty cells of a job that only waits. Unlike a log, its table should lose no row to a unit."""
+    for column in (*requests, members):
+        refuse_unit(row.get(column, ""), column)
+    if any(row[column] for column in requests):
+        row.update((column, "0") for column in requests if not row[column])
+    if row.get(members) == "":
+        row[members] = "1"
 
 
 def convert(

@@ -24,7 +24,7 @@ from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
 from reference.simulation.traces.lookalikes import is_amount, is_like_count, resource_column_like, resource_columns
 from reference.simulation.traces.queues import round_robin_queues
-from reference.simulation.traces.rows import Row, Skipped, whole_row
+from reference.simulation.traces.rows import Row, Skipped, prepare_waiting_job, whole_row
 from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits, without_spaces
 from reference.simulation.workload import Job, Workload
 
@@ -74,8 +74,8 @@ def read_table(
             arrival, duration = 0, 1
             if reads_times:
                 arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
-            elif any(row[column] for column, _ in sources.values()):
-                row.update((column, "0") for column, _ in sources.values() if not row[column])
+            else:
+                prepare_waiting_job(row, [column for column, _ in sources.values()], "members")
             requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
             key = tuple(map(row.get, shared))
             like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources))

@@ -83,6 +83,12 @@ def refuse_grouped_digits(text: str, what: str) -> None:
         raise Ambiguous(f"{what} may have a thousands separator; save plain numbers, with commas between columns", text)
 
 
+def refuse_unit(text: str, what: str) -> None:
+    """Raise Ambiguous for a number with other text, such as ``64Gi`` or ``50%``."""
+    if re.search("[0-9]", text) and re.search("[a-zA-Z%]", text) and not _NUMBER.fullmatch(text):
+        raise Ambiguous(f"{what} needs plain numbers, without a unit in the cell", text)
+
+
 def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
     """Read a decimal number of ``unit`` in base units. Raises NoJob."""
     if text.isdigit() and text.isascii() and len(text) <= 20:

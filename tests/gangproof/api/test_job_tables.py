@@ -148,6 +148,8 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         ([{"gpus": 1, "# Nodes": 4}], NODES, "name it members"),
         (JOBS, [{"gpus": 8, "num_nodes": 4}], "name the column count"),
         (JOBS, [{"gpus": 8, "gpu": 4}], "second column"),
+        ([{"gpus": 1, "cpus": "500m"}, {"gpus": 1, "cpus": 2}], NODES, "cpus needs plain numbers"),
+        ([{"gpus": 1, "members": "4 pods"}, {"gpus": 1}], NODES, "members needs plain numbers"),
         (JOBS, 8, "list of dictionaries"),
         (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
         (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
@@ -191,3 +193,12 @@ def test_the_columns_of_nodes_may_have_any_case():
 def test_a_mapping_names_every_column_that_it_leaves_out():
     (warning,) = first_fit([{"n": 1, "replicas": 4}], columns={"gpus": "n"}).warnings
     assert "not replicas" in warning
+
+
+def test_mapped_columns_have_the_same_rules_for_empty_cells_and_units():
+    jobs = [{"n": None, "g": 1, "c": None}, {"n": 2, "g": None, "c": 4}]
+    columns = {"members": "n", "gpus": "g", "cpus": "c"}
+    gangs = first_fit(jobs, "1:gpu=8,cpu=8", columns=columns).snapshot.applications
+    assert [gang.members for gang in gangs] == [1, 2]
+    with pytest.raises(UserError, match="g needs plain numbers"):
+        first_fit([*jobs, {"g": "50%"}], columns=columns)
