@@ -13,8 +13,10 @@ from gangproof.errors import UsageError
 def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
     """Return the rows of a DataFrame or of a list of dictionaries, and None for anything else."""
     if hasattr(table, "to_dict") and hasattr(table, "columns"):
-        if table.index.name is not None and table.index.name not in table.columns:
-            table = table.reset_index()
+        if not table.columns.is_unique:
+            raise UsageError(f"the column {table.columns[table.columns.duplicated()][0]!r} appears twice")
+        if levels := [name for name in table.index.names if name is not None and name not in table.columns]:
+            table = table.reset_index(levels)
         table = table.astype(object).where(table.notna(), None).to_dict("records")
         if not table:
             raise UsageError("the table has no rows")
@@ -24,11 +26,17 @@ def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
 
 
 def as_text(rows: Iterable[Mapping[Any, object]]) -> list[dict[str, str]]:
-    """Return the cells as text. A missing value, such as NaN, which differs from itself, becomes empty."""
-    return [
-        {str(column): "" if value is None or value != value else str(value) for column, value in row.items()}
-        for row in rows
-    ]
+    """Return the cells as text."""
+    return [{str(column): _cell_text(value) for column, value in row.items()} for row in rows]
+
+
+def _cell_text(value: object) -> str:
+    """Missing values are told by their text, because pandas' NA and arrays cannot be compared."""
+    text = " ".join(str(value).splitlines())
+    if isinstance(value, str):
+        return text
+    # One missing value turns a column of integers into floats, and the label rack=1 into rack=1.0.
+    return "" if text.lower() in ("none", "nan", "nat", "<na>") else text.removesuffix(".0")
 
 
 def as_csv(rows: Sequence[Mapping[Any, object]]) -> str:

@@ -158,7 +158,11 @@ def paths_of(source: Input) -> list[str]:
     given: object = source
     if isinstance(given, dict):
         raise UsageError("a cluster is a Cluster or the paths of files, not a dict; pass the JSON file's path")
-    paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
+    try:
+        paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
+    except TypeError:
+        kinds = "paths of files, or where jobs are accepted, a DataFrame or a list of dictionaries"
+        raise UsageError(f"this {type(source).__name__} is no input; give {kinds}") from None
     if not paths:
         raise UsageError("no input; give at least one file or directory")
     return paths

@@ -58,7 +58,12 @@ def with_table(
     from gangproof.api.clusters import table_reading  # manifests need not load the readers of traces
 
     path = None
+    if not isinstance(columns, Mapping | None):
+        raise UsageError("`columns` must be a dictionary such as {'gpus': 'num_gpus'}")
     if rows is not None:
+        if columns and all(str(column).partition(":")[0].isdigit() for column in columns.values()):
+            # Numbers are the positions in a file without a header, so our header would become a job.
+            raise UsageError("`columns` needs names for a table in memory; give its columns names")
         file, text = _IN_MEMORY, as_csv(rows)
     elif (path := _table_among(paths, is_expected=has_nodes or bool(columns))) is not None:
         file, text = table_reading.read_text(path)

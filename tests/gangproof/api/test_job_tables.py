@@ -150,6 +150,9 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         (JOBS, [{"gpus": 8, "gpu": 4}], "second column"),
         ([{"gpus": 1, "cpus": "500m"}, {"gpus": 1, "cpus": 2}], NODES, "cpus needs plain numbers"),
         ([{"gpus": 1, "members": "4 pods"}, {"gpus": 1}], NODES, "members needs plain numbers"),
+        (pd.DataFrame([[1, 2]], columns=["gpus", "gpus"]), NODES, "appears twice"),
+        (pd.Series([1, 2]), NODES, "a DataFrame or a list"),
+        ([("a", 1)], NODES, "a DataFrame or a list"),
         (JOBS, 8, "list of dictionaries"),
         (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
         (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
@@ -202,3 +205,20 @@ def test_mapped_columns_have_the_same_rules_for_empty_cells_and_units():
     assert [gang.members for gang in gangs] == [1, 2]
     with pytest.raises(UserError, match="g needs plain numbers"):
         first_fit([*jobs, {"g": "50%"}], columns=columns)
+
+
+def test_every_named_level_of_an_index_is_a_column():
+    jobs = pd.DataFrame([{"name": "train", "members": 2, "gpus": 8}]).set_index(["name", "members"])
+    assert first_fit(jobs).rows[0]["nodes"] == {"node-1": 1, "node-2": 1}
+
+
+def test_missing_values_and_arrays_change_no_other_cell():
+    jobs = [{"name": "a", "gpus": 1, "cpus": pd.NA, "node_selector": "rack=1", "shape": np.array([1, 2])}]
+    nodes = pd.DataFrame({"gpus": [8, 8], "rack": [None, 1]})
+    assert first_fit(jobs, nodes).rows[0]["nodes"] == {"node-2": 1}
+
+
+@pytest.mark.parametrize("columns", [{"gpus": 1}, "gpus=1"])
+def test_a_table_in_memory_is_mapped_by_names(columns):
+    with pytest.raises(UserError, match="`columns`"):
+        first_fit(pd.DataFrame([[4, 1], [2, 2]]), columns=columns)
