@@ -368,7 +368,10 @@ def compare(
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
         found = replace(found, comparison=replace(found.comparison, witness_note=note))
-    found = replace(found, caveats=(*found.caveats, *omissions), is_of_table=isinstance(cluster, JobTable))
+    found = replace(found, caveats=(*found.caveats, *omissions))
+    if isinstance(cluster, JobTable):
+        plans = {label: _without_commands_for(cluster, plan) for label, plan in found.plans.items()}
+        found = replace(found, plans=plans, is_of_table=True)
     for row, own in zip(rows, inputs, strict=True):
         found = replace(found, caveats=(*found.caveats, *unread_settings(own.cluster, own.other_systems, row.policy)))
     for_gangs = _compaction(found, compaction, same_pods=False)
@@ -389,6 +392,14 @@ def compare(
         warnings=warnings,
         has_several_objectives=len(named) > 1,
     )
+
+
+def _without_commands_for(table: JobTable, plan: AdvisedPlan) -> AdvisedPlan:
+    """Real pods must not be evicted for a job that exists only in a table."""
+    if plan.gang not in table.jobs or not plan.commands:
+        return plan
+    doubt = f"{plan.gang} is only a row of the table: submit it and take a new snapshot before you evict anything"
+    return replace(plan, commands=(), script="", doubts=(doubt, *plan.doubts))
 
 
 def _compaction(found: Compared, trials: int | None, *, same_pods: bool) -> dict[str, tuple[int, ...]]:

@@ -99,6 +99,8 @@ class JobTable(LoadResult):
 
     files: tuple[str, ...] = ()
     """The paths that were given, which no output may replace."""
+    jobs: frozenset[str] = frozenset()
+    """The names of the rows. Nobody has submitted these gangs."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -12,9 +12,10 @@ from gangproof.api.clusters.in_memory import as_text, rows_of
 from gangproof.api.clusters.inputs import JobTable, Loaded
 from gangproof.api.clusters.simulation_input import SimulationInput, size_warnings, trace_warnings, with_cards
 from gangproof.errors import UsageError
-from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning
+from reference.cluster import Application, Cluster
+from reference.errors import InputError, InputWarning, series
 from reference.manifests.openb import recognise
+from reference.manifests.quantity import is_gpu
 from reference.parsing.files import format_of
 from reference.simulation.settings_file import read_settings
 from reference.simulation.traces.machine import EXAMPLE, cluster_of, cluster_of_rows, without_other_resources
@@ -71,8 +72,18 @@ def waiting_on(
     if taken := sorted(cluster.gangs().keys() & {gang.name for gang in gangs}):
         raise InputError(f"the cluster already has a gang named {taken[0]!r}; rename that job", "", file)
     doubts = (*size_warnings(cluster, trace.workload), *trace_warnings(cluster, trace.workload, defaults.settings))
+    doubts += tuple(_unused_gpu_warnings(cluster, gangs))
     return JobTable(
         replace(cluster, applications=(*cluster.applications, *gangs)),
         warnings=(*map(InputWarning, read.warnings), *trace.warnings, *map(InputWarning, doubts)),
         other_systems=loaded.other_systems,
+        jobs=frozenset(gang.name for gang in gangs),
     )
+
+
+def _unused_gpu_warnings(cluster: Cluster, gangs: Sequence[Application]) -> Iterator[str]:
+    """A pod asks for one vendor's resource, so the column ``gpus`` cannot mean the GPUs of all nodes."""
+    offered = {name for node in cluster.nodes for name, amount in node.capacity.items() if amount and is_gpu(name)}
+    asked = {name for gang in gangs for name, amount in gang.placeholder_ask.items() if amount and is_gpu(name)}
+    if asked and (unused := offered - asked):
+        yield f"the jobs ask for {series(sorted(asked))}, so they cannot use the nodes' {series(sorted(unused))}"

@@ -5,6 +5,7 @@ import json
 import numpy as np
 import pandas as pd
 import pytest
+import yaml
 
 import gangproof
 from gangproof.cli import run
@@ -222,3 +223,17 @@ def test_missing_values_and_arrays_change_no_other_cell():
 def test_a_table_in_memory_is_mapped_by_names(columns):
     with pytest.raises(UserError, match="`columns`"):
         first_fit(pd.DataFrame([[4, 1], [2, 2]]), columns=columns)
+
+
+def test_the_gpus_of_a_second_vendor_are_not_left_idle_in_silence():
+    (warning,) = first_fit(JOBS, ["1:amd.com/gpu=8", "1:nvidia.com/gpu=8"]).warnings
+    assert "cannot use the nodes' nvidia.com/gpu" in warning
+
+
+def test_no_command_evicts_pods_for_a_job_that_is_not_submitted(table, capsys):
+    objects = yaml.safe_load_all((ROOT / "examples/stranded-gpus/cluster.yaml").read_text())
+    running = table(yaml.safe_dump_all(each for each in objects if "train" not in str(each)), "cluster.yaml")
+    assert run(["compare", running, table("name,gpus\nmine,4\n"), "--verbose"]) == 0
+    text = " ".join(capsys.readouterr().out.split())
+    assert "mine is only a row of the table" in text
+    assert "kubectl" not in text
