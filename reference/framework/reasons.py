@@ -15,3 +15,8 @@ def node_count(count: int, why_not: str) -> str:
     """Say how many nodes one rule excludes, such as ``2 cordoned``."""
     text = why_not.removeprefix("node is ")
     return f"{count} where the {text}" if text.startswith(("node ", "taint ")) else f"{count} {text}"
+
+
+def pod_of(group: str) -> str:
+    """Name a pod by its task group. Those of a single pod and of a table's row say nothing."""
+    return "pod" if group in ("pod", "members") else f"pod of {group}"

@@ -29,6 +29,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.cards import Cards, cards_of
+from reference.framework.reasons import pod_of
 
 Mask = npt.NDArray[np.bool_]
 Row = npt.NDArray[np.int64]
@@ -66,7 +67,7 @@ def why_no_room(app: Application, placed: int) -> Reason:
     ends = itertools.accumulate(group.min_member for group in app.task_groups)
     group = next(group.name for group, end in zip(app.task_groups, ends, strict=True) if end > placed)
     text = f"only {placed} of {app.members} pods fit; no node for another" if placed else "no node for a"
-    return Reason(f"{text} pod of {group}", ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
+    return Reason(f"{text} {pod_of(group)}", ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -10,7 +10,7 @@ from typing import Final
 
 from reference.cluster import Reason, ReasonCode, total
 from reference.errors import sample
-from reference.framework.reasons import node_count, reworded
+from reference.framework.reasons import node_count, pod_of, reworded
 from reference.schedulers.volcano.actions.preempt import Preemption
 from reference.schedulers.volcano.actions.reclaim import Reclamation
 from reference.schedulers.volcano.actions.turns import tasks_in_order
@@ -163,7 +163,7 @@ class Diagnosis:
         needed = max(len(self._needed(job)), fitting + 1)
         causes = ", ".join(node_count(count, why) for why, count in counts.most_common(4) if why) or "none is available"
         start = f"only {fitting} of {needed} pods fit; no node for another" if fitting else "no node for a"
-        text = f"{start} pod of {group} (nodes: {causes})"
+        text = f"{start} {pod_of(group)} (nodes: {causes})"
         return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, needed=needed, available=fitting)
 
     def _count_rejections(self, task: Task) -> Counter[str | None]:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from reference.cluster import Application, SortPolicy
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.reasons import Reason, ReasonCode
-from reference.framework.reasons import node_count, reworded
+from reference.framework.reasons import node_count, pod_of, reworded
 from reference.schedulers.yunikorn.queues import Shortage
 
 if TYPE_CHECKING:
@@ -71,11 +71,6 @@ def _why_no_placeholder(core: PartitionState, app: TrackedApplication) -> Reason
         core.nodes.why_none(ask.resources, ask.constraints, ask.neighbours),
         **core.nodes.scarcest(ask.resources, ask.constraints),
     )
-
-
-def pod_of(group: str) -> str:
-    """Name a pod by its task group. A single pod has the group ``pod``, which says nothing."""
-    return "pod" if group == "pod" else f"pod of {group}"
 
 
 def why_no_quota(group: str, shortage: Shortage, system: str = "") -> Reason:

@@ -237,3 +237,10 @@ def test_no_command_evicts_pods_for_a_job_that_is_not_submitted(table, capsys):
     text = " ".join(capsys.readouterr().out.split())
     assert "mine is only a row of the table" in text
     assert "kubectl" not in text
+
+
+@pytest.mark.parametrize("policy", ["first-fit", "volcano", "yunikorn-current"])
+def test_a_reason_does_not_speak_of_a_pod_of_members(policy):
+    (row,) = gangproof.schedule([{"gpus": 16}], policy, nodes=NODES).rows
+    assert "a pod" in row["reason"]
+    assert "members" not in row["reason"]

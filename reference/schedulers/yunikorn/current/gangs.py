@@ -18,7 +18,7 @@ from reference.cluster.node import interned
 from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.framework.reasons import reworded
+from reference.framework.reasons import pod_of, reworded
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.yunikorn.current import cycle, timers
 from reference.schedulers.yunikorn.current.application import Request
@@ -38,7 +38,7 @@ from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.current.steps import Step, StepKind
 from reference.schedulers.yunikorn.options import NodeOrder
-from reference.schedulers.yunikorn.reasons import pod_of, timed_out
+from reference.schedulers.yunikorn.reasons import timed_out
 
 __all__ = ["Gang", "Gangs", "Step", "StepKind"]
 

@@ -9,7 +9,7 @@ from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.errors import sample
-from reference.framework.reasons import reworded
+from reference.framework.reasons import pod_of, reworded
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.preemption import can_preempt
@@ -17,7 +17,7 @@ from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.room import passes
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.queues import Shortage
-from reference.schedulers.yunikorn.reasons import exceeded, pod_of, why_no_node, why_no_quota
+from reference.schedulers.yunikorn.reasons import exceeded, why_no_node, why_no_quota
 
 
 @renamed_argument("books", "partition")
