@@ -12,7 +12,7 @@ from gangproof.errors import UsageError
 
 def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
     """Return the rows of a DataFrame or of a list of dictionaries, and None for anything else."""
-    if hasattr(table, "to_dict") and hasattr(table, "columns"):
+    if all(hasattr(table, name) for name in ("to_dict", "columns", "index")):
         if not table.columns.is_unique:
             raise UsageError(f"the column {table.columns[table.columns.duplicated()][0]!r} appears twice")
         if levels := [name for name in table.index.names if name is not None and name not in table.columns]:

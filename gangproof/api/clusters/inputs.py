@@ -163,7 +163,7 @@ def paths_of(source: Input) -> list[str]:
     try:
         paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
     except TypeError:
-        kinds = "paths of files, or where jobs are accepted, a DataFrame or a list of dictionaries"
+        kinds = "paths of files, or where jobs are accepted, a pandas DataFrame or a list of dictionaries"
         raise UsageError(f"this {type(source).__name__} is no input; give {kinds}") from None
     if not paths:
         raise UsageError("no input; give at least one file or directory")

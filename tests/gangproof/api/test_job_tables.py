@@ -152,8 +152,8 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         ([{"gpus": 1, "cpus": "500m"}, {"gpus": 1, "cpus": 2}], NODES, "cpus needs plain numbers"),
         ([{"gpus": 1, "members": "4 pods"}, {"gpus": 1}], NODES, "members needs plain numbers"),
         (pd.DataFrame([[1, 2]], columns=["gpus", "gpus"]), NODES, "appears twice"),
-        (pd.Series([1, 2]), NODES, "a DataFrame or a list"),
-        ([("a", 1)], NODES, "a DataFrame or a list"),
+        (pd.Series([1, 2]), NODES, "DataFrame or a list"),
+        ([("a", 1)], NODES, "DataFrame or a list"),
         (JOBS, 8, "list of dictionaries"),
         (pd.DataFrame(columns=["name", "gpus"]), NODES, "no rows"),
         (str(ROOT / "examples/greedy-loses"), NODES, "need a table of jobs"),
@@ -232,7 +232,7 @@ def test_the_gpus_of_a_second_vendor_are_not_left_idle_in_silence():
 
 def test_no_command_evicts_pods_for_a_job_that_is_not_submitted(table, capsys):
     objects = yaml.safe_load_all((ROOT / "examples/stranded-gpus/cluster.yaml").read_text())
-    running = table(yaml.safe_dump_all(each for each in objects if "train" not in str(each)), "cluster.yaml")
+    running = table(yaml.safe_dump_all(each for each in objects if each["metadata"]["name"] != "train"), "cluster.yaml")
     assert run(["compare", running, table("name,gpus\nmine,4\n"), "--verbose"]) == 0
     text = " ".join(capsys.readouterr().out.split())
     assert "mine is only a row of the table" in text
