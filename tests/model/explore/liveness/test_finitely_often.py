@@ -7,11 +7,15 @@ from hypothesis import HealthCheck, given, seed, settings
 
 import gangproof
 from gangproof import Outcome
-from model.language import Expr, Machine, SpecError, choose, require, strong, weak
+from model.argument import Argument
+from model.language import Const, Expr, Machine, SpecError, choose, require, strong, weak
 from model.language.printing.describe import describe
 from model.language.storage.digest import digest
 from model.language.storage.serializing import from_nodes, to_nodes
+from model.proof import Claimed
+from model.prove.any_size.progress_text import with_progress_text
 from model.strategies import machines_with_recurrence
+from model.verdict import PropertyVerdict
 from tests.helpers.model.lively import check_liveness
 from tests.helpers.model.preemption import FLOPPING, Phase, flopping
 from tests.helpers.samples import example_count
@@ -109,6 +113,18 @@ def test_conditions_and_actions_do_not_mix() -> None:
         @new.finitely_often(fairness=[])
         def mixed() -> object:
             return new.state.preempt, True
+
+
+@pytest.mark.parametrize(
+    ("name", "statement"),
+    [
+        ("preemption_stops", "only finitely many steps are preempt. This assumes no fairness."),
+        ("no_flopping", "for each j in Job, only finitely often phase[j] == EVICTING. This assumes weak("),
+    ],
+)
+def test_a_proof_states_that_the_event_stops(name: str, statement: str) -> None:
+    claimed = Claimed(PropertyVerdict(name, "finitely_often", Outcome.HOLDS, "proved"))
+    assert with_progress_text(claimed, Argument(waiting=Const(True)), flopping()).statement.startswith(statement)
 
 
 @pytest.mark.extended
