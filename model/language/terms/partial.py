@@ -71,10 +71,7 @@ def check_action(machine: Machine, action: Action) -> None:
 
 def check_property(machine: Machine, claim: Property) -> None:
     """Add the property that ``claim`` is defined wherever it is evaluated."""
-    of = _Definedness().of
-    parts = [claim.condition] if claim.trigger is None else [claim.trigger, claim.condition]
-    with standing_at(claim.at):
-        defined = _for_all(claim.parameters, _all(*map(of, parts)))
+    defined = definedness_of_property(claim)
     if defined is not None and claim.kind is PropertyKind.INITIALLY:
         raise SpecError(
             f"{claim.name}: an initial constraint cannot use an index that may be none; "
@@ -83,6 +80,14 @@ def check_property(machine: Machine, claim: Property) -> None:
         )
     kind = PropertyKind.STEP if claim.kind is PropertyKind.STEP else PropertyKind.ALWAYS
     _declare(machine, claim.name, kind, defined, claim.at)
+
+
+def definedness_of_property(claim: Property) -> Expr | None:
+    """Return the condition under which ``claim`` is defined for all its parameters, or None if it always is."""
+    of = _Definedness().of
+    parts = [claim.condition] if claim.trigger is None else [claim.trigger, claim.condition]
+    with standing_at(claim.at):
+        return _for_all(claim.parameters, _all(*map(of, parts)))
 
 
 def definedness(expr: Expr) -> Expr | None:

@@ -31,6 +31,7 @@ from model.language.terms.sorts import Sort
 from model.language.terms.tracing import closed
 from model.language.terms.types import describe_domain, domain_type
 from model.language.terms.variables import Initial, VariableBase, _frozen
+from model.language.terms.walking import walk
 from model.language.variations import missed
 from model.language.variations.changes import Change
 from model.language.variations.edited_source import Enums, Verified, verified
@@ -610,14 +611,29 @@ class Variation(Machine):
             known = frozenset(each.name for each in before)
         relinker = Relinker(self, self._successors, known, self._settled)
         self.actions = [relinker.action(each.name) for each in before]
+        earlier_claims = set(self._claims())
         for claims in self._claim_lists():
             claims[:] = map(relinker.property, claims)
+        for claim in self._claims():
+            if claim not in earlier_claims and not self._is_frozen():
+                self._renew_check(claim)
         for old, new in zip(before, self.actions, strict=True):
             if new is not old or new in changed:
                 checks.check_action(self, new)
                 owned = [each.at for each in self._claims() if each.name == new.name and not each.is_generated]
                 self._drop_claims([c for c in self._claims() if c.at not in owned and _checks(c, new.name, c.at)])
                 partial.check_action(self, new)
+
+    def _renew_check(self, claim: Property) -> None:
+        """The check that ``claim`` is defined has parts of the guards in its ``enabled``, which no relinker finds."""
+        check = next((each for each in self.properties if _checks(each, claim.name, claim.at)), None)
+        roots = (root for root in (claim.trigger, claim.condition) if root is not None)
+        if check is None or not any(part.stands_for for part in walk(*roots)):
+            return
+        if (defined := partial.definedness_of_property(claim)) is None:
+            self._drop_claims([check])
+        else:
+            self.properties[self.properties.index(check)] = dataclasses.replace(check, condition=defined)
 
     @contextlib.contextmanager
     def _transaction(self) -> Iterator[None]:

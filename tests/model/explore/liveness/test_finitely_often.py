@@ -8,7 +8,7 @@ from hypothesis import HealthCheck, given, seed, settings
 import gangproof
 from gangproof import Outcome
 from model.argument import Argument
-from model.language import Const, Expr, Machine, SpecError, choose, require, strong, weak
+from model.language import Const, Expr, Machine, SpecError, any_, choose, require, strong, weak
 from model.language.printing.describe import describe
 from model.language.storage.digest import digest
 from model.language.storage.serializing import from_nodes, to_nodes
@@ -17,7 +17,7 @@ from model.prove.any_size.progress_text import with_progress_text
 from model.strategies import machines_with_recurrence
 from model.verdict import PropertyVerdict
 from tests.helpers.model.lively import check_liveness
-from tests.helpers.model.preemption import FLOPPING, Phase, flopping
+from tests.helpers.model.preemption import FLOPPING, Job, Phase, flopping
 from tests.helpers.samples import example_count
 
 
@@ -94,6 +94,44 @@ def test_an_exception_weakens_a_condition_but_no_action() -> None:
     assert violated_in(new) == {"preemption_stops"}
     with pytest.raises(SpecError, match="is about actions"):
         new.weaken("preemption_stops", unless=lambda: True)
+
+
+def pointing() -> Machine:
+    """``mark`` reads ``marked[holder]`` while there is no holder. Two properties copy that guard."""
+    m = Machine("pointing")
+    m.sort(Job, 2)
+    holder = m.element("holder", Job)
+    marked = m.variable("marked", Job, bool, init=False)
+
+    @m.action
+    def take(j: Job) -> None:
+        require(holder.is_none())
+        holder.next = j
+
+    @m.action
+    def mark() -> None:
+        require(is_new=~marked[holder])
+        marked[holder] = True
+
+    @m.finitely_often(fairness=[])
+    def marking_stops() -> object:
+        return mark
+
+    @m.terminal
+    def settled() -> Expr:
+        return ~m.enabled(mark)
+
+    return m
+
+
+def test_the_repair_of_an_undefined_guard_reaches_the_properties_that_copy_it() -> None:
+    base = pointing()
+    assert gangproof.check(base)["marking_stops_is_well_defined"].outcome is Outcome.VIOLATED
+    guarded, total = gangproof.vary(base), gangproof.vary(base)
+    s = guarded.state
+    guarded.replace_guard("mark", "is_new", lambda old: ~s.holder.is_none() & old)
+    total.replace_guard("mark", "is_new", lambda: any_((s.holder == j) & ~s.marked[j] for j in Job))
+    assert gangproof.check(guarded).outcome is gangproof.check(total).outcome is Outcome.HOLDS
 
 
 def test_it_is_stored_and_printed_whole() -> None:
