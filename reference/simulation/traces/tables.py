@@ -25,7 +25,15 @@ from reference.parsing.document import Field, ManifestError, row_field
 from reference.simulation.traces.lookalikes import is_amount, is_like_count, resource_column_like, resource_columns
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.traces.rows import Row, Skipped, prepare_waiting_job, whole_row
-from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits, without_spaces
+from reference.simulation.traces.values import (
+    Ambiguous,
+    NoJob,
+    amount,
+    count,
+    estimate,
+    refuse_grouped_digits,
+    without_spaces,
+)
 from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
@@ -209,8 +217,16 @@ def _gang(row: Row, sources: _Sources) -> Application:
     keys = tuple(dict.fromkeys(row.get("topology", "").split()))
     near = (TopologyConstraint(keys),) if keys else ()
     group = TaskGroup("members", least, Resources(asked), _constraints(row), size if least < size else None, near)
-    weight, priority = _whole(row, "weight", 0, 1), _whole(row, "priority_value", 0, 0)
+    weight, priority = _whole(row, "weight", 0, 1), _priority(row)
     return Application("", row.get("queue", ""), (group,), weight=weight, priority=priority)
+
+
+def _priority(row: Row) -> int:
+    """As in Kubernetes, it may be negative."""
+    text = row.get("priority_value", "")
+    if text.startswith("-"):
+        return -count(text.removeprefix("-"), "priority_value")
+    return _whole(row, "priority_value", 0, 0)
 
 
 def _constraints(row: Row) -> Constraints:

@@ -244,3 +244,8 @@ def test_a_reason_does_not_speak_of_a_pod_of_members(policy):
     (row,) = gangproof.schedule([{"gpus": 16}], policy, nodes=NODES).rows
     assert "a pod" in row["reason"]
     assert "members" not in row["reason"]
+
+
+def test_a_priority_may_be_negative():
+    jobs = [{"gpus": 1, "priority_value": -5}, {"gpus": 1, "priority_value": 3}]
+    assert [gang.priority for gang in first_fit(jobs).snapshot.applications] == [-5, 3]
