@@ -92,7 +92,7 @@ class Watch:
 def _may_follow(code: CodeType, earlier: int, later: int) -> bool:
     """Return whether the instruction at the offset ``later`` can be the next that is reported after ``earlier``."""
     steps = stack.steps(code)
-    if steps[earlier].opname == "RERAISE":  # which goes to a handler without the event "exception"
+    if steps[earlier].opname in ("RERAISE", "CLEANUP_THROW"):  # they reach a handler without the event "exception"
         return True
     if steps[earlier] is steps[later]:  # a prefix and its instruction
         return True
