@@ -188,9 +188,10 @@ class Collection(Contents):
 
     def _read_list_metadata(self, root: Field) -> None:
         metadata = root.get("metadata")
-        # Only the time marks a snapshot. The first ones lack it, and cannot be told from a partial list.
-        if metadata and (taken_at := timestamp(metadata.get(TAKEN_AT))) is not None:
+        if _is_snapshot(root):
             self.index.snapshots.add(root.document)
+            self.index.has_untimed_snapshot |= TAKEN_AT not in root.mapping()["metadata"]
+        if metadata and (taken_at := timestamp(metadata.get(TAKEN_AT))) is not None:
             self.has_old_snapshot |= WITH_SERVICES not in metadata.mapping()
             self.snapshot_times[root.document] = taken_at
             if any(item.get("kind") == "Node" for item in root.mappings_of("items")):
@@ -361,6 +362,15 @@ class Collection(Contents):
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.finding(obj.field, text)
             self.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
+
+
+def _is_snapshot(root: Field) -> bool:
+    """The first snapshots have no time. Their metadata is empty, which that of kubectl's lists never is."""
+    metadata = root.mapping().get("metadata")
+    if metadata == {}:
+        live = (item for item in root.list_of("items") if is_stored(item))
+        return {"Namespace", "Node"} <= {text_at(item, "kind") for item in live}
+    return isinstance(metadata, dict) and metadata.get(TAKEN_AT) is not None
 
 
 def _context(field: Field) -> str:

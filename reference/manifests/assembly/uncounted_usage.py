@@ -22,7 +22,8 @@ from reference.manifests.yunikorn.labels import queue_label
 def usage_doubts(builder: ClusterBuilder, cluster: Cluster) -> Iterator[Caveat]:
     """Yield a caveat for each waiting gang under a limit that the uncounted usage may exhaust."""
     contents = builder.collection
-    if builder.index.lists_all("Pod") or cluster.settings.kueue:  # Kueue charges Workloads, wherever their pods are
+    has_all_pods = builder.index.lists_all("Pod") and not builder.index.has_untimed_snapshot
+    if has_all_pods or cluster.settings.kueue:  # Kueue charges Workloads, wherever their pods are
         return
     if contents.uncounted_usage is None:  # an edit of the input keeps the first value, since it updates no status
         lost, reported = _on_unknown_nodes(builder, cluster), _in_statuses(builder, cluster)

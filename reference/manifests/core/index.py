@@ -28,6 +28,8 @@ class Index:
         """False if Helm values install YuniKorn without it."""
         self.snapshots: set[Document] = set()
         """The documents that `gangproof snapshot` wrote."""
+        self.has_untimed_snapshot = False
+        """The first snapshots have no time. A filtered list can look the same, so what they lack frees no quota."""
         self.unlisted_resources: set[str] = set()
         """Those that a snapshot could not list, each as ``queues.GROUP`` or ``Queue.GROUP``."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}

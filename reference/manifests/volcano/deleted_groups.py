@@ -30,6 +30,9 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
             if job and job.finished:
                 _doubt(builder, pod, f"the input does not show whether PodGroup {name} has outlived its job")
             continue
+        if builder.index.has_untimed_snapshot:
+            _doubt(builder, pod, f"PodGroup {name} is not in the input, which may be partial")
+            continue
         if job and job.gang and not (job.finished or job.suspended or pod.is_terminating):
             _doubt(builder, pod, f"PodGroup {name} is gone, but its operator may create it again")
             if id(job) in waiting_jobs:  # the other pods can start only in that case, and then need these

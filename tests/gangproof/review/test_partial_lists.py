@@ -83,10 +83,21 @@ def test_manifests_are_the_whole_cluster(tmp_path):
     assert outlooks(written(tmp_path / "c.json", [node(8), queue("other"), volcano_job("new", 1)])) == ["external"]
 
 
-@pytest.mark.parametrize("metadata", [{}, {"resourceVersion": ""}])
-def test_a_list_without_a_time_is_no_snapshot(metadata, tmp_path):
-    file = written(tmp_path / "c.json", [live(node(8), obj("v1", "Namespace", "default")), *LACKING["Queue"]])
+def listed(file, metadata, objects):
+    written(file, [live(node(8), obj("v1", "Namespace", "default")), *objects])
     file.write_text(json.dumps(json.loads(file.read_text()) | {"metadata": metadata}))
+    return file
+
+
+@pytest.mark.parametrize(("metadata", "expected"), [({}, "external"), ({"resourceVersion": ""}, "unknown")])
+def test_a_snapshot_without_a_time_differs_from_a_list_of_kubectl(metadata, expected, tmp_path):
+    assert outlooks(listed(tmp_path / "c.json", metadata, LACKING["Queue"])) == [expected]
+
+
+@pytest.mark.parametrize(("first_object", "node_name"), [(0, "n2"), (1, "n1")], ids=["node", "PodGroup"])
+def test_what_a_snapshot_without_a_time_lacks_frees_no_quota(first_object, node_name, tmp_path):
+    running = live(*volcano_group("old", 3, 3, nodeName=node_name)[first_object:])
+    file = listed(tmp_path / "c.json", {}, [queue("a", capability={"cpu": 4}), running, volcano_job("new", 2)])
     assert outlooks(file) == ["unknown"]
 
 
