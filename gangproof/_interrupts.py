@@ -16,6 +16,8 @@ from collections.abc import Callable, Iterator
 from types import FrameType, TracebackType
 from typing import Any, Final, ParamSpec, TypeVar
 
+from gangproof._streams import ending_redirections
+
 P = ParamSpec("P")
 R = TypeVar("R")
 
@@ -42,7 +44,7 @@ def interruptible(name: str) -> Iterator[None]:
 
     sys.unraisablehook = repeat_interrupt
     try:
-        with _unmasking_interrupts():
+        with ending_redirections(), _unmasking_interrupts():
             yield
         if any(retry.is_alive() for retry in retries):
             raise KeyboardInterrupt

@@ -6,34 +6,53 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final, Literal, TextIO
 
 
 @dataclass(eq=False)
 class _Redirection:
+    name: str
     previous: TextIO
+    thread: int = field(default_factory=threading.get_ident)
 
 
 _lock: Final = threading.RLock()
-_open: Final[dict[str, list[_Redirection]]] = {"stdout": [], "stderr": []}
+_open: Final[list[_Redirection]] = []
 
 
 @contextmanager
 def redirected(name: Literal["stdout", "stderr"], target: TextIO) -> Iterator[None]:
     """Like `contextlib.redirect_stdout`, but the blocks of several threads may end in any order."""
-    stack = _open[name]
     with _lock:
-        own = _Redirection(getattr(sys, name))
-        stack.append(own)
+        own = _Redirection(name, getattr(sys, name))
+        _open.append(own)
         setattr(sys, name, target)
     try:
         yield
     finally:
-        with _lock:
-            place = stack.index(own)
-            del stack[place]
-            if place == len(stack):
-                setattr(sys, name, own.previous)
-            else:  # the block that began next would restore our target
-                stack[place].previous = own.previous
+        _end(own)
+
+
+@contextmanager
+def ending_redirections() -> Iterator[None]:
+    """End what this thread redirects in the block. An interrupt can cut short the start or the end of `redirected`."""
+    earlier = set(_open)
+    try:
+        yield
+    finally:
+        for redirection in set(_open) - earlier:
+            if redirection.thread == threading.get_ident():
+                _end(redirection)
+
+
+def _end(own: _Redirection) -> None:
+    with _lock:
+        if own not in _open:
+            return
+        later = [other for other in _open[_open.index(own) + 1 :] if other.name == own.name]
+        if later:  # the block that began next would restore our target
+            later[0].previous = own.previous
+        else:
+            setattr(sys, own.name, own.previous)
+        _open.remove(own)

@@ -34,7 +34,7 @@ MAY_IMPORT = {
     "gangproof": set(PACKAGES),
 }
 BOUND_FOLDERS = {("conformance",), ("seed",), ("current",), ("reclaim",)}
-# These import nothing of the project, so every package may use them.
+# These import nothing else of the project, so every package may use them.
 LEAVES = {
     "gangproof._aliases",
     "gangproof._cells",

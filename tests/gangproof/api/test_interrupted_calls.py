@@ -1,13 +1,16 @@
 """In a script, an interrupt always ends a call, and keeps what a proof has established."""
 
 import gc
+import io
 import pickle
 import signal
+import sys
 
 import pytest
 
 import gangproof
 from gangproof._progress import shows_progress
+from gangproof._streams import redirected
 from model.proof import EarlyVerdict
 from tests.helpers.model import admission
 
@@ -44,6 +47,23 @@ def test_an_assertion_that_fails_because_of_an_interrupt_does_not_hide_it():
 
     with pytest.raises(KeyboardInterrupt):
         search()
+
+
+def test_an_interrupt_before_a_redirection_has_ended_leaves_the_output_visible():
+    before, outer = sys.stdout, io.StringIO()
+    redirection = redirected("stdout", io.StringIO())
+
+    @shows_progress()
+    def search():
+        redirection.__enter__()
+        signal.raise_signal(signal.SIGINT)
+
+    with redirected("stdout", outer):
+        with pytest.raises(KeyboardInterrupt):
+            search()
+        assert sys.stdout is outer
+    redirection.__exit__(None, None, None)  # as the garbage collector does
+    assert sys.stdout is before
 
 
 @pytest.mark.extended
