@@ -128,10 +128,11 @@ def test_the_commands_of_the_readme_run_after_an_installation(tmp_path: Path, re
     (empty := tmp_path / "empty").mkdir()
     assert str(site) in python(empty, "-c", "import gangproof; print(gangproof.__file__)", packages=site).stdout
     shown = [step for step in blocks((ROOT / "README.md").read_text(encoding="utf-8")) if isinstance(step, Command)]
-    assert {"prove", "compare"} <= {command.line.split()[1] for command in shown}
+    assert {"check", "compare", "diff"} <= {command.line.split()[1] for command in shown}
     for command in (
         *shown,
         Command("gangproof check yunikorn queues=two_leaves --html run.html", "VIOLATED"),
+        Command("gangproof prove reservation --any", "HOLDS"),
         Command("gangproof example notebooks", ""),
         Command("gangproof example stuck-gangs", ""),
         Command("gangproof review stuck-gangs", ""),
@@ -143,7 +144,7 @@ def test_the_commands_of_the_readme_run_after_an_installation(tmp_path: Path, re
             subprocess.run(["bash", "-c", command.line], cwd=empty, check=True)
             continue
         done = python(empty, str(site / "bin" / program), *arguments, packages=site)
-        is_violated = arguments[0] == "check" and "VIOLATED" in command.printed
+        is_violated = arguments[0] in ("check", "diff") and "VIOLATED" in command.printed
         assert done.returncode == (1 if is_violated else 0), done.stderr
         assert done.stdout
     assert "spark" in (empty / "report.html").read_text(encoding="utf-8")
