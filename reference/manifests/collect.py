@@ -190,7 +190,7 @@ class Collection(Contents):
         metadata = root.get("metadata")
         if _is_snapshot(root):
             self.index.snapshots.add(root.document)
-            self.index.has_untimed_snapshot |= TAKEN_AT not in root.mapping()["metadata"]
+            self.index.has_untimed_snapshot |= not (metadata and metadata.get(TAKEN_AT))
         if metadata and (taken_at := timestamp(metadata.get(TAKEN_AT))) is not None:
             self.has_old_snapshot |= WITH_SERVICES not in metadata.mapping()
             self.snapshot_times[root.document] = taken_at
