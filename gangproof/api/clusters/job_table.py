@@ -15,7 +15,6 @@ from gangproof.api.clusters.inputs import Input, JobTable, Loaded, paths_of, rea
 from gangproof.errors import UsageError
 from reference.cluster import Cluster
 from reference.manifests import LoadResult
-from solver_placement.objectives.amount import AMOUNT
 
 
 class DataFrame(Protocol):
@@ -96,6 +95,8 @@ def policy_for(source: Input) -> str | None:
 
 def objectives_for(source: Input) -> tuple[str, ...]:
     """Return the default objectives of a table. One that gives its jobs weights has said what counts."""
+    from solver_placement.objectives.amount import AMOUNT  # `schedule` need not load the solver
+
     if isinstance(source, JobTable) and all(gang.weight == 1 for gang in source.cluster.applications):
         return AMOUNT, "nodes"
     return ()
