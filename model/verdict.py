@@ -45,6 +45,9 @@ AS_WRITTEN = "holds as written, but see"
 OUT_OF_DATE = "out of date: "
 """How it begins if the machine differs from the cells of its notebook."""
 
+STOPS_AT_INVALID_STEP = "it fails only in runs that stop at an invalid step; correct that step first"
+"""The reason of a liveness property that is unknown although the search is complete."""
+
 CHECKS_NOTHING = "checks nothing: "
 """How the reason begins if a property holds whatever the actions do."""
 

@@ -19,7 +19,7 @@ from dataclasses import dataclass, field, replace
 from model.explore import explore
 from model.json_types import TrialJson
 from model.language import PropertyKind
-from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict
+from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
 from specs._support.own_mutants import load_mutants
 from specs._support.subjects import subject_of
 from specs.mutant import Mutant
@@ -144,7 +144,11 @@ def _classify(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, st
         kept = listed - after - undecided
         if kept:
             return Fate.SURVIVES, f"it lists {', '.join(sorted(kept))}, which it does not break"
-    needed = undecided if mutant.report else undecided & {name}
+    # No budget would decide these. They follow from the mutant's invalid step, which is a violation of its own.
+    cut_short = {p.name for p in verdict.properties if p.how == STOPS_AT_INVALID_STEP}
+    if name in cut_short:
+        return Fate.UNKNOWN, f"undecided: {name}; {STOPS_AT_INVALID_STEP}"
+    needed = undecided - cut_short if mutant.report else undecided & {name}
     if needed:
         return Fate.UNKNOWN, f"undecided: {', '.join(sorted(needed))}; {_budget(base, verdict)}"
     return Fate.CAUGHT, ""

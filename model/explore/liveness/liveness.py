@@ -35,7 +35,7 @@ from model.lowering.lower import EventKind, LiveClaim
 from model.semantics import Semantics
 from model.semantics.liveness import counted_instances, demands
 from model.trace import Trace, in_steps
-from model.verdict import Outcome, PropertyVerdict
+from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict
 
 _MAX_CLAIMS = 32  # two conditions each, in one word
 _FEW_CLAIMS = 4  # in one byte
@@ -138,8 +138,7 @@ class Liveness:
         if worst is not None:
             return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _describe(worst), worst.trace, _note(worst, doubts))
         if is_undecided:
-            how = "it fails only in runs that stop at an invalid step; correct that step first"
-            return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)
+            return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, STOPS_AT_INVALID_STEP)
         if p.trigger is not None and not triggered:
             if not self._machine._needs_a_case(p):
                 return PropertyVerdict(p.name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
