@@ -161,6 +161,8 @@ class File:
 
     def _container_of(self, target: ast.Name) -> object:
         """Return the container through all of whose values the variable of a comprehension runs, or UNKNOWN."""
+        if isinstance(self.source.parents[target], ast.NamedExpr):
+            return UNKNOWN
         match next(node for node in self.source.ancestors(target) if isinstance(node, ast.comprehension)):
             case ast.comprehension(ast.Name(), ast.Call(ast.Attribute(mapping, "values")), ifs=[]):
                 return self.value(mapping)

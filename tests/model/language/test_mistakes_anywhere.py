@@ -208,6 +208,7 @@ def test_a_wrong_is_is_found_outside_the_bodies(total: str, reports: Reports) ->
         "twice(Phase.DONE)",
         "either(mode)",
         "costs['plain'](defaults['last'])",
+        "sum([(last := member).value + cost(last) for member in Phase])",
         "sum([cost(name) for name, value in modes.items()])",
         "sum([cost(value) for value in listed if isinstance(value, Phase)], free)",
     ],
