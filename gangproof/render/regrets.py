@@ -18,6 +18,7 @@ from solver_placement.comparison.regrets import Mistake, Regret, Regrets
 from solver_placement.objectives.amount import counted_resource
 
 _MAX_REGRETS: Final = 3
+_IF_REARRANGED: Final = "if the shares of GPUs there are on the right cards"
 
 
 def adds_to_losses(result: PolicyResult) -> bool:
@@ -105,6 +106,8 @@ def regret_text(regret: Regret, phase: str, cluster: Cluster) -> str:
     if regret.holders:
         verbs = "stays pending and blocks" if len(regret.holders) == 1 else "stay pending and block"
         return f"{series(list(regret.holders), 3)} {verbs} {regret.gang}, {cost}."
+    if regret.may_need_other_cards:
+        return f"{regret.gang} found no room, {cost}; it fits on {better} {_IF_REARRANGED}."
     return f"{regret.gang} was left out, {cost}; it could start on {better}."
 
 
@@ -115,6 +118,8 @@ def decision_text(decision: Regret, lost: str) -> str:
         return f"{decision.gang} went to {chosen}; {better} would leave room for {lost}."
     if _has_other_flavor(decision):
         return f"{lost} got {chosen} and found no nodes; it could start in {better}."
+    if decision.may_need_other_cards:
+        return f"{lost} found no room; it fits on {better} {_IF_REARRANGED}."
     return f"{lost} was left out, although it could start on {better}."
 
 

@@ -28,7 +28,7 @@ from solver_placement.comparison.preferences import (
     stated_preferences,
     under_preference,
 )
-from solver_placement.comparison.regrets import Regrets, find_regrets, with_holders
+from solver_placement.comparison.regrets import Regrets, find_regrets
 from solver_placement.comparison.same_cause import keep_cause, keep_packing_cause
 from solver_placement.comparison.same_question import is_same_question
 from solver_placement.comparison.stranding import Stranding, StrandingSearch
@@ -310,7 +310,7 @@ def _with_losses(
         return replace(result, losses=losses, regrets=Regrets(order=order.text if losses and losses.has_loss else ""))
     regrets = find_regrets(yardstick, best, order, _share(allowance.deadline), allowance.calls)
     found = tuple(
-        with_holders(regret, result.placement, search.rules.holders(regret.gang))
+        search.with_obstacles(regret, search.rules.holders(regret.gang))
         if regret.gang in result.placement.pending
         else regret
         for regret in regrets.found

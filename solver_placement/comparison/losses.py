@@ -19,7 +19,7 @@ from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.fitting import Fitting
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, Rules, cause_of
 from solver_placement.comparison.order_price import OrderPrice, order_price
-from solver_placement.comparison.regrets import Mistake, Regret, regrets_within, with_holders
+from solver_placement.comparison.regrets import Mistake, Regret, regrets_within, with_cards, with_holders
 from solver_placement.comparison.repacking import Repacking
 from solver_placement.comparison.room import Room
 from solver_placement.comparison.scarce_resource import amount_of, needed_by, scarce_resource
@@ -176,6 +176,11 @@ class LossSearch:
             return False
         return bool(self.rules.turns(regret.gang)) and not self._fails_without_later_gangs(policy, regret.gang)
 
+    def with_obstacles(self, regret: Regret, holders: tuple[str, ...]) -> Regret:
+        """Add to a refusal what is in the way under the policy, but not for the solver."""
+        placement = self._yardstick.placement
+        return with_cards(with_holders(regret, placement, holders), self._yardstick.cluster, placement)
+
     def _fails_without_later_gangs(self, policy: Callable[[Cluster], Placement], gang: str) -> bool:
         """Test an assumed order. If the policy starts the gang beside the earlier ones, it preferred a later one."""
         names = {gang, *self.repacking.started[: self.rules.turns(gang)[0].started]}
@@ -203,7 +208,7 @@ class LossSearch:
             regrets = regrets_within(Yardstick(cluster, start, ("admission",)), best, order, allowance)
             for regret in regrets:
                 position = self._order.gangs.index(regret.gang) + 1
-                yield gang, replace(with_holders(regret, self._yardstick.placement, ()), position=position)
+                yield gang, replace(self.with_obstacles(regret, ()), position=position)
 
     def _held_back(self, gang: str, allowance: Allowance) -> HeldBack | None:
         """Return None for a gang that the nodes had no room for, with or without the rule."""

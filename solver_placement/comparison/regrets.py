@@ -10,15 +10,19 @@ from __future__ import annotations
 import enum
 import math
 import time
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from reference.cluster import Application, Assignment, Cluster, GangState, GangStatus, Placement, RunningPod
+from reference.cluster import Application, Assignment, Cluster, GangState, GangStatus, Placement, ReasonCode, RunningPod
+from reference.cluster.cards import device_resources
+from reference.cluster.node import DEVICE
 from reference.cluster.status import required_pods
 from reference.validate import validate
 from solver_placement.answer import Solution, left_out
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
+from solver_placement.comparison.held_back import cause_of
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
 from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 from solver_placement.objectives.amount import AMOUNT, depend_only_on_admission, without_resource
@@ -54,6 +58,8 @@ class Regret:
     better_flavors: tuple[str, ...] = ()
     holders: tuple[str, ...] = ()
     """The pending gangs that hold the quota, the nodes or the head of the queue that a refused gang needs."""
+    may_need_other_cards: bool = False
+    """Whether the policy found no room, and ``better`` may rest on another arrangement of the shares of GPUs."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +80,25 @@ def with_holders(regret: Regret, placement: Placement, holders: tuple[str, ...])
     if regret.kind is not Mistake.REFUSAL:
         return regret
     return replace(regret, holders=holders, chosen_flavors=_flavors(placement, regret.gang))
+
+
+def with_cards(regret: Regret, cluster: Cluster, placement: Placement) -> Regret:
+    """Mark a refusal that an earlier choice of cards can explain.
+
+    The solver arranges the shares on a node anew, whereas a policy leaves each on its card. A placement does not
+    record the cards, so any node with several shares counts.
+    """
+    if regret.kind is not Mistake.REFUSAL or cause_of(placement.pending[regret.gang]) is not ReasonCode.NO_NODE_FITS:
+        return regret
+    gang = next(app for app in cluster.applications if app.name == regret.gang)
+    better_nodes = {cell.node for cell in regret.better}
+    devices = device_resources(node for node in cluster.nodes if node.name in better_nodes)
+    wanted = [name for name in devices if any(group.min_resource.amount(name) for group in gang.task_groups)]
+    if not wanted:
+        return regret
+    pods = (pod for pod in (*cluster.running, *_started_pods(cluster, placement)) if pod.node in better_nodes)
+    shares = Counter((pod.node, name) for pod in pods for name in wanted if pod.resources.amount(name) % DEVICE)
+    return replace(regret, may_need_other_cards=any(count > 1 for count in shares.values()))
 
 
 def find_regrets(
@@ -271,14 +296,19 @@ def _after(cluster: Cluster, decided: Placement) -> Cluster:
     # Kueue charges a reservation only to a gang that the cluster lists.
     holders = sorted({each.application for each in decided.flavors} - known)
     statuses = (GangStatus(gangs[name], GangState.RUNNING, required_pods(gangs[name])) for name in holders)
-    pods = (pod for cell in decided.assignments for pod in _pods(gangs[cell.application], cell))
     return replace(
         with_reservations(cluster, decided.flavors, ()),
         applications=tuple(app for app in cluster.applications if app.name not in gone),
-        running=(*cluster.running, *pods),
+        running=(*cluster.running, *_started_pods(cluster, decided)),
         statuses=(*cluster.statuses, *statuses),
         system="" if cluster.system == "volcano" else cluster.system,  # its guarantees are in the maxima already
     )
+
+
+def _started_pods(cluster: Cluster, placement: Placement) -> Iterator[RunningPod]:
+    gangs = {app.name: app for app in cluster.applications}
+    for cell in placement.assignments:
+        yield from _pods(gangs[cell.application], cell)
 
 
 def _pods(app: Application, cell: Assignment) -> Iterator[RunningPod]:

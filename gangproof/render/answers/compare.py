@@ -72,14 +72,15 @@ _REGRET = View(
     "Regret",
     """A decision that lowers the best reachable value of gap_phase by cost. position counts the decisions from 1.
     kind says whether the nodes, the admission or the refusal was wrong. better are pods that avoid the cost.
-    holders are the pending gangs that block a refused one.""",
-    "gang position kind cost chosen better chosen_flavors better_flavors holders",
+    holders are the pending gangs that block a refused one. With may_need_other_cards, better may fit only if the
+    shares of GPUs on its nodes are on other cards than the policy chose.""",
+    "gang position kind cost chosen better chosen_flavors better_flavors holders may_need_other_cards",
 )
 _DECISION = View(
     "PackingDecision",
     "After the decision about gang, the gang passed_over no longer fits at its turn. With better, it still does.",
     "passed_over regret.gang regret.position regret.kind regret.chosen regret.better",
-    "regret.chosen_flavors regret.better_flavors",
+    "regret.chosen_flavors regret.better_flavors regret.may_need_other_cards",
 )
 _POLICY = View(
     "Policy",

@@ -111,7 +111,9 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
         why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
     changes = list(_setting(subject, losses))
     if not (changes or subject.result.stranding):
-        changes = [Change("The choice of nodes. No setting is known for this policy.")]
+        has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
+        choice = "cards or nodes" if has_cards else "nodes"
+        changes = [Change(f"The choice of {choice}. No setting is known for this policy.")]
     return Finding(lost, why, changes)
 
 

@@ -112,3 +112,20 @@ def test_no_decision_is_blamed_for_what_only_a_move_gains(sizes, blamed):
     assert [regret.gang for regret in still.regrets.found] == blamed
     assert [(regret.gang, regret.cost) for regret in moving.regrets.found] == [(gang, 1) for gang in blamed]
     assert moving.regrets.unexplained == 1 - len(blamed)
+
+
+def shared_gpus(*shares):
+    return [{"name": f"g{number}", "gpus": share} for number, share in enumerate(shares)]
+
+
+@pytest.mark.parametrize("policy", ["first-fit", "kubernetes", "volcano", "yunikorn"])
+@pytest.mark.parametrize("shares", [(0.4, 0.4, 0.6, 0.6), (0.3, 0.3, 0.7, 0.7)])
+def test_a_gang_that_only_the_choice_of_cards_keeps_out_is_not_said_to_have_had_room(policy, shares):
+    (row,) = gp.to_json(gp.compare(shared_gpus(*shares), policy, nodes="1:gpus=2", witness=False))["policies"]
+    causes = [*row["regrets"], *row["packing_decisions"]]
+    assert [(each["gang"], each["may_need_other_cards"]) for each in causes] == [("g3", True)] * 2
+
+
+def test_the_cards_do_not_excuse_a_policy_that_leaves_an_empty_node_idle():
+    (row,) = gp.to_json(gp.compare(shared_gpus(0.4, 0.4), idle, nodes="1:gpus=2", witness=False))["policies"]
+    assert {(each["kind"], each["may_need_other_cards"]) for each in row["regrets"]} == {("refusal", False)}
