@@ -29,6 +29,8 @@ SHARED: Final = ("model", "reference", "specs")
 
 
 class _Finder:
+    """Answers only where Python alone would go wrong, so that other import hooks still get the ordinary imports."""
+
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         package, *below = name.split(".")
         if package not in SHARED:
@@ -39,7 +41,7 @@ class _Finder:
             return _with_our_submodules(PathFinder.find_spec(name))
         if len(below) == 1 and _is_module(ROOT / package / below[0]):
             return _find_ours(name)
-        return PathFinder.find_spec(name, path) or _find_in_users_folders(name)
+        return None if PathFinder.find_spec(name, path) else _find_in_users_folders(name)
 
 
 def _find_in_users_folders(name: str) -> ModuleSpec | None:
@@ -80,11 +82,17 @@ def _protect_names_in(package: str) -> None:
 def install() -> None:
     """Handle the shared names from now on, also if the user's module has been imported already."""
     if FINDER not in sys.meta_path:
-        sys.meta_path.insert(sys.meta_path.index(PathFinder), FINDER)
+        sys.meta_path.append(FINDER)
+        put_our_finders_first()
         sys.path_hooks.insert(0, _notice_folder)
         for name in filter(_is_users, SHARED):
             module = sys.modules[name]
             module.__path__ = [*getattr(module, "__path__", ()), str(ROOT / name)]
+
+
+def put_our_finders_first() -> None:
+    """Precede other import hooks. pytest's loads each package that is installed with a plugin, and so all of ours."""
+    sys.meta_path[:] = sorted(sys.meta_path, key=lambda finder: not owner_of(type(finder)).is_ours)
 
 
 def watch_namesakes_in(folder: str) -> None:
@@ -157,11 +165,13 @@ def _users_folders(name: str, search_path: Iterable[str]) -> Iterator[Path]:
 
 
 def _with_our_submodules(spec: ModuleSpec | None) -> ModuleSpec | None:
-    """If ``spec`` is the user's module, let Python look for its submodules in our folder too."""
-    if spec is not None and isinstance(spec.loader, SourceFileLoader):
-        file = Path(spec.loader.path)
-        if not holds_gangproof(file.parents[1] if file.stem == "__init__" else file.parent):
-            spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ROOT / spec.name)]
+    """Let Python look for the submodules of the user's module in our folder too. Return None for any other module."""
+    if spec is None or not isinstance(spec.loader, SourceFileLoader):
+        return None
+    file = Path(spec.loader.path)
+    if holds_gangproof(file.parents[1] if file.stem == "__init__" else file.parent):
+        return None
+    spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ROOT / spec.name)]
     return spec
 
 

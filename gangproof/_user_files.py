@@ -55,6 +55,8 @@ class _Neighbours:
         self._folder = folder
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        if name in sys.builtin_module_names:  # no file hides these
+            return None
         found = FINDER.find_spec(name, path, target) or PathFinder.find_spec(name, path, target)
         if found is not None and isinstance(found.loader, SourceFileLoader):
             file = Path(found.loader.path)
@@ -63,7 +65,8 @@ class _Neighbours:
                 found.loader = SourceOnly(name, str(file))
                 if name not in PACKAGES:  # the user's model.py must stay, because it holds our submodules too
                     _imported[file.relative_to(self._folder)] = self._folder, file.read_bytes()
-        return found
+                return found
+        return None
 
 
 def _forget_neighbours() -> None:

@@ -16,7 +16,13 @@ from typing import Any
 
 import pytest
 
+from gangproof._shared_names import put_our_finders_first
 from gangproof.errors import UserError
+
+
+def pytest_load_initial_conftests() -> None:
+    """pytest's import hook is ahead of ours if gangproof was imported before `pytest.main` was called."""
+    put_our_finders_first()
 
 
 def pytest_configure(config: pytest.Config) -> None:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from gangproof._owners import PACKAGES
 from gangproof.api.example import examples
 from gangproof.cli import run
 from specs._support.loading import find_function
@@ -102,6 +103,54 @@ def test_a_spec_imports_the_present_text_of_a_module_in_the_users_model(tmp_path
     for name in ("first", "other"):
         write(tmp_path, {"mine.py": spec, "model/own_rules.py": f"NAME = {name!r}"})
         assert find_function(str(tmp_path / "mine.py"))().name == name
+
+
+@pytest.mark.extended
+def test_a_file_beside_a_spec_hides_no_built_in_module(tmp_path: Path) -> None:
+    write(tmp_path, {"project/_symtable.py": "raise SystemExit(1)"})
+    script = "from gangproof._user_files import *\nwith neighbours_in(Path('project').absolute()): import _symtable"
+    assert python(tmp_path, "-c", script).returncode == 0
+
+
+PYTEST_STARTS = [("-m", "pytest"), ("-c", "import gangproof, pytest, sys; sys.exit(pytest.main())")]
+
+
+def pytest_beside_a_wheel(folder: Path, start: tuple[str, str]) -> subprocess.CompletedProcess[str]:
+    """pytest's import hook takes the packages that a plugin's wheel lists. An editable installation lists none."""
+    metadata = {
+        "METADATA": "Name: installed\nVersion: 1",
+        "entry_points.txt": "[pytest11]\ngangproof.pytest_plugin = gangproof.pytest_plugin",
+        "RECORD": "".join(f"{package}/__init__.py,,\n" for package in PACKAGES),
+    }
+    site = folder / "site"
+    write(site / "installed-1.dist-info", metadata)
+    for package in PACKAGES:  # since Python 3.12, a listed file counts only if it exists
+        (site / package).symlink_to(ROOT / package)
+    return python(folder / "project", *start, "-q", "-p", "no:cacheprovider", packages=site)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("start", PYTEST_STARTS)
+def test_under_pytest_a_module_in_both_places_is_refused_by_name(tmp_path: Path, start) -> None:
+    test = "from specs.reservation.design import reservation\ndef test_mine(): assert reservation()"
+    write(tmp_path / "project", {"specs/reservation/design.py": "", "test_mine.py": test})
+    done = pytest_beside_a_wheel(tmp_path, start)
+    assert f"ImportError: {tmp_path}/project/specs/reservation/design.py" in done.stdout
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("start", PYTEST_STARTS)
+def test_under_pytest_a_users_model_py_does_no_harm(tmp_path: Path, start) -> None:
+    test = "import gangproof, model\ndef test_mine(): assert gangproof.machine('gang') and model.LAYERS == 3"
+    write(tmp_path / "project", {"model.py": "LAYERS = 3", "test_mine.py": test})
+    done = pytest_beside_a_wheel(tmp_path, start)
+    assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.extended
+def test_pytest_still_explains_an_assertion_in_the_users_specs_package(tmp_path: Path) -> None:
+    write(tmp_path / "project", {"specs/__init__.py": "", "specs/test_mine.py": "def test_sum(): assert 20 + 3 == 5"})
+    assert "assert (20 + 3) == 5" in pytest_beside_a_wheel(tmp_path, PYTEST_STARTS[0]).stdout
 
 
 def wheel(source: Path) -> str:
