@@ -18,7 +18,7 @@ import functools
 import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import FrameType, ModuleType
 from typing import Any, Final
@@ -26,6 +26,9 @@ from typing import Any, Final
 from gangproof._owners import ROOT, Owner, forget_owners, holds_gangproof, owner_of
 
 SHARED: Final = ("model", "reference", "specs")
+
+_projects: Final[set[str]] = set()
+"""The folders that hold a user's modules, whether or not they are on ``sys.path``."""
 
 
 class _Finder:
@@ -38,10 +41,20 @@ class _Finder:
         if name in sys.modules:  # a reload
             forget_owners()
         if not below:
-            return _with_our_submodules(PathFinder.find_spec(name))
+            return _find_as_package(name)
         if len(below) == 1 and _is_module(ROOT / package / below[0]):
             return _find_ours(name)
         return None if PathFinder.find_spec(name, path) else _find_in_users_folders(name)
+
+
+def _find_as_package(name: str) -> ModuleSpec | None:
+    """Python asks no finder for a submodule of a plain module, such as the user's model.py."""
+    for finder in sys.meta_path[sys.meta_path.index(FINDER) + 1 :]:
+        if hasattr(finder, "find_spec") and (spec := finder.find_spec(name, None)) is not None:
+            if spec.submodule_search_locations is None:
+                spec.submodule_search_locations = []
+            return spec
+    return None
 
 
 def _find_in_users_folders(name: str) -> ModuleSpec | None:
@@ -50,17 +63,18 @@ def _find_in_users_folders(name: str) -> ModuleSpec | None:
 
 
 def _find_ours(name: str) -> ModuleSpec | None:
-    """Find a submodule that we have. None leaves it to Python, which finds ours unless the user has it too."""
+    """Find a submodule that we have. None leaves it to Python, which finds the one in the loaded package."""
     package = name.partition(".")[0]
-    is_in_both = _namesake(name, sys.path) is not None
+    is_in_both = _namesake(name, _search_path()) is not None
     if _is_users(package):
-        if is_in_both and owner_of(_importer()) is Owner.USER:
+        if is_in_both and not owner_of(_importer()).is_ours:
             return None  # the project may have nothing to do with gangproof, whose pytest plugin is always loaded
         _protect_names_in(package)
-    if not is_in_both:
+    elif not is_in_both:
         return None
-    _refuse_namesake(name, _importer())
-    _watch_import_statements()  # no finder is asked for this name again
+    if is_in_both:
+        _refuse_namesake(name, _importer())
+        _watch_import_statements()  # no finder is asked for this name again
     return PathFinder.find_spec(name, [str(ROOT / package)])
 
 
@@ -86,13 +100,22 @@ def install() -> None:
         put_our_finders_first()
         sys.path_hooks.insert(0, _notice_folder)
         for name in filter(_is_users, SHARED):
-            module = sys.modules[name]
-            module.__path__ = [*getattr(module, "__path__", ()), str(ROOT / name)]
+            vars(sys.modules[name]).setdefault("__path__", [])  # see `_find_as_package`
 
 
 def put_our_finders_first() -> None:
     """Precede other import hooks. pytest's loads each package that is installed with a plugin, and so all of ours."""
     sys.meta_path[:] = sorted(sys.meta_path, key=lambda finder: not owner_of(type(finder)).is_ours)
+
+
+def add_project(folder: Path) -> None:
+    """Refuse the namesakes in ``folder`` too. If it is not on ``sys.path``, Python would silently import ours."""
+    _projects.add(str(folder))
+    watch_namesakes_in(str(folder))
+
+
+def _search_path() -> list[str]:
+    return [*sys.path, *_projects]
 
 
 def watch_namesakes_in(folder: str) -> None:
@@ -129,7 +152,7 @@ def _watch_import_statements() -> None:
 
 
 def _refuse_namesake(name: str, importer: Mapping[str, Any]) -> None:
-    if owner_of(importer) is Owner.USER and (file := _namesake(name, sys.path)):
+    if owner_of(importer) is Owner.USER and (file := _namesake(name, _search_path())):
         taken = ROOT.joinpath(*name.split("."))
         raise ImportError(
             f"{file} cannot be imported, because gangproof has a module {name} too. "
@@ -164,17 +187,6 @@ def _users_folders(name: str, search_path: Iterable[str]) -> Iterator[Path]:
             yield folder.absolute()
 
 
-def _with_our_submodules(spec: ModuleSpec | None) -> ModuleSpec | None:
-    """Let Python look for the submodules of the user's module in our folder too. Return None for any other module."""
-    if spec is None or not isinstance(spec.loader, SourceFileLoader):
-        return None
-    file = Path(spec.loader.path)
-    if holds_gangproof(file.parents[1] if file.stem == "__init__" else file.parent):
-        return None
-    spec.submodule_search_locations = [*(spec.submodule_search_locations or ()), str(ROOT / spec.name)]
-    return spec
-
-
 def _is_module(path: Path) -> bool:
     return path.with_suffix(".py").is_file() or (path / "__init__.py").is_file()
 
@@ -184,9 +196,11 @@ def _is_users(name: str) -> bool:
 
 
 def _importer() -> Mapping[str, Any]:
-    """Return the global names of the code that has asked for the running import."""
-    machinery = ("importlib", "_frozen_importlib", __name__, "gangproof._user_files", "specs._support.reloading")
+    """Return the global names of the code that has asked for the running import, or has let a library ask."""
+    machinery = (__name__, "gangproof._user_files", "specs._support.reloading")
     frame: FrameType = sys._getframe()
-    while str(frame.f_globals.get("__name__")).startswith(machinery) and frame.f_back is not None:
+    while frame.f_back is not None and (
+        frame.f_globals.get("__name__") in machinery or owner_of(frame) is Owner.LIBRARY
+    ):
         frame = frame.f_back
     return frame.f_globals

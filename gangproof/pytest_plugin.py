@@ -16,13 +16,14 @@ from typing import Any
 
 import pytest
 
-from gangproof._shared_names import put_our_finders_first
+from gangproof._shared_names import add_project, put_our_finders_first
 from gangproof.errors import UserError
 
 
-def pytest_load_initial_conftests() -> None:
-    """pytest's import hook is ahead of ours if gangproof was imported before `pytest.main` was called."""
-    put_our_finders_first()
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    """Keep a test from getting our module instead of the project's module of the same name."""
+    put_our_finders_first()  # pytest's hook is ahead if gangproof was imported before `pytest.main` was called
+    add_project(early_config.rootpath)
 
 
 def pytest_configure(config: pytest.Config) -> None:

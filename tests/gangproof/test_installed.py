@@ -112,10 +112,14 @@ def test_a_file_beside_a_spec_hides_no_built_in_module(tmp_path: Path) -> None:
     assert python(tmp_path, "-c", script).returncode == 0
 
 
-PYTEST_STARTS = [("-m", "pytest"), ("-c", "import gangproof, pytest, sys; sys.exit(pytest.main())")]
+PYTEST_STARTS = {
+    "module": ("-m", "pytest"),
+    "command": ("-P", "-m", "pytest"),  # like the command `pytest`, it leaves the working directory off sys.path
+    "after gangproof": ("-c", "import gangproof, pytest, sys; sys.exit(pytest.main())"),
+}
 
 
-def pytest_beside_a_wheel(folder: Path, start: tuple[str, str]) -> subprocess.CompletedProcess[str]:
+def pytest_beside_a_wheel(folder: Path, files: dict[str, str], start: str, *options: str) -> tuple[int, str]:
     """pytest's import hook takes the packages that a plugin's wheel lists. An editable installation lists none."""
     metadata = {
         "METADATA": "Name: installed\nVersion: 1",
@@ -126,31 +130,75 @@ def pytest_beside_a_wheel(folder: Path, start: tuple[str, str]) -> subprocess.Co
     write(site / "installed-1.dist-info", metadata)
     for package in PACKAGES:  # since Python 3.12, a listed file counts only if it exists
         (site / package).symlink_to(ROOT / package)
-    return python(folder / "project", *start, "-q", "-p", "no:cacheprovider", packages=site)
+    write(folder / "project", files)
+    done = python(folder / "project", *PYTEST_STARTS[start], "-q", "-p", "no:cacheprovider", *options, packages=site)
+    return done.returncode, done.stdout
+
+
+OWN_DESIGN = {"specs/reservation/design.py": "def reservation(): raise ValueError('the own design')"}
+OWN_PACKAGES = {"specs/__init__.py": "", "specs/reservation/__init__.py": ""}
+DESIGN_TEST = "from specs.reservation.design import reservation\ndef test_mine(): assert reservation()"
+SKIPPING_TEST = "import pytest\ndef test_mine(): assert pytest.importorskip('specs.reservation.design').reservation()"
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("start", PYTEST_STARTS)
-def test_under_pytest_a_module_in_both_places_is_refused_by_name(tmp_path: Path, start) -> None:
-    test = "from specs.reservation.design import reservation\ndef test_mine(): assert reservation()"
-    write(tmp_path / "project", {"specs/reservation/design.py": "", "test_mine.py": test})
-    done = pytest_beside_a_wheel(tmp_path, start)
-    assert f"ImportError: {tmp_path}/project/specs/reservation/design.py" in done.stdout
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"test_mine.py": DESIGN_TEST},
+        {"tests/test_mine.py": DESIGN_TEST},
+        {"test_mine.py": SKIPPING_TEST},
+        {"test_mine.py": SKIPPING_TEST, **OWN_PACKAGES},
+        {"specs/reservation/test_mine.py": DESIGN_TEST.replace("specs.reservation", ""), **OWN_PACKAGES},
+    ],
+)
+def test_a_test_of_the_users_design_does_not_pass_on_ours(tmp_path: Path, files, start: str) -> None:
+    status, output = pytest_beside_a_wheel(tmp_path, OWN_DESIGN | files, start)
+    assert status != 0
+    assert f"ImportError: {tmp_path}/project/specs/reservation/" in output or "ValueError: the own design" in output
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize("start", PYTEST_STARTS)
-def test_under_pytest_a_users_model_py_does_no_harm(tmp_path: Path, start) -> None:
+def test_under_pytest_a_users_model_py_does_no_harm(tmp_path: Path, start: str) -> None:
     test = "import gangproof, model\ndef test_mine(): assert gangproof.machine('gang') and model.LAYERS == 3"
-    write(tmp_path / "project", {"model.py": "LAYERS = 3", "test_mine.py": test})
-    done = pytest_beside_a_wheel(tmp_path, start)
-    assert done.returncode == 0, done.stdout
+    status, output = pytest_beside_a_wheel(tmp_path, {"model.py": "LAYERS = 3", "test_mine.py": test}, start)
+    assert status == 0, output
+
+
+UNRELATED_PROJECT = {
+    "model/__init__.py": "",
+    "model/limits.py": "'>>> MOST\\n1'\nMOST = 1",
+    "model/export/__init__.py": "FORMAT = 'csv'",
+    "model/export/test_format.py": "from model.export import FORMAT\ndef test_format(): assert FORMAT == 'csv'",
+    "reference/__init__.py": "",
+    "reference/errors.py": "import pytest\n@pytest.fixture\ndef most(): return 2",
+    "conftest.py": "pytest_plugins = ['reference.errors']",
+    "test_model.py": """
+import pkgutil, model
+from unittest import mock
+def test_patch(most):
+    with mock.patch("model.limits.MOST", most):
+        assert model.limits.MOST == 2
+def test_modules():
+    assert [module.name for module in pkgutil.iter_modules(model.__path__)] == ["export", "limits"]
+""",
+}
 
 
 @pytest.mark.extended
-def test_pytest_still_explains_an_assertion_in_the_users_specs_package(tmp_path: Path) -> None:
-    write(tmp_path / "project", {"specs/__init__.py": "", "specs/test_mine.py": "def test_sum(): assert 20 + 3 == 5"})
-    assert "assert (20 + 3) == 5" in pytest_beside_a_wheel(tmp_path, PYTEST_STARTS[0]).stdout
+@pytest.mark.parametrize("options", [(), ("--doctest-modules",)])
+def test_the_plugin_leaves_an_unrelated_project_alone(tmp_path: Path, options) -> None:
+    status, output = pytest_beside_a_wheel(tmp_path, UNRELATED_PROJECT, "command", *options)
+    assert status == 0, output
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("files", [["specs.py"], ["specs/test_mine.py", "specs/__init__.py"]])
+def test_pytest_still_explains_an_assertion_in_the_users_specs(tmp_path: Path, files) -> None:
+    project = dict.fromkeys(files, "def test_sum(): assert 20 + 3 == 5")
+    assert "assert (20 + 3) == 5" in pytest_beside_a_wheel(tmp_path, project, "module", files[0])[1]
 
 
 def wheel(source: Path) -> str:
