@@ -5,8 +5,9 @@ Python keeps one module for each name. Whichever of the two it finds first, the 
     from model.rules import Phase      the user's model/rules.py
     from model.language import Machine ours, even if `model` is the user's model.py
 
-A submodule that exists in both places cannot mean both. Our code gets ours. The user's code gets an error that names
-the user's file, because a test would otherwise pass on our design, whatever the user's says.
+A submodule that exists in both places cannot mean both. The user's code must never get ours, because a test would then
+pass on our design, whatever the user's says. It gets its own if the package is the user's and ours is not loaded yet,
+and otherwise an error that names the user's file.
 
 Every package may import this module.
 """
@@ -15,6 +16,7 @@ from __future__ import annotations
 
 import builtins
 import functools
+import importlib
 import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -32,7 +34,7 @@ _projects: Final[set[str]] = set()
 
 
 class _Finder:
-    """Answers only where Python alone would go wrong, so that other import hooks still get the ordinary imports."""
+    """Leaves ordinary imports to the other finders, so that pytest still rewrites the assertions in them."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         package, *below = name.split(".")
@@ -74,7 +76,7 @@ def _find_ours(name: str) -> ModuleSpec | None:
         return None
     if is_in_both:
         _refuse_namesake(name, _importer())
-        _watch_import_statements()  # no finder is asked for this name again
+        _check_later_imports()  # no finder is asked for this name again
     return PathFinder.find_spec(name, [str(ROOT / package)])
 
 
@@ -123,7 +125,7 @@ def watch_namesakes_in(folder: str) -> None:
     if any(os.path.isdir(Path(folder, package)) for package in SHARED):  # noqa: PTH112 - never raises
         taken = (name for name in list(sys.modules) if name.partition(".")[0] in SHARED and name.count(".") == 1)
         if any(_namesake(name, [folder]) and not _is_users(name) for name in taken):
-            _watch_import_statements()
+            _check_later_imports()
 
 
 def _notice_folder(folder: str) -> Any:
@@ -133,22 +135,46 @@ def _notice_folder(folder: str) -> Any:
 
 
 @functools.cache
-def _watch_import_statements() -> None:
-    """Replacing ``__import__`` concerns the whole process, so it happens only once a name is in both places."""
-    earlier = builtins.__import__
+def _check_later_imports() -> None:
+    """Replacing the import functions concerns the whole process, so it happens only once a name is in both places."""
+    # Users have bound `import_module` to names of their own, so the function behind it is replaced.
+    bootstrap: Any = vars(importlib)["_bootstrap"]
+    plain_import, plain_import_module = builtins.__import__, bootstrap._gcd_import
 
     def checked_import(
         name: str, globals: Any = None, locals: Any = None, fromlist: Any = (), level: int = 0
     ) -> ModuleType:
-        package, *below = name.split(".")
-        if package in SHARED and not level:
-            submodules = below[:1] or fromlist or ()  # `import model.rules`, or `from model import rules`
-            for submodule in submodules:
-                if f"{package}.{submodule}" in sys.modules and not _is_users(f"{package}.{submodule}"):
-                    _refuse_namesake(f"{package}.{submodule}", globals or {})
-        return earlier(name, globals, locals, fromlist, level)
+        importer = globals or {}
+        module = _absolute_name(name, importer.get("__package__"), level)
+        if fromlist != []:  # an empty list comes from C code, as when pickle looks up the class of one of our objects
+            for wanted in (module, *(f"{module}.{member}" for member in fromlist or ())):
+                if taken := _taken_by_us(wanted):
+                    _refuse_namesake(taken, importer)
+        return plain_import(name, globals, locals, fromlist, level)
 
-    builtins.__import__ = checked_import
+    def checked_import_module(name: str, package: str | None = None, level: int = 0) -> Any:
+        if taken := _taken_by_us(_absolute_name(name, package, level)):
+            _refuse_namesake(taken, _importer())
+        return plain_import_module(name, package, level)
+
+    builtins.__import__, bootstrap._gcd_import = checked_import, checked_import_module
+
+
+def _absolute_name(name: str, package: str | None, level: int) -> str:
+    """Unlike `importlib.util.resolve_name`, this leaves the errors to the import."""
+    if not (level and package):
+        return name
+    base = package.rsplit(".", level - 1)[0]
+    return f"{base}.{name}" if name else base
+
+
+def _taken_by_us(name: str) -> str | None:
+    """Return the submodule of a shared package that ``name`` is or lies in, if ours is loaded under that name."""
+    package, *below = name.split(".")
+    if package not in SHARED or not below:
+        return None
+    submodule = f"{package}.{below[0]}"
+    return submodule if submodule in sys.modules and not _is_users(submodule) else None
 
 
 def _refuse_namesake(name: str, importer: Mapping[str, Any]) -> None:

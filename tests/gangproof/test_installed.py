@@ -160,6 +160,32 @@ def test_a_test_of_the_users_design_does_not_pass_on_ours(tmp_path: Path, files,
 
 
 @pytest.mark.extended
+@pytest.mark.parametrize("packages", [{}, {"specs/__init__.py": ""}])
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "from .reservation.design import reservation",
+        "from . import reservation",
+        "import_module('specs.reservation.design')",
+        "import_module('.reservation.design', 'specs')",
+    ],
+)
+def test_no_form_of_import_gives_our_design_once_it_is_loaded(tmp_path: Path, statement: str, packages) -> None:
+    mine = f"from importlib import import_module\nimport gangproof\ngangproof.machine('reservation')\n{statement}"
+    write(tmp_path, OWN_DESIGN | packages | {"specs/mine.py": mine})
+    done = python(tmp_path, "-c", "import specs.mine")
+    assert f"ImportError: {tmp_path}/specs/reservation/design.py" in done.stderr
+
+
+@pytest.mark.extended
+def test_our_classes_can_be_pickled_beside_a_module_of_the_same_name(tmp_path: Path) -> None:
+    write(tmp_path, OWN_DESIGN)
+    script = "import gangproof, pickle, sys; gangproof.machine('reservation'); "
+    script += "sort = sys.modules['specs.reservation.design'].Instance; print(pickle.loads(pickle.dumps(sort)) is sort)"
+    assert python(tmp_path, "-c", script).stdout == "True\n"
+
+
+@pytest.mark.extended
 @pytest.mark.parametrize("start", PYTEST_STARTS)
 def test_under_pytest_a_users_model_py_does_no_harm(tmp_path: Path, start: str) -> None:
     test = "import gangproof, model\ndef test_mine(): assert gangproof.machine('gang') and model.LAYERS == 3"
