@@ -1,6 +1,6 @@
 """Reads a spec's parameters from its function signature, and parses their values.
 
-A parameter is an int, a bool, an enum or a tuple of integers, as in ``policy=fair size=3,2``.
+A parameter is an int, a bool, an enum or a tuple of those, as in ``policy=fair size=3,2``.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from typing import Any
 from gangproof.errors import UserError
 from model.language import Machine
 from model.language.terms.open_values import Open, is_open
-from model.language.terms.parameters import converted, hints_of, kinds_of
+from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of
 from model.language.terms.sizes import Size, number_of, within
 from specs._support.editions import ByEdition, default_edition
 
@@ -29,23 +29,25 @@ class Parameter:
     """A parameter. ``kinds`` are the types that its annotation allows.
 
     ``by_edition`` has each edition's default, if they differ. ``default`` is that of the default edition, or None if
-    that edition lacks the parameter.
+    that edition lacks the parameter. ``items`` are the types that a tuple may hold.
     """
 
     name: str
     kinds: tuple[type, ...]
     default: Any
     by_edition: Mapping[str, Any] = field(default_factory=dict)
+    items: tuple[type, ...] = (int,)
 
     @property
     def kind(self) -> str:
         """Describe the kinds: "int", "int or int,int,...", "fifo|fair"."""
-        return " or ".join(_kind_name(k) for k in self.kinds)
+        item = "|".join(map(_kind_name, self.items))
+        return " or ".join(f"{item},{item},..." if kind is tuple else _kind_name(kind) for kind in self.kinds)
 
     def parse(self, text: str) -> Any:
         """Parse a value, or raise ParameterError."""
         try:
-            return converted(self.name, self.kinds, text)
+            return converted(self.name, self.kinds, text, self.items)
         except ValueError as error:
             raise ParameterError(str(error)) from None
 
@@ -65,17 +67,18 @@ def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
         kinds = kinds_of(hint)
         if not kinds:
             raise ParameterError(
-                f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of int, "
+                f"{function.__name__}: parameter {p.name} must be an int, a bool, an enum or a tuple of those, "
                 f"not {getattr(hint, '__name__', hint)}"
             )
-        found.append(_parameter(p.name, kinds, p.default, edition))
+        found.append(_parameter(p.name, hint, p.default, edition))
     return found
 
 
-def _parameter(name: str, kinds: tuple[type, ...], default: Any, edition: str) -> Parameter:
+def _parameter(name: str, hint: Any, default: Any, edition: str) -> Parameter:
+    kinds, items = kinds_of(hint), item_kinds_of(hint, default)
     if isinstance(default, ByEdition):
-        return Parameter(name, kinds, default.defaults.get(edition), default.defaults)
-    return Parameter(name, kinds, default)
+        return Parameter(name, kinds, default.defaults.get(edition), default.defaults, items)
+    return Parameter(name, kinds, default, items=items)
 
 
 def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) -> dict[str, Any]:
@@ -143,4 +146,4 @@ def _kind_name(kind: type) -> str:
     if issubclass(kind, enum.Enum):
         members = kind.__members__.items()  # with aliases
         return "|".join(m.value if isinstance(m.value, str) and name == m.name else name.lower() for name, m in members)
-    return {int: "int", bool: "true|false", tuple: "int,int,..."}[kind]
+    return {int: "int", bool: "true|false", tuple: "[...]"}[kind]

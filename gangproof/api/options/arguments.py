@@ -94,5 +94,7 @@ def value_text(value: object) -> str:
     if isinstance(value, enum.Enum):
         return value.value if isinstance(value.value, str) else value.name.lower()
     if isinstance(value, tuple | list):
-        return ",".join(map(str, value))
+        return ",".join(
+            f"[{value_text(item)}]" if isinstance(item, tuple | list) else value_text(item) for item in value
+        )
     return str(value).lower() if isinstance(value, bool) else str(value)

@@ -75,7 +75,7 @@ def converted_arguments(spec: Callable[..., object], given: Mapping[str, Any]) -
         if declared[name].kind is inspect.Parameter.VAR_KEYWORD:
             continue
         if value is not declared[name].default and (kinds := kinds_of(hints[name])):
-            found[name] = converted(name, kinds, value)
+            found[name] = converted(name, kinds, value, item_kinds_of(hints[name], declared[name].default))
     return found
 
 
@@ -99,18 +99,36 @@ def kinds_of(hint: Any) -> Kinds:
     return ()
 
 
-def converted(name: str, kinds: Kinds, value: Any) -> Any:
+def item_kinds_of(hint: Any, default: object) -> Kinds:
+    """Return the kinds of a tuple's items, at any depth: those of the annotation and those of the default."""
+    found = [kind for item in (*_item_hints(hint), *_item_types(default)) for kind in kinds_of(item)]
+    return tuple(dict.fromkeys(found)) or (int,)
+
+
+def _item_hints(hint: Any) -> list[Any]:
+    arguments = typing.get_args(hint)
+    own = arguments if typing.get_origin(hint) is tuple else ()
+    return [*own, *(deeper for argument in arguments for deeper in _item_hints(argument))]
+
+
+def _item_types(value: object) -> list[type]:
+    if not isinstance(value, tuple):
+        return []
+    return [kind for item in value for kind in (type(item), *_item_types(item))]
+
+
+def converted(name: str, kinds: Kinds, value: Any, items: Kinds = (int,)) -> Any:
     """Return ``value`` as one of ``kinds``. A text is read as on the command line. Raises ValueError."""
     if type(value) in kinds or _STAND_INS.get(type(value)) in kinds:
         return value
-    convert = _from_text if isinstance(value, str) and not isinstance(value, enum.Enum) else _from_value
+    is_text = isinstance(value, str) and not isinstance(value, enum.Enum)
     for kind in kinds:
         with contextlib.suppress(TypeError, ValueError):
-            return convert(kind, value)
-    if tuple in kinds:
+            return _from_text(kind, value) if is_text else _from_value(kind, value)
+    if tuple in kinds:  # last, because a tuple of one has no comma
         with contextlib.suppress(TypeError, ValueError):
-            return (convert(int, value),)  # a tuple of one has no comma
-    raise ValueError(f"{name} must be {' or '.join(map(_in_words, kinds))}, not {value!r}")
+            return _tuple_from_text(items, value) if is_text else (_from_value(int, value),)
+    raise ValueError(f"{name} must be {' or '.join(_in_words(kind, items) for kind in kinds)}, not {value!r}")
 
 
 def spelled(member: enum.Enum) -> str:
@@ -119,10 +137,15 @@ def spelled(member: enum.Enum) -> str:
     return member.value if isinstance(member.value, str) and name == member.name else name.lower()
 
 
-def _in_words(kind: type) -> str:
+def _in_words(kind: type, items: Kinds) -> str:
+    if kind is tuple and items == (int,):
+        return "a comma-separated list of integers"
+    if kind is tuple:
+        choices = ("a list in brackets" if item is tuple else _in_words(item, ()) for item in items)
+        return f"a comma-separated list, with each item {' or '.join(choices)}"
     if issubclass(kind, enum.Enum):
         return f"one of {', '.join(map(spelled, kind))}"
-    return {int: "an integer", bool: "true or false", tuple: "a comma-separated list of integers"}[kind]
+    return {int: "an integer", bool: "true or false"}[kind]
 
 
 def _from_text(kind: type, text: str) -> Any:
@@ -130,12 +153,39 @@ def _from_text(kind: type, text: str) -> Any:
         return text.lower() == "true"
     if kind is int and text.isascii():
         return int(text)
-    if kind is tuple and "," in text:
-        return tuple(int(part) for part in text.split(","))
     if issubclass(kind, enum.Enum):
+        for member in kind:  # a value as it is printed precedes another member's name or spelling
+            if text == member.value:
+                return member
         for name, member in kind.__members__.items():
             if text.lower() in (str(member.value).lower(), name.lower()):
                 return member
+    raise ValueError(text)
+
+
+def _tuple_from_text(items: Kinds, text: str) -> tuple[Any, ...]:
+    """Read ``3,2``, ``true,false``, ``[1,2],[3,4]``, or nothing for the empty tuple."""
+    if not text:
+        return ()
+    parts = [""]
+    depth = 0
+    for character in text:
+        depth += (character in "[(") - (character in "])")
+        if character == "," and depth == 0:
+            parts.append("")
+        else:
+            parts[-1] += character
+    return tuple(_item_from_text(items, part.strip()) for part in parts)
+
+
+def _item_from_text(items: Kinds, text: str) -> Any:
+    if tuple in items and text[:1] + text[-1:] in ("[]", "()"):
+        return _tuple_from_text(items, text[1:-1].removesuffix(","))
+    for kind in items:
+        with contextlib.suppress(ValueError):
+            return _from_text(kind, text.strip("'") if issubclass(kind, enum.Enum) else text)
+    if bool in items:  # released command lines give 1 and 0
+        return int(text)
     raise ValueError(text)
 
 

@@ -44,7 +44,7 @@ class Chapter:
 CHAPTERS: Final = (
     Chapter(
         "Parameters",
-        "A parameter of a spec function has a default, and is an `int`, a `bool`, an enum or a tuple of integers.",
+        "A parameter of a spec function has a default, and is an `int`, a `bool`, an enum or a tuple of those.",
         ("checked_parameters", "by_size"),
     ),
     Chapter(

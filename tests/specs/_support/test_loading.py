@@ -229,8 +229,8 @@ def test_an_error_in_the_users_function_is_reported_with_its_line(
         ("wants", "wants: parameter x has no default"),
         ("many", "many: parameter x has no default"),
         ("unknown_hint", "unknown_hint: a parameter's annotation cannot be read: name 'Missing' is not defined"),
-        ("text", "text: parameter x must be an int, a bool, an enum or a tuple of int, not str"),
-        ("fraction", "fraction: parameter x must be an int, a bool, an enum or a tuple of int, not float"),
+        ("text", "text: parameter x must be an int, a bool, an enum or a tuple of those, not str"),
+        ("fraction", "fraction: parameter x must be an int, a bool, an enum or a tuple of those, not float"),
     ],
 )
 def test_a_function_that_is_no_spec_function(user: str, function: str, said: str) -> None:
