@@ -15,7 +15,7 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Final
 
-from gangproof._owners import PACKAGES, holds_gangproof, owner_of
+from gangproof._owners import PACKAGES, holds_gangproof
 from gangproof._shared_names import FINDER, SHARED, watch_namesakes_in
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
@@ -93,12 +93,6 @@ def neighbours_in(folder: Path) -> Iterator[None]:
     watch_namesakes_in(str(folder))
     try:
         yield
-    except ImportError as error:
-        hidden = (folder / f"{error.name}{ending}" for ending in (".py", "/__init__.py"))
-        if error.name in SHARED and owner_of(sys.modules[error.name]).is_ours and not holds_gangproof(folder):
-            if file := next(filter(Path.is_file, hidden), None):
-                raise ImportError(f"gangproof's package {error.name} hides {file}. Rename yours") from None
-        raise
     finally:
         sys.meta_path.remove(finder)
         sys.path[:] = before

@@ -20,8 +20,9 @@ from unittest.mock import patch
 
 from joblib import ParallelBackendBase, parallel_config
 
+from gangproof._shared_names import SHARED, names_in_use
+from gangproof._workers import start_worker
 from gangproof.sweeps import SweepError
-from specs._support.trials import end_with
 
 _LOOPBACK: Final = "127.0.0.1"
 _DIED: Final = "a worker died, perhaps for lack of memory; try --max-memory or fewer --workers"
@@ -65,7 +66,7 @@ def _loky(workers: int, address: str | None) -> Iterator[None]:
     if address is not None:
         raise SweepError("--address names a cluster: it needs --backend ray or --backend dask")
     try:
-        with parallel_config("loky", n_jobs=workers, initializer=end_with, initargs=(os.getpid(),)):
+        with parallel_config("loky", n_jobs=workers, initializer=start_worker, initargs=(os.getpid(), names_in_use())):
             yield
     except BrokenExecutor:
         raise SweepError(_DIED) from None
@@ -99,8 +100,14 @@ def _dask(workers: int, address: str | None) -> Iterator[None]:
             _say_waiting(f"the Dask cluster at {address}", f"dask worker {address} --nthreads 1")
         # Without pure=False, Dask would take equal calls for one task.
         executor = client.get_executor(pure=False)
+        task = _cluster_task()
+
+        def submit(batch: Callable[[], object]) -> Future[Any]:
+            future: Future[Any] = executor.submit(task, distributed.protocol.pickle.dumps(batch))
+            return future
+
         try:
-            with parallel_config(_ClusterTasks(executor.submit, threads), n_jobs=-1):
+            with parallel_config(_ClusterTasks(submit, threads), n_jobs=-1):
                 yield
         except distributed.KilledWorker:
             raise SweepError(_DIED) from None
@@ -126,7 +133,7 @@ def _ray(workers: int, address: str | None) -> Iterator[None]:
         cores = int(ray.cluster_resources().get("CPU", 0))
         if not cores:
             _say_waiting(f"the Ray cluster at {address or _LOOPBACK}", "ray start --address ADDRESS")
-        task = ray.remote(num_cpus=1)(_ray_task())
+        task = ray.remote(num_cpus=1)(_cluster_task())
 
         def submit(batch: Callable[[], object]) -> Future[Any]:
             future: Future[Any] = task.remote(ray.cloudpickle.dumps(batch)).future()
@@ -139,18 +146,19 @@ def _ray(workers: int, address: str | None) -> Iterator[None]:
             raise SweepError(_DIED) from None
 
 
-def _ray_task() -> Callable[[bytes], object]:
-    """Ray puts the current folder first on a worker's path, where a user's model.py would hide our package.
+def _cluster_task() -> Callable[[bytes], object]:
+    """A cluster puts the current folder first on a worker's path, where a user's model.py would hide our package.
 
-    So the task imports our packages before it unpickles its batch. It is nested, so that Ray sends its code.
+    So the task settles our names before it unpickles its batch. It is nested, so that the cluster sends its code.
     """
+    names = dict.fromkeys(SHARED, True) | names_in_use()
 
     def run(batch: bytes) -> object:
+        importlib.import_module("gangproof._shared_names").follow(names)
         home = Path(importlib.import_module("gangproof").__path__[0]).parent
         sys.path.insert(0, str(home))
         try:
-            for package in ("model", "reference", "solver_placement", "specs"):
-                importlib.import_module(package)
+            importlib.import_module("solver_placement")
         finally:
             sys.path.remove(str(home))
         return pickle.loads(batch)()

@@ -10,12 +10,13 @@ from __future__ import annotations
 import enum
 import multiprocessing
 import os
-import threading
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from dataclasses import dataclass, field, replace
 
+from gangproof._shared_names import names_in_use
+from gangproof._workers import end_with, start_worker
 from model.explore import explore
 from model.json_types import TrialJson
 from model.language import PropertyKind
@@ -23,8 +24,6 @@ from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, Proper
 from specs._support.own_mutants import load_mutants
 from specs._support.subjects import subject_of
 from specs.mutant import Mutant
-
-_WATCH_SECONDS = 0.5
 
 
 class Fate(enum.Enum):
@@ -210,7 +209,7 @@ def run_trials(
     # Mutants hold functions, which cannot be pickled, so workers receive their names.
     context = multiprocessing.get_context("spawn")
     some = min(workers, len(work))
-    with ProcessPoolExecutor(some, context, initializer=end_with, initargs=(os.getpid(),)) as pool:
+    with ProcessPoolExecutor(some, context, initializer=start_worker, initargs=(os.getpid(), names_in_use())) as pool:
         pending = [pool.submit(trials_of, scope, time_limit) for scope in work]
         try:
             for done in as_completed(pending):
@@ -218,17 +217,6 @@ def run_trials(
         finally:
             for each in pending:
                 each.cancel()
-
-
-def end_with(parent: int) -> None:
-    """Exit this process when the process ``parent`` is gone."""
-
-    def watch() -> None:
-        while os.getppid() == parent:
-            time.sleep(_WATCH_SECONDS)
-        os._exit(1)
-
-    threading.Thread(target=watch, daemon=True).start()
 
 
 __all__ = ["Fate", "Trial", "end_with", "run_trials", "scopes", "tried", "trials_of"]

@@ -44,6 +44,7 @@ LEAVES = {
     "gangproof._owners",
     "gangproof._progress",
     "gangproof._shared_names",
+    "gangproof._workers",
     "gangproof._streams",
     "gangproof._user_files",
     "gangproof._version",
