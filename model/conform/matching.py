@@ -16,6 +16,7 @@ from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Packed
 from model.language import Action, Machine
 from model.language.data.shown import SetText, in_json
+from model.language.terms.listed import listed
 from model.language.terms.types import BOOL, INT, SortType, domain_type
 from model.semantics import Semantics
 from model.trace import named_state
@@ -57,7 +58,11 @@ class Steps:
         if isinstance(kind, SortType):
             elements = (world.element(kind.sort.__name__, name) for name in told)
             return [e for e in elements if e is not None]
-        known = {self._machine.show(symbol.domain, v): v for v in self._machine.values(symbol.domain)}
+        values = listed(symbol, action) or self._machine.values(symbol.domain)
+        known = {self._machine.show(symbol.domain, v): v for v in values}
+        # A number between the options fits no instance: the log is well formed, and diverges.
+        numbers = (int(value) for value in told if kind == INT and value.removeprefix("-").isdecimal())
+        known |= {str(number): number for number in numbers if number in self._machine.values(symbol.domain)}
         for value in told:
             if value not in known:
                 few = ", ".join(list(known)[:20]) + (" ..." if len(known) > 20 else "")

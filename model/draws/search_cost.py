@@ -10,8 +10,9 @@ import math
 from collections.abc import Iterable
 from typing import Final
 
-from model.language import Expr, Machine, Symbol
+from model.language import Expr, Machine, Quantified, Symbol
 from model.language.terms.definitions import expressions_of
+from model.language.terms.listed import argument_values, deciding, listed
 from model.language.terms.walking import walk
 from model.lowering.shapes import Shapes
 
@@ -36,7 +37,9 @@ class SearchCost:
     """The costs of compiling and searching ``machine``."""
 
     def __init__(self, machine: Machine) -> None:
-        self._instances: Final = sum(_cases(machine, action.symbols) for action in machine.actions)
+        self._instances: Final = sum(
+            math.prod(map(len, argument_values(machine, action))) for action in machine.actions
+        )
         self._operators: Final = self._instances + _operators(machine) * _repetitions(machine)
         self.to_compile: Final = _COMPILE_OPERATOR * self._operators
 
@@ -77,4 +80,10 @@ def _operators(machine: Machine) -> int:
     expressions = _expressions(machine)
     symbols = {expr.uid: expr for expr in expressions if isinstance(expr, Symbol)}
     free_symbols = {shape.number: shape.free for shape in map(Shapes().of, expressions)}
-    return sum(_cases(machine, (symbols[uid] for uid in free)) for free in free_symbols.values())
+    sizes = {uid: len(machine.values(symbol.domain)) for uid, symbol in symbols.items()}
+    for action in machine.actions:
+        sizes |= {choice.uid: len(options) for choice in action.choices if (options := listed(choice, action))}
+    for expr in expressions:
+        if isinstance(expr, Quantified):
+            sizes |= {symbol.uid: len(options) for symbol in expr.symbols if (options := deciding(symbol, expr))}
+    return sum(math.prod(sizes[uid] for uid in free) for free in free_symbols.values())

@@ -17,6 +17,7 @@ from model.language.printing.helpers import wording_of_explanations
 from model.language.printing.wording import Wording
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
+from model.language.terms.listed import argument_values, bound_values
 from model.language.terms.walking import operands, walk
 from model.semantics import Environment, Fault, Instance, Semantics, State
 from model.trace import Value, named_state, show
@@ -139,8 +140,8 @@ def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[
         takes = ", ".join(s.name for s in action.parameters)
         takes += "".join(f", {s.name}" for s in action.choices) if action.choices else ""
         raise QueryError(f"{call!r}: {name} takes ({takes}), found {len(arguments)} arguments")
-    for symbol, given in zip(action.symbols, arguments, strict=False):
-        known = [machine.show(symbol.domain, v) for v in machine.values(symbol.domain)]
+    for symbol, values, given in zip(action.symbols, argument_values(machine, action), arguments, strict=False):
+        known = [machine.show(symbol.domain, v) for v in values]
         if given not in known:
             few = ", ".join(known[:20]) + (f" and {len(known) - 20} more" if len(known) > 20 else "")
             raise QueryError(f"{call!r}: {symbol.name} must be one of {few}, not {given}")
@@ -240,7 +241,7 @@ class _Teller:
         return []
 
     def _elements(self, kind: str, expr: Quantified, body: Expr, env: Environment) -> list[tuple[Expr, Environment]]:
-        ranges = (self._machine.values(s.domain) for s in expr.symbols)
+        ranges = bound_values(self._machine, expr)
         uids = [s.uid for s in expr.symbols]
         inner = [{**env, **dict(zip(uids, values, strict=True))} for values in itertools.product(*ranges)]
         values = [self._raw(body, e) for e in inner]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
 from typing import Final, TypeAlias
@@ -13,6 +13,7 @@ from model.explain.timers import timer_fact
 from model.language import After, Const, Expr, Ite, Op, Quantified, Read, Share, Symbol
 from model.language.printing.helpers import HelperWording
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL, INT
 from model.language.terms.walking import walk
 from model.language.vocabulary.ranking import Ranked
@@ -92,7 +93,8 @@ class Reasoner:
             case Op():
                 yield from self._comparison(expr, env, value, depth)
             case Quantified(kind=kind, symbols=symbols, body=body):
-                parts = [(body, inner) for inner in self._bindings(symbols, env)]
+                ranges = bound_values(self._semantics.machine, expr)
+                parts = [(body, inner) for inner in self._bindings(symbols, env, ranges)]
                 yield from self._cases(parts, value, is_one_enough=value == (kind == "any"), depth=depth)
             case Ite(condition=condition, then=then, otherwise=otherwise):
                 yield from self.reasons(then if self._raw(condition, env) else otherwise, env, depth)
@@ -174,7 +176,8 @@ class Reasoner:
                 taken = then if self._raw(condition, env) else otherwise
                 below = [(taken if _reads(taken) else condition, env)]
             case Quantified(kind=kind, symbols=symbols, body=body):
-                below = [(body, inner) for inner in self._bindings(symbols, env)]
+                ranges = bound_values(self._semantics.machine, expr)
+                below = [(body, inner) for inner in self._bindings(symbols, env, ranges)]
                 below = [each for each in below if kind in ("min", "max") or self._raw(*each)]
         for each, inner in below:
             yield from self._terms(each, inner, is_top=False)
@@ -207,10 +210,13 @@ class Reasoner:
             for each in share.ratios
             for inner in self._bindings(each.symbols, env)
         ]
-        return max(math.inf if amount and not total else Fraction(amount, total or 1) for amount, total in pairs)
+        greatest = max(math.inf if amount and not total else Fraction(amount, total or 1) for amount, total in pairs)
+        return -greatest if share.is_negated else greatest
 
-    def _bindings(self, symbols: tuple[Symbol, ...], env: Environment) -> Iterator[Environment]:
-        for values in itertools.product(*(self._semantics.machine.values(each.domain) for each in symbols)):
+    def _bindings(
+        self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
+    ) -> Iterator[Environment]:
+        for values in itertools.product(*(ranges or (self._semantics.machine.values(s.domain) for s in symbols))):
             yield env | {each.uid: raw for each, raw in zip(symbols, values, strict=True)}
 
     def _raw(self, expr: Expr, env: Environment) -> int:

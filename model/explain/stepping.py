@@ -18,6 +18,7 @@ from model.explain.listing import wrapped
 from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording
+from model.language.terms.listed import argument_values
 from model.language.terms.partial import definedness
 from model.notebook import Displayed
 from model.query import read_condition, read_query
@@ -284,12 +285,13 @@ class Run(Displayed):
             return exact
         name, written = read_call(machine, action)
         given = (*written, *(each.name if isinstance(each, enum.Enum) else show(each) for each in arguments))  # type: ignore[arg-type]
-        symbols = next(each.symbols for each in machine.actions if each.name == name)
+        called = next(each for each in machine.actions if each.name == name)
+        symbols = called.symbols
         if len(given) > len(symbols):
             raise QueryError(f"{name} takes ({', '.join(each.name for each in symbols)}), found {len(given)} arguments")
         values = []
-        for symbol, word in zip(symbols, given, strict=False):
-            known = {machine.show(symbol.domain, raw): raw for raw in machine.values(symbol.domain)}
+        for symbol, raws, word in zip(symbols, argument_values(machine, called), given, strict=False):
+            known = {machine.show(symbol.domain, raw): raw for raw in raws}
             if word not in known:
                 raise QueryError(f"{name}: {symbol.name} must be one of {', '.join(list(known)[:20])}, not {word}")
             values.append(known[word])

@@ -7,6 +7,7 @@ from typing import Final, TypeAlias
 
 from model.language import Expr, Op, Quantified
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 from model.semantics import Environment, Fault, Semantics, State
 
 _MAX_TRIES: Final = 200_000
@@ -58,7 +59,7 @@ def _parts(semantics: Semantics, part: Part) -> list[Part]:
         case Op(op="=>", args=(premise, conclusion)):
             return [(premise, env, not needed), (conclusion, env, needed)]
         case Quantified(kind="all" | "any", symbols=symbols, body=body):
-            cases = itertools.product(*(semantics.machine.values(symbol.domain) for symbol in symbols))
+            cases = itertools.product(*bound_values(semantics.machine, condition))
             uids = [symbol.uid for symbol in symbols]
             return [(body, {**env, **dict(zip(uids, case, strict=True))}, needed) for case in cases]
         case Let():

@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from model.language import Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 from model.semantics import Semantics
 
 Column = NDArray[np.int64]
@@ -73,7 +74,7 @@ class Columns:
                     OPERATORS[op](self.value(left, states, env), self.value(right, states, env)), np.int64
                 )
             case Quantified(kind=kind, symbols=symbols, body=body):
-                ranges = (self._machine.values(s.domain) for s in symbols)
+                ranges = bound_values(self._machine, expr)
                 uids = [s.uid for s in symbols]
                 parts = (
                     self.value(body, states, {**env, **dict(zip(uids, values, strict=True))})

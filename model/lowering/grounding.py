@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import copy
 import itertools
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, SpecError, Symbol
 from model.language.machine.passes import CellNumbers
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL
 from model.language.terms.walking import operands
 from model.lowering.effects import Effect
@@ -80,9 +81,11 @@ class Grounder:
             version = self._version_of[reads] = self._versions.setdefault(written, len(self._versions))
         return version
 
-    def bindings(self, symbols: tuple[Symbol, ...], env: Environment) -> Iterator[Environment]:
-        """``env`` extended by every combination of values of ``symbols``."""
-        for values in itertools.product(*(self.machine.values(s.domain) for s in symbols)):
+    def bindings(
+        self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
+    ) -> Iterator[Environment]:
+        """``env`` extended by every combination of values of ``symbols``, or of their ``ranges`` if given."""
+        for values in itertools.product(*(ranges or (self.machine.values(s.domain) for s in symbols))):
             yield {**env, **{s.uid: v for s, v in zip(symbols, values, strict=True)}}
 
     def read(self, cell: int, after: bool = False) -> Node:
@@ -126,7 +129,10 @@ class Grounder:
                 graph.at = expr.at
                 return self._apply(op, parts)
             case Quantified(kind=kind, symbols=symbols, body=body):
-                parts = [self.ground(body, inner, after) for inner in self.bindings(symbols, env)]
+                parts = [
+                    self.ground(body, inner, after)
+                    for inner in self.bindings(symbols, env, bound_values(self.machine, expr))
+                ]
                 graph.at = expr.at
                 return self._fold(kind, parts)
             case Let():

@@ -7,12 +7,14 @@ conditions. Violations, goals and premises become `Event`s, whose first occurren
 from __future__ import annotations
 
 import enum
+import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
 from model.language import Action, Machine, Property, PropertyKind, SpecError
+from model.language.terms.listed import argument_values
 from model.language.terms.properties import BUILT_IN
 from model.lowering.effects import Effect
 from model.lowering.ground import Graph, Node, fixed_cells
@@ -222,10 +224,7 @@ class _Lowering:
     def _check_size(self) -> None:
         in_all = 0
         for action in self.machine.actions:
-            count = 1
-            for symbol in action.symbols:
-                values = self.machine.values(symbol.domain)
-                count *= values.stop - values.start
+            count = math.prod(map(len, argument_values(self.machine, action)))
             if count > MAX_INSTANCES:
                 raise SpecError(
                     f"{action.name} has {count} instances (combinations of arguments and choices); "

@@ -32,6 +32,7 @@ from model.language import (
 from model.language.machine.passes import Pass, passes
 from model.language.terms.components import Cell
 from model.language.terms.definitions import Definition
+from model.language.terms.listed import argument_values
 from model.language.terms.properties import NO_FAULT
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
@@ -84,7 +85,7 @@ class Semantics:
         self.instances = [
             Instance(action, values)
             for action in machine.actions
-            for values in itertools.product(*(machine.values(s.domain) for s in action.symbols))
+            for values in itertools.product(*argument_values(machine, action))
         ]
 
     def evaluate(self, expr: Expr, state: State, env: Environment, after: State | None = None) -> int:

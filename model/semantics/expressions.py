@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import itertools
 import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final, TypeAlias
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
 from model.language.machine.passes import CellNumbers
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 
 State: TypeAlias = tuple[int, ...]
 Environment: TypeAlias = dict[int, int]
@@ -81,7 +82,7 @@ class Meanings:
             case Op(op=op, args=(x, y)):
                 return _binary(op, self.of(x), self.of(y))
             case Quantified(kind=kind, symbols=symbols, body=body):
-                return _quantified(kind, self.of(body), self.bindings(symbols))
+                return _quantified(kind, self.of(body), _combinations(symbols, bound_values(self._machine, expr)))
         raise TypeError(f"not an expression: {expr!r}")
 
     def _local(self, read: Read) -> Meaning:
@@ -133,10 +134,12 @@ class Meanings:
         """Every combination of values of ``symbols``, by uid."""
         found = self._bindings.get(symbols)
         if found is None:
-            every = itertools.product(*(self._machine.values(s.domain) for s in symbols))
-            found = [{s.uid: v for s, v in zip(symbols, values, strict=True)} for values in every]
-            self._bindings[symbols] = found
+            found = self._bindings[symbols] = _combinations(symbols, [self._machine.values(s.domain) for s in symbols])
         return found
+
+
+def _combinations(symbols: tuple[Symbol, ...], ranges: Sequence[Sequence[int]]) -> list[Environment]:
+    return [{s.uid: v for s, v in zip(symbols, values, strict=True)} for values in itertools.product(*ranges)]
 
 
 def _after(body: Meaning) -> Meaning:

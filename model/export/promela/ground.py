@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 import functools
 import itertools
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from model.export.after import without_after
 from model.export.promela import terms
@@ -17,6 +17,7 @@ from model.export.promela.writes import Scratch, effect
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, SpecError, Symbol
 from model.language.machine.passes import CellNumbers
 from model.language.terms.expressions import Let
+from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL, EnumType, domain_type
 from model.language.terms.walking import in_scope, operands, walk
 
@@ -50,9 +51,11 @@ class Grounder:
         values = self.machine.values(self.numbers.variables[number].domain)
         return terms.cell(text, number, values.start, values.stop - 1)
 
-    def bindings(self, symbols: tuple[Symbol, ...], env: Environment) -> Iterator[Environment]:
-        """``env`` extended by every combination of values of ``symbols``."""
-        for values in itertools.product(*(self.machine.values(s.domain) for s in symbols)):
+    def bindings(
+        self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
+    ) -> Iterator[Environment]:
+        """``env`` extended by every combination of values of ``symbols``, or of their ``ranges`` if given."""
+        for values in itertools.product(*(ranges or (self.machine.values(s.domain) for s in symbols))):
             yield {**env, **{s.uid: v for s, v in zip(symbols, values, strict=True)}}
 
     def ground(self, expr: Expr, env: Environment) -> Term:
@@ -111,7 +114,9 @@ class Grounder:
             case Ite(condition=c, then=t, otherwise=e):
                 return terms.choice(part(c), part(t), part(e))
             case Quantified(kind=kind, symbols=symbols, body=body):
-                return _fold(kind, [part(body, inner) for inner in self.bindings(symbols, env)])
+                return _fold(
+                    kind, [part(body, inner) for inner in self.bindings(symbols, env, bound_values(self.machine, expr))]
+                )
             case Op(op="&" | "|" | "+" as op):
                 return _chain(op, [part(each) for each in operands(expr, op)])
             case Op(op=op, args=args):

@@ -18,6 +18,7 @@ from model.export.promela.ground import MOST, Environment, Grounder, NeedsStatem
 from model.export.promela.recurrence import Recurrences, has_never_claim
 from model.export.promela.steps import Flags, Steps
 from model.language import Action, Expr, Machine, Property, PropertyKind, SpecError, VariableBase
+from model.language.terms.listed import argument_values
 from model.language.terms.properties import BUILT_IN
 from model.language.terms.types import EnumType, domain_type
 from model.semantics import Semantics
@@ -250,7 +251,7 @@ class _Model:
         """Every instance, then every claim."""
         for action in self.machine.actions:
             first = True
-            for env in self.grounder.bindings(action.symbols, {}):
+            for env in self.grounder.bindings(action.symbols, {}, argument_values(self.machine, action)):
                 note = self.recurrences.note(action, env) if self.recurrences else None
                 statements = self.steps.step(action, env, note)
                 if statements is not None:

@@ -13,6 +13,7 @@ from model.export.promela.terms import Term
 from model.export.promela.writes import Scratch, effect
 from model.language import Action, Expr, Machine, Property
 from model.language.terms.definitions import uses_in
+from model.language.terms.listed import argument_values
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +93,7 @@ class Steps:
         grounder = self.grounder.using(scratch)
         ways = [grounder.ground(each.condition, {}) for each in self.machine.terminals]
         for action in self.machine.actions:
-            for env in grounder.bindings(action.symbols, {}):
+            for env in grounder.bindings(action.symbols, {}, argument_values(grounder.machine, action)):
                 ways.append(terms.both([grounder.ground(each.condition, env) for each in action.guards]))
         return self.unguarded(self._assert(flag, terms.either(ways)), scratch)
 

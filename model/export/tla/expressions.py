@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import textwrap
+from collections.abc import Sequence
 
 from model.export.after import without_after
 from model.export.tla.derived import Derived, same
@@ -11,6 +12,7 @@ from model.export.tla.names import Names, Naming, integer, quoted, sort_of
 from model.language import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
+from model.language.terms.listed import deciding
 from model.language.terms.types import INT, EnumType
 from model.language.terms.walking import operands
 
@@ -130,7 +132,7 @@ class Writer:
 
     def _around(self, expr: Quantified, inner: Names) -> tuple[str, str, int]:
         """The text before and after a quantifier's body, and the precedence of the whole."""
-        bounds = self.bounds(expr.symbols, inner)
+        bounds = self.bounds(expr.symbols, inner, [deciding(each, expr) for each in expr.symbols])
         match expr.kind:
             case "all":
                 return f"\\A {bounds} : ", "", _OPEN
@@ -197,9 +199,13 @@ class Writer:
 
     # ---- pieces
 
-    def bounds(self, symbols: tuple[Symbol, ...], names: Names) -> str:
-        """``a \\in App, n \\in Node``."""
-        return ", ".join(f"{names[s.uid]} \\in {self.naming.domain(s.domain)}" for s in symbols)
+    def bounds(self, symbols: tuple[Symbol, ...], names: Names, options: Sequence[Sequence[int]] = ()) -> str:
+        """``a \\in App, n \\in Node``. A symbol that has ``options`` ranges over those."""
+        sets = (
+            f"{{{', '.join(self.naming.value(s.domain, raw) for raw in own)}}}" if own else self.naming.domain(s.domain)
+            for s, own in zip(symbols, options or [()] * len(symbols), strict=True)
+        )
+        return ", ".join(f"{names[s.uid]} \\in {values}" for s, values in zip(symbols, sets, strict=True))
 
     def member(self, symbols: tuple[Symbol, ...], names: Names) -> str:
         """``a \\in App``, and of several ``<<a, n>> \\in App \\X Node``."""

@@ -17,6 +17,7 @@ from model.export.tla.names import Names, Naming, integer, is_module_name, quote
 from model.export.tla.stages import Passes, body_of, condition_lines
 from model.export.tla.updates import Updates
 from model.language import Action, Const, Machine, Sort, SpecError, Table, VariableBase
+from model.language.terms.listed import listed
 from model.language.terms.walking import operands, walk
 
 
@@ -243,7 +244,8 @@ class _Module:
             parts[guards:] = [[*passes.bindings, *(x for part in parts[guards:] for x in hanging("  /\\ ", part))]]
         body = [line for part in parts for line in hanging("/\\ ", part)]
         if action.choices:
-            body = [f"\\E {self.writer.bounds(action.choices, names)} :", *indented(body)]
+            options = [listed(choice, action) for choice in action.choices]
+            body = [f"\\E {self.writer.bounds(action.choices, names, options)} :", *indented(body)]
         return [*comment(action.doc), f"{self.writer.call(name, parameters)} ==", *indented(body)]
 
     def steps(self) -> Iterator[str]:

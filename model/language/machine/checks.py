@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 import inspect
 import itertools
+import math
 import re
 import typing
 from collections.abc import Sequence
@@ -15,6 +16,7 @@ from model.language.data.base import Handle
 from model.language.machine.versions import is_recent
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
 from model.language.terms.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol, lift
+from model.language.terms.listed import argument_values
 from model.language.terms.open_values import Open, OpenItems, is_open
 from model.language.terms.properties import BUILT_IN
 from model.language.terms.sizes import Opaque, Size, names_of, within
@@ -128,9 +130,7 @@ def check_action(machine: Machine, action: Action) -> None:
     """Check an action's expressions, writes and number of instances."""
     for symbol in action.choices:
         _check_sort(machine, action.name, symbol, symbol.at)
-    count = 1
-    for symbol in action.symbols:
-        count *= len(machine.values(symbol.domain))
+    count = math.prod(map(len, argument_values(machine, action)))
     if count > MAX_INSTANCES:
         raise SpecError(f"action {action.name} has {count:,} instances, more than {MAX_INSTANCES:,}", action.at)
     bound = frozenset(s.uid for s in action.symbols)

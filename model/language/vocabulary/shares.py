@@ -54,42 +54,56 @@ class Ratio:
 
 
 class Share(NoPythonValue):
-    """The greatest of some ratios. It compares with shares and integers, and ``/ weight`` divides it."""
+    """The greatest of some ratios. It compares with shares and integers, and ``/ weight`` divides it.
+
+    If it ``is_negated``, it is minus that. Negated amounts would not do, because a share may be infinite.
+    """
 
     _hint = "; compare a share with another, or use it as a key of argmin()"
     _compares_with_symbols = _compares_with_integers = True
 
-    def __init__(self, ratios: tuple[Ratio, ...]) -> None:
-        self.ratios = ratios
+    def __init__(self, ratios: tuple[Ratio, ...], *, is_negated: bool = False) -> None:
+        self.ratios, self.is_negated = ratios, is_negated
         self._operands = tuple(part for each in ratios for part in (each.amount, each.total))
         note_built(self)
 
     def __repr__(self) -> str:
         texts = ", ".join(f"share({each.amount!r}, {each.total!r})" for each in self.ratios)
-        return texts if len(self.ratios) == 1 and not self.ratios[0].symbols else f"dominant({texts})"
+        text = texts if len(self.ratios) == 1 and not self.ratios[0].symbols else f"dominant({texts})"
+        return f"-{text}" if self.is_negated else text
+
+    def __neg__(self) -> Share:
+        return Share(self.ratios, is_negated=not self.is_negated)
 
     def shared(self, name: str) -> Share:
         """Return the same share, whose amounts and totals are each computed once."""
-        return Share(tuple(Ratio(shared(name, r.amount), shared(name, r.total), r.symbols) for r in self.ratios))
+        ratios = tuple(Ratio(shared(name, r.amount), shared(name, r.total), r.symbols) for r in self.ratios)
+        return Share(ratios, is_negated=self.is_negated)
 
     def __truediv__(self, weight: Operand) -> Share:
         by = integer(weight, "a share's weight")
         least = _least(by)
         if (least is None or least < 0) and (len(self.ratios) > 1 or self.ratios[0].symbols):
             raise SpecError(f"the weight of a dominant share must not be negative, but {by!r} may be", where())
-        return Share(tuple(Ratio(each.amount, _times(each.total, by), each.symbols) for each in self.ratios))
+        ratios = tuple(Ratio(each.amount, _times(each.total, by), each.symbols) for each in self.ratios)
+        return Share(ratios, is_negated=self.is_negated)
 
     def _is_below(self, other: Share) -> Expr:
+        low, high = (other, self) if self.is_negated else (self, other)
+
         def is_above_all(theirs: Ratio) -> Expr:
-            mine = [each.normal() for each in self.ratios]
+            mine = [each.normal() for each in low.ratios]
             below = [(each, _times(each.amount, theirs.total) < _times(theirs.amount, each.total)) for each in mine]
             return conjunction(tuple(_over("all", each.symbols, condition) for each, condition in below))
 
-        candidates = [each.normal() for each in other.ratios]
+        candidates = [each.normal() for each in high.ratios]
         return disjunction([_over("any", each.symbols, is_above_all(each)) for each in candidates])
 
     def _compare(self, relation: str, given: Comparable) -> Expr:
-        other = _as_share(given)
+        is_number = not isinstance(given, Share)
+        other = -_as_share(-integer(given, "a share")) if self.is_negated and is_number else _as_share(given)
+        if other.is_negated != self.is_negated:
+            raise SpecError(f"{self!r} {relation} {other!r}: negate both shares, or neither", where())
         if relation in ("==", "!="):
             strict = self._is_below(other) | other._is_below(self)
         else:
@@ -131,7 +145,8 @@ def share(amount: Operand, total: Operand) -> Share:
     """The exact ratio ``amount / total``, as in ``share(used[q], weight[q]) < share(used[r], weight[r])``.
 
     It compares with shares and integers, and ``/ weight`` divides it. An amount of 0 is the share 0. Any other amount
-    of a total of 0 is infinite, and equals only other infinite shares.
+    of a total of 0 is infinite, and equals only other infinite shares. As a key, ``-share(...)`` puts the
+    greatest first.
     """
     return Share((Ratio(read_here(integer(amount, "share()")), read_here(integer(total, "share()"))),))
 
@@ -141,6 +156,10 @@ def dominant(shares: Iterable[Share]) -> Share:
 
     def ratios() -> Iterator[Ratio]:
         for symbols, each in cases_of("dominant", shares):
+            if isinstance(each, Share) and each.is_negated:
+                raise SpecError(
+                    "dominant() takes no negated share; for the greatest first, write -dominant(...)", where()
+                )
             yield from (Ratio(r.amount, r.total, (*symbols, *r.symbols)) for r in _as_share(each).ratios)
 
     if not (found := tuple(ratios())):

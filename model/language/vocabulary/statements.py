@@ -17,14 +17,14 @@ from model.language.python.leaving import skips_code, way_out_of_block
 from model.language.python.marks import is_header_marked
 from model.language.python.origins import current_site
 from model.language.terms.expressions import After, Const, Expr, Operand, Symbol, among, boolean, lift
+from model.language.terms.open_values import Open, unrecorded
+from model.language.terms.sizes import Size
 from model.language.terms.sorts import Sort, is_sort
 from model.language.terms.tracing import OPEN, Block, Guard, Kind, record, recording
 from model.language.terms.types import check_value_domain
 from model.language.terms.walking import operands
 
 S = TypeVar("S", bound=Sort)
-
-_MAX_SPREAD = 1_000  # each integer between the options is an instance too, whose guard is false
 
 
 def require(*conditions: Operand, **named: Operand) -> None:
@@ -111,8 +111,9 @@ def choose(domain: Any, name: str = "choice") -> Expr:
     taken = {s.name for s in (*current.arguments, *current.choices)}
     unique = next(n for n in itertools.chain([name], (f"{name}{i}" for i in itertools.count(2))) if n not in taken)
     if isinstance(domain, list | tuple):
-        symbol = Symbol(unique, check_value_domain(_domain_around(domain), "choose()"))
-        current.guards.append(Guard(among(symbol, *domain), where()))
+        options = [_fixed(option) for option in domain]
+        symbol = Symbol(unique, check_value_domain(_domain_around(options), "choose()"))
+        current.guards.append(Guard(among(symbol, *options), where()))  # see `listed`
     elif is_sort(domain):
         symbol = domain(unique)
     else:
@@ -121,15 +122,22 @@ def choose(domain: Any, name: str = "choice") -> Expr:
     return symbol
 
 
+def _fixed(option: Any) -> Any:
+    """A proof cannot leave an option open, because the options decide which instances there are."""
+    if type(option) in (Size, Open):
+        option._used("is in the list of a choose()")
+    return unrecorded(option)
+
+
 def _domain_around(options: Sequence[Any]) -> object:
     """Return the smallest domain that has all ``options``."""
     if options and all(isinstance(option, enum.Enum) for option in options):
         return type(options[0])
-    if options and all(type(option) is int for option in options) and max(options) - min(options) < _MAX_SPREAD:
+    if options and all(type(option) is int for option in options):
         return range(min(options), max(options) + 1)
     raise SpecError(
-        f"choose(): a list must have members of one enum, or integers less than {_MAX_SPREAD:,} apart, not "
-        f"{options!r}; for other values write ite(choose(bool), a, b)",
+        f"choose(): a list must have members of one enum, or integers, not {options!r}; "
+        "for other values write ite(choose(bool), a, b)",
         where(),
     )
 

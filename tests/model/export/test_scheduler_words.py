@@ -218,6 +218,8 @@ def test_shares_and_orders_are_those_of_fractions():
             is_argmax(j, lambda i: (x[i] > 0, y[i]), where=lambda i: x[i] != 2),
             argmin(Job, lambda i: x[i]) == j,
             argmax(Job, lambda i: x[i], where=lambda i: y[i] > 0) == j,
+            *(-a < -b, -a == -b, -a <= -1, y[k] < -a, -a / 2 < -b, -top < -a),
+            argmin(Job, lambda i: (-share(x[i], y[i]), y[i])) == j,
         )
         require(*conditions)
         x[j] = 0
@@ -233,6 +235,8 @@ def test_shares_and_orders_are_those_of_fractions():
             x[j] != 2 and (x[j] > 0, y[j]) == max(keys),
             j == min((0, 1), key=x.__getitem__),
             j == max((i for i in (0, 1) if y[i] > 0), key=x.__getitem__, default=None),
+            *(-a < -b, -a == -b, -a <= -1, y[k] < -a, -a / 2 < -b, -top < -a),
+            j == min((0, 1), key=list(zip([-each for each in shares], y, strict=True)).__getitem__),
         ]
 
 
@@ -370,6 +374,7 @@ def act(k: Job):
         ("require(argmin(Node, lambda n: 1).is_none())", "is_argmin"),
         ("require(is_argmin(k, y))", "functions of an element"),
         ("x.next = share(x, 2)", "compare a share"),
+        ("require(-share(x, 2) < share(x, 3))", "negate both"),
         ("require(share(x, 2) < 0.5)", "expected an expression"),
         ("x.next = 1\nm.mapping('to', Job, Node, [0, 1])", "declare it before"),
     ],

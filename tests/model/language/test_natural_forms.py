@@ -164,7 +164,7 @@ def test_a_choice_from_a_list(domain, init, options) -> None:
     assert successors(m) == {(1,), (3,)}
 
 
-@pytest.mark.parametrize("options", [[], [1, Answer.RETRY], [0, 10**6], [0.5]])
+@pytest.mark.parametrize("options", [[], [1, Answer.RETRY], [0, None], [0.5]])
 def test_other_lists_are_refused(options) -> None:
     m = Machine("choice")
     answer = m.scalar("answer", range(2), init=0)

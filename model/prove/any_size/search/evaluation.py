@@ -16,6 +16,7 @@ from numpy.typing import NDArray
 
 from model.export.columns import FOLDS, OPERATORS, Column, Columns
 from model.language import Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
+from model.language.terms.listed import bound_values
 from model.language.terms.walking import free_symbols
 from model.prove.any_size.search.budget import charge_evaluation
 
@@ -87,7 +88,7 @@ class Evaluator(Columns):
 
     def _folded(self, expr: Quantified, env: Mapping[int, int]) -> _Values:
         uids = [symbol.uid for symbol in expr.symbols]
-        choices = itertools.product(*(self._machine.values(symbol.domain) for symbol in expr.symbols))
+        choices = itertools.product(*bound_values(self._machine, expr))
         terms = (self._values(expr.body, {**env, **dict(zip(uids, choice, strict=True))}) for choice in choices)
         result = next(terms)
         for term in terms:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from model.export.columns import Column, Columns
 from model.language import Expr, Machine, Read, Symbol
 from model.language.terms.indexing import bound_symbol
+from model.language.terms.listed import listed
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.evaluation import Evaluator
@@ -36,7 +37,8 @@ def sample_steps(
     symbols = (*step.symbols, *others)
     for machine, states in samples:
         columns = Evaluator(machine)
-        for values in itertools.product(*(machine.values(symbol.domain) for symbol in symbols)):
+        ranges = ((step.action and listed(each, step.action)) or machine.values(each.domain) for each in symbols)
+        for values in itertools.product(*ranges):
             env = {symbol.uid: value for symbol, value in zip(symbols, values, strict=True)}
             enabled = states
             for guard in step.guards:

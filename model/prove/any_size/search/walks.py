@@ -18,6 +18,7 @@ from model.export.columns import FOLDS, OPERATORS
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort, Symbol
 from model.language.data.mappings import MappingTable
 from model.language.terms.indexing import bound_symbol
+from model.language.terms.listed import listed
 from model.language.terms.variables import Parameter, Table
 from model.prove.any_size.family.sizes import uniform_start
 from model.prove.any_size.logic.effects import Step
@@ -209,6 +210,9 @@ class Walker:
         shape = (_TRIES, states.count)
         tried = {}
         for symbol in step.symbols:
+            if step.action and (options := listed(symbol, step.action)):
+                tried[symbol.uid] = self._random.choice(options, shape)
+                continue
             is_element = isinstance(symbol, Sort)
             values = range(states.sizes[symbol.domain]) if is_element else self._words.machine.values(symbol.domain)
             tried[symbol.uid] = self._random.integers(values.start, values.stop, shape)
