@@ -5,6 +5,7 @@
 - `aliases`: a second name for a variable must not be kept while the variable changes.
 - `working_copies`: a second name through which a variable is written must not be used as a copy.
 - `misread`: Python must mean what the code seems to say.
+- `python_objects`: ``is None`` and a lookup in a set or a dict must not be applied to a value of the state.
 - `outside_bodies`: the code that declares a machine must not apply ``is`` to a value of the state.
 - `trivial`: a property must depend on the state, and a step property on the step.
 
@@ -210,7 +211,7 @@ class Audit:
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:
         from model.language.python.watching import WHY_INCOMPLETE
-        from model.language.slips import dead_code, lost, misread, outside_bodies, trivial, undeclared
+        from model.language.slips import dead_code, lost, misread, outside_bodies, python_objects, trivial, undeclared
         from model.language.slips.names import Names
 
         names = Names()
@@ -225,7 +226,7 @@ class Audit:
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():
-                for rule in (dead_code.findings, misread.findings):
+                for rule in (dead_code.findings, misread.findings, python_objects.findings):
                     for place, problem in rule(node, file, self.reached):
                         yield Location(file.source.file, place.lineno), problem
         yield from outside_bodies.findings(machine, names)

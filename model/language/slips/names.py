@@ -13,8 +13,10 @@ from typing import Final
 
 from model.language.data.base import Handle
 from model.language.machine.traps import static_attribute
+from model.language.python.bindings import Captured
 from model.language.python.bytecode import is_module_code
-from model.language.python.source import Function, Source
+from model.language.python.redirection import code_of
+from model.language.python.source import Function, Source, source_of
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
 from model.language.terms.variables import Table, VariableBase
@@ -280,6 +282,23 @@ class Names:
         """Record the values of the names of ``code``."""
         if (node := source.tree if is_module_code(code) else source.function(code)) is not None:
             self.of(source).values[node] = values
+
+
+def opened(helper: FunctionType, arguments: Mapping[str, object]) -> tuple[ast.AST, File] | None:
+    """Return the definition of ``helper``, in a file that knows the values of its closure and of these arguments."""
+    code = code_of(helper)
+    source = source_of(code)
+    definition = None if source is None else source.function(code)
+    if source is None or definition is None:
+        return None
+    values: dict[str, object] = dict(arguments)
+    for name, cell in zip(code.co_freevars, helper.__closure__ or (), strict=True):
+        values[name] = next(iter(Captured(cell, name).values), UNKNOWN)
+    assigned = {node.id for node in ast.walk(definition) if isinstance(node, ast.Name) and type(node.ctx) is ast.Store}
+    file = File(source)
+    file.values[source.tree] = helper.__globals__
+    file.values[definition] = {name: value for name, value in values.items() if name not in assigned}
+    return definition, file
 
 
 def _items_by_key(container: object) -> Mapping[object, object]:

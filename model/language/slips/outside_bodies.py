@@ -4,7 +4,7 @@
 
 `identity` watches bodies and quantifiers while they run. The code around them is already running when its machine is
 made, so this module reads its source. It follows each call into the helper, with the arguments that are certainly
-expressions.
+expressions. On the way, it finds the `lookups` of such an argument in a set or a dict.
 """
 
 from __future__ import annotations
@@ -18,12 +18,11 @@ from types import FunctionType
 from typing import TYPE_CHECKING, Final
 
 from gangproof._owners import owner_of
-from model.language.python.bindings import Captured
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
-from model.language.python.redirection import code_of
 from model.language.python.source import source_of
-from model.language.slips.names import UNKNOWN, File, Names, quoted
+from model.language.slips.names import File, Names, opened, quoted
+from model.language.slips.python_objects import lookups
 from model.language.terms.environments import Environment
 from model.language.terms.identity import USE_EQUALITY, is_users_identity_test
 from model.language.terms.refused import NoPythonValue
@@ -46,12 +45,14 @@ def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
 def _search(
     scope: ast.AST, file: File, domains: Collection[object], callers: tuple[FunctionType, ...]
 ) -> Iterator[tuple[Location, str]]:
-    nodes = [node for node in ast.walk(scope) if isinstance(node, ast.Compare | ast.Call)]
+    nodes = [node for node in ast.walk(scope) if isinstance(node, ast.Compare | ast.Call | ast.Subscript)]
     nodes = [node for node in nodes if file.source.enclosing(node) is scope]
     calls = [node for node in nodes if isinstance(node, ast.Call)]
     # After `isinstance`, the test may be meant only for Python's own values.
     inspected = {ast.dump(call.args[0]) for call in calls if call.args and file.value(call.func) is isinstance}
     for node in nodes:
+        if not inspected:
+            yield from ((Location(file.source.file, node.lineno), problem) for _, problem in lookups(node, file))
         operands = _operands_of_is(node, file)
         for value, other in zip(operands, reversed(operands), strict=True):
             if ast.dump(value) not in inspected and file.is_symbolic(value) and _is_a_value(file.value(other), domains):
@@ -79,24 +80,15 @@ def _is_a_value(value: object, domains: Collection[object]) -> bool:
 
 
 def _entered(helper: FunctionType, call: ast.Call, caller: File) -> tuple[ast.AST, File] | None:
-    """Return the definition of ``helper`` with the values that ``call`` gives it, if it may run an ``is``."""
-    if not (owner_of(helper).is_users and Environment(helper).may_call_any(is_users_identity_test)):
+    """Return the definition of ``helper`` with the values that ``call`` gives it, if it may make such a test."""
+    if not owner_of(helper).is_users:
         return None
-    code = code_of(helper)
-    source = source_of(code)
-    definition = None if source is None else source.function(code)
-    if source is None or definition is None:
-        return None
-    values: dict[str, object] = {}
-    for name, cell in zip(code.co_freevars, helper.__closure__ or (), strict=True):
-        values[name] = next(iter(Captured(cell, name).values), UNKNOWN)
-    for name, argument in _arguments(helper, call).items():
-        values[name] = _SOME_EXPRESSION if caller.is_symbolic(argument) else caller.value(argument)
-    assigned = {node.id for node in ast.walk(definition) if isinstance(node, ast.Name) and type(node.ctx) is ast.Store}
-    file = File(source)
-    file.values[source.tree] = helper.__globals__
-    file.values[definition] = {name: value for name, value in values.items() if name not in assigned}
-    return definition, file
+    given = {
+        name: _SOME_EXPRESSION if caller.is_symbolic(argument) else caller.value(argument)
+        for name, argument in _arguments(helper, call).items()
+    }
+    has_expression = any(value is _SOME_EXPRESSION for value in given.values())
+    return opened(helper, given) if has_expression or Environment(helper).may_call_any(is_users_identity_test) else None
 
 
 def _arguments(helper: FunctionType, call: ast.Call) -> dict[str, ast.expr]:
