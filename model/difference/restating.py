@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 from collections.abc import Collection
 from dataclasses import replace
@@ -9,6 +10,7 @@ from dataclasses import replace
 from model.language import Machine, Property, PropertyKind, SpecError
 from model.language.machine.relinking import Relinker
 from model.language.python.errors import standing_at
+from model.language.storage.serializing import from_nodes, to_nodes
 from model.language.terms import enabling
 from model.language.terms.types import domain_type
 from model.language.terms.walking import disjunction
@@ -23,16 +25,15 @@ def former(name: str) -> str:
 
 def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> Machine:
     """Return ``new`` with the old statements of these properties, if it has the sorts and variables of ``old``."""
-    by_name = {each.name: each for each in new.variables}
-    is_comparable = all(
-        sort in new.sorts and new.sorts[sort].size == declared.size for sort, declared in old.sorts.items()
-    ) and all(
-        (same := by_name.get(each.name)) is not None
-        and (same.sorts, domain_type(same.domain)) == (each.sorts, domain_type(each.domain))
-        for each in old.variables
-    )
-    if not names or not is_comparable or any(each.name in map(former, names) for each in new.properties):
+    if not names or any(each.name in map(former, names) for each in new.properties):
         return new
+    if not _is_comparable(old, new):
+        # Each load of a file makes its own sorts and enums. The copy has those of `new` that are declared alike.
+        with contextlib.suppress(SpecError):
+            old = from_nodes(to_nodes(old), like=new)
+        if not _is_comparable(old, new):
+            return new
+    by_name = {each.name: each for each in new.variables}
     claims = [each for each in old.properties if each.name in names]
     if DEADLOCK in names:
         with standing_at(at := new.actions[0].at):
@@ -48,3 +49,9 @@ def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> M
     except SpecError:  # it refers to an action whose parameters have changed
         return new
     return extended
+
+
+def _is_comparable(old: Machine, new: Machine) -> bool:
+    kinds = {each.name: (each.sorts, domain_type(each.domain)) for each in new.variables}
+    has_sorts = all(sort in new.sorts and new.sorts[sort].size == each.size for sort, each in old.sorts.items())
+    return has_sorts and all(kinds.get(each.name) == (each.sorts, domain_type(each.domain)) for each in old.variables)
