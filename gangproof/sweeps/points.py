@@ -20,7 +20,8 @@ from model.language.released.history import earlier_versions
 from model.language.storage.digest import accepted_digests, accepted_texts, digest_of_text
 from model.language.storage.digest import digest as machine_digest
 from model.language.storage.lineage import Stamp, present_release
-from model.lowering.trivial import is_audited
+from model.language.variations.variation import as_in_release_0_8
+from model.lowering.trivial import follows_from, is_audited
 from model.verdict import Outcome
 from specs._support.loading import SpecLoadError
 from specs._support.subjects import subject_of
@@ -104,7 +105,7 @@ def _audited(machine: Machine) -> str:
 
 def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
     """Return the stored answer for ``machine``, unless a check would now give another."""
-    point = _with_digest(machine, options, by_digest)
+    point = _with_digest(machine, options, by_digest) or _before_renewal(machine, options, by_digest)
     if point is None or (machine.warnings and "holds" in point.properties.values()):
         return None
     # Releases before 0.3.0 called a property vacuous if it follows from the ranges of its variables.
@@ -113,6 +114,21 @@ def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Poi
         return point
     prefix = f"{Release.THIRD.value} {_settings(machine, options)}"
     return point if point.digest == machine_digest(machine, prefix) else None
+
+
+def _before_renewal(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
+    """Return the answer of release 0.8.0 for a variation whose checks have changed, if it decides today's too."""
+    earlier = as_in_release_0_8(machine) if by_digest else None
+    if earlier is None or (point := _with_digest(earlier, options, by_digest)) is None:
+        return None
+    checks = [claim for claim in earlier.properties if claim.is_generated]
+    held = [check for check in checks if point.properties.get(check.name) == "holds"]
+    if any(check not in held and check not in machine.properties for check in checks):
+        return None
+    if not all(follows_from(machine, claim, held) for claim in machine.properties if claim not in earlier.properties):
+        return None
+    needless = {check.name for check in checks} - {claim.name for claim in machine.properties}
+    return replace(point, properties={name: told for name, told in point.properties.items() if name not in needless})
 
 
 def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from gangproof._owners import owner_of
@@ -50,6 +50,13 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
         return replace(verdict, outcome=Outcome.UNKNOWN, how=how)
     how = f"{CHECKS_NOTHING}true for all values of the variables {where}"
     return replace(verdict, outcome=Outcome.VACUOUS, how=how) if valid else verdict
+
+
+def follows_from(machine: Machine, claim: Property, premises: Iterable[Property]) -> bool:
+    """Return whether ``claim`` is known to be true for all values that satisfy ``premises``, reachable or not."""
+    grounder = Grounder(machine)
+    denied = [grounder.graph.no(_condition(grounder, premise)) for premise in premises]
+    return is_valid(grounder.graph.either([*denied, _condition(grounder, claim)])) is True
 
 
 class _WithoutRanges(Grounder):

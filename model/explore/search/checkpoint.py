@@ -33,7 +33,7 @@ from gangproof._aliases import ignores_released_argument
 from gangproof.errors import explain_platform
 from model.errors import FileError
 from model.explore.kernels import context as c
-from model.explore.packing import PackedProgram
+from model.explore.packing import PackedProgram, pack
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
@@ -41,6 +41,8 @@ from model.language import Machine
 from model.language.machine.versions import earlier_spec_warning
 from model.language.released.carried import pack_machine, stored_forms, was_unpacked_from
 from model.language.storage import digest as digests
+from model.language.terms.listed import listed
+from model.language.variations.variation import as_in_release_0_8
 
 with explain_platform("the model checker"):
     import fcntl
@@ -135,7 +137,8 @@ def _check_replaced(path: Path, file: BinaryIO, search: Search | None) -> None:
         return
     file.seek(0)
     try:
-        other = _mismatch(_read_header(path, file), search)
+        header = _read_header(path, file)
+        other = _mismatch(header, search, _stored_program(header, search.program))
     except CheckpointError as error:
         raise CheckpointError(f"{error}; {kept}") from None
     if other is not None:
@@ -169,6 +172,7 @@ def _header(search: Search) -> dict[str, Any]:
     return {
         **identity(search.program),
         "carried": pack_machine(search.program.machine),
+        "only_options": True,
         "shards": search.native.shards,
         "counts": search.counts,
         "expanded": search.expanded,
@@ -225,13 +229,18 @@ def read(path: Path, search: Search) -> None:
     try:
         with path.open("rb") as file:
             header = _read_header(path, file)
-            other = _mismatch(header, search)
+            stored = _stored_program(header, search.program)
+            other = _mismatch(header, search, stored)
             if other is not None:
                 raise CheckpointError(f"{path} {other}")
-            _check_size(path, header, search, file)
-            _restore(path, file, header, search)
-            if "symmetry" not in header and not _fits(search):
+            seen = np.empty(len(stored.events) // 64 + 1, np.uint64)
+            _check_size(path, header, search, file, seen)
+            _restore(path, file, header, search, seen)
+            has_other_checks = stored is not search.program
+            if (has_other_checks or "symmetry" not in header) and not _fits(search):
                 raise CheckpointError(f"{path} {_INCOMPATIBLE}")
+            if has_other_checks or _has_other_instances(header, stored.machine):
+                search.find_events_again()
     except OSError as error:
         raise CheckpointError(f"the checkpoint {path} cannot be read: {error.strerror}") from None
 
@@ -248,7 +257,7 @@ def machine_to_resume(path: Path, machine: Machine) -> tuple[Machine, tuple[str,
             header = _read_header(path, file)
     except (CheckpointError, OSError):
         return machine, ()
-    if _is_of(header, machine):
+    if _is_of(header, machine) or _before_renewal(header, machine):
         return machine, ()
     try:
         for old, release in stored_forms(machine, header.get("carried")):
@@ -261,6 +270,24 @@ def machine_to_resume(path: Path, machine: Machine) -> tuple[Machine, tuple[str,
 
 def _is_of(header: dict[str, Any], machine: Machine) -> bool:
     return was_unpacked_from(machine, header.get("carried")) or header["machine"] in digests.accepted_digests(machine)
+
+
+def _before_renewal(header: dict[str, Any], machine: Machine) -> Machine | None:
+    """Return the form that ``machine`` had in release 0.8.0, if the checkpoint is of that."""
+    earlier = as_in_release_0_8(machine)
+    return earlier if earlier and _is_of(header, earlier) and not _is_of(header, machine) else None
+
+
+def _stored_program(header: dict[str, Any], program: PackedProgram) -> PackedProgram:
+    """Return the program that has written the checkpoint. If it is not ``program``, it has the same states."""
+    earlier = _before_renewal(header, program.machine)
+    return program if earlier is None else pack(earlier, symmetry=program.canonical is not None)
+
+
+def _has_other_instances(header: dict[str, Any], machine: Machine) -> bool:
+    """Up to release 0.9.0, each integer between the options of a choice had an instance, and so a number."""
+    has_list = any(listed(choice, action) for action in machine.actions for choice in action.choices)
+    return has_list and not header.get("only_options")
 
 
 def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
@@ -279,13 +306,13 @@ def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
     return found
 
 
-def _mismatch(header: dict[str, Any], search: Search) -> str | None:
+def _mismatch(header: dict[str, Any], search: Search, stored: PackedProgram) -> str | None:
     """Why the checkpoint does not match ``search``, as text to follow the file name; None if it matches."""
-    mine = identity(search.program)
+    mine = identity(stored)
     # A spec may have gained parameters since. The digest shows whether they make a difference.
     if header["spec"] != mine["spec"] or not header["parameters"].items() <= mine["parameters"].items():
         return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
-    if not _is_of(header, search.program.machine):
+    if not _is_of(header, stored.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"
     # Files of the first release have no "symmetry", and their "code" is a digest of generated code. `_fits` checks
     # them.
@@ -331,9 +358,9 @@ def _describe(of: dict[str, Any]) -> str:
     return " ".join([of["spec"], *(f"{k}={v}" for k, v in of["parameters"].items())])
 
 
-def _check_size(path: Path, header: dict[str, Any], search: Search, file: BinaryIO) -> None:
+def _check_size(path: Path, header: dict[str, Any], search: Search, file: BinaryIO, seen: NDArray[Any]) -> None:
     rows, shards = 8 * sum(header["rows"]), int(header["shards"])
-    fixed = sum(s.block.seen.nbytes + s.block.fired.nbytes for s in search.shards)
+    fixed = sum(seen.nbytes + s.block.fired.nbytes for s in search.shards)
     states = 8 * search.program.layout.words * sum(header["counts"])
     expected = file.tell() + rows * shards + fixed + states + _DIGEST
     found = os.fstat(file.fileno()).st_size
@@ -345,7 +372,8 @@ def _check_size(path: Path, header: dict[str, Any], search: Search, file: Binary
         )
 
 
-def _restore(path: Path, file: BinaryIO, header: dict[str, Any], search: Search) -> None:
+def _restore(path: Path, file: BinaryIO, header: dict[str, Any], search: Search, seen: NDArray[Any]) -> None:
+    """``seen`` is a buffer for the events of the program that has written the file, which may have had more."""
     digest = hashlib.sha256()
 
     def fill(array: NDArray[Any]) -> None:
@@ -364,7 +392,8 @@ def _restore(path: Path, file: BinaryIO, header: dict[str, Any], search: Search)
             del column[:]
             column.frombytes(values.tobytes())
     for shard in search.shards:
-        fill(shard.block.seen)
+        fill(seen)
+        shard.block.seen[:] = seen[: len(shard.block.seen)]
         fill(shard.block.fired)
     try:
         search.growth.allow(header["bits"], header["room"], header["counts"])

@@ -333,7 +333,7 @@ class Search:
         must_grow = self._run_exactly() if self.growth.tight else self._run_threads(helpers)
         if self.growth.dropped and self._lost is None:
             self._lost = self._level
-        self._read_logs()
+        self._read_logs(shard.block for shard in self.shards)
         more = self.expanded != self.counts
         if self.limits.stop_at_first and any(self.program.events[e].is_violation for e in self.first):
             if more or self.growth.dropped:
@@ -407,11 +407,23 @@ class Search:
         self.growth.update()
         return False
 
-    def _read_logs(self) -> None:
+    def find_events_again(self) -> None:
+        """Replace the first occurrences by those that today's program has in the expanded states."""
+        self.first.clear()
+        blocks = self.scratch()
+        for shard, block in zip(self.shards, blocks, strict=True):
+            block.seen[:] = 0
+            first = 0
+            while first < shard.expanded:
+                first = self.native.expand(block.address, first, min(shard.expanded, first + c.ROWS))
+            shard.block.seen[:] = block.seen
+        self._read_logs(blocks)
+
+    def _read_logs(self, blocks: Iterable[Block]) -> None:
         """Collect the events that the kernels logged, keeping the occurrence nearest to an initial state."""
-        for number, shard in enumerate(self.shards):
-            words = shard.block.words
-            for word, bits, state, instance in shard.block.log[: words[c.LOG_COUNT]].tolist():
+        for number, block in enumerate(blocks):
+            words = block.words
+            for word, bits, state, instance in block.log[: words[c.LOG_COUNT]].tolist():
                 found = Occurrence(Found(number, state), instance if instance >= 0 else None)
                 for bit in range(64):
                     if bits >> bit & 1:

@@ -72,7 +72,7 @@ class Variation(Machine):
     """
 
     _CAN_REPLACE = True
-    _CHANGEABLE = (*Machine._CHANGEABLE, "_successors", "_amendments", "_changes", "_idle", "_verified")
+    _CHANGEABLE = (*Machine._CHANGEABLE, "_successors", "_amendments", "_changes", "_idle", "_verified", "_unrenewed")
 
     def __init__(self, base: Machine, name: str | None = None) -> None:
         closed("a variation")
@@ -90,6 +90,8 @@ class Variation(Machine):
         self._offsets: dict[int, int] = dict(getattr(base, "_offsets", {}))
         """For the code of each scope, by identity, the instruction at which it made its last change."""
         self._settled: dict[int, object] = dict(getattr(base, "_settled", {}))
+        self._unrenewed: dict[str, Property] = dict(getattr(base, "_unrenewed", {}))
+        """For each property whose check was renewed, the check that release 0.8.0 kept. Its stored files have that."""
         self._history = History.of(base)
         self._own: dict[tuple[str, str], Location] = {}
         self._idle: dict[frozenset[FunctionType], str] = dict(getattr(base, "_idle", {}))
@@ -511,6 +513,7 @@ class Variation(Machine):
         for old, new in successors.items():
             if new.condition is not old.condition:
                 self._drop_claims([each for each in self._claims() if _checks(each, old.name, old.at)])
+                self._unrenewed.pop(old.name, None)
                 partial.check_property(self, new)
 
     # ---- variables
@@ -588,6 +591,8 @@ class Variation(Machine):
                     self._record(f"the removal of {name}", f"{kind} {name}")
                 self._relink(known)
             remove_data(self, data)
+            if data:  # the checks of 0.8.0 may still use them
+                self._unrenewed = {}
             for name in data:
                 self._changes.append(Change("variable", name))
                 self._record(f"the removal of {name}", f"variable {name}")
@@ -614,6 +619,7 @@ class Variation(Machine):
         earlier_claims = set(self._claims())
         for claims in self._claim_lists():
             claims[:] = map(relinker.property, claims)
+        self._unrenewed = {name: relinker.property(check) for name, check in self._unrenewed.items()}
         for claim in self._claims():
             if claim not in earlier_claims and not self._is_frozen():
                 self._renew_check(claim)
@@ -630,10 +636,29 @@ class Variation(Machine):
         roots = (root for root in (claim.trigger, claim.condition) if root is not None)
         if check is None or not any(part.stands_for for part in walk(*roots)):
             return
+        self._unrenewed.setdefault(claim.name, check)
         if (defined := partial.definedness_of_property(claim)) is None:
             self._drop_claims([check])
         else:
             self.properties[self.properties.index(check)] = dataclasses.replace(check, condition=defined)
+
+    def _with_unrenewed_checks(self) -> Variation | None:
+        """Return the machine that release 0.8.0 made of this variation, if that is another."""
+        properties = list(self.properties)
+        for claim in self._claims():
+            old = self._unrenewed.get(claim.name)
+            if old is None or not _checks(old, claim.name, claim.at):
+                continue
+            names = [each.name for each in properties]
+            if old.name in names:
+                properties[names.index(old.name)] = old
+            else:  # the check has become needless
+                properties.insert(names.index(claim.name) + 1 if claim.name in names else len(names), old)
+        if properties == self.properties:
+            return None
+        earlier = copy.copy(self)
+        earlier.properties = properties
+        return earlier
 
     @contextlib.contextmanager
     def _transaction(self) -> Iterator[None]:
@@ -649,3 +674,11 @@ class Variation(Machine):
 def _checks(claim: Property, owner: str, at: Location) -> bool:
     """Return whether the language generated ``claim`` for the action or property ``owner``."""
     return claim.is_generated and claim.at == at and claim.name.rstrip("_") == f"{owner}_is_well_defined"
+
+
+def as_in_release_0_8(machine: Machine) -> Machine | None:
+    """Return the machine that the stored files of release 0.8.0 are about, if that is another.
+
+    It has the same states and steps. Only its checks that properties are well defined kept a guard that has changed.
+    """
+    return machine._with_unrenewed_checks() if isinstance(machine, Variation) else None
