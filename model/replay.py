@@ -81,8 +81,10 @@ class _Search:
         raw_names = {v.name for v in machine.variables}
         named = whole.get("vars")
         names = named if isinstance(named, list) else [n for n in whole["states"][0] if not n.startswith("#")]
+        # Our own traces record the parameters. They show an element by its name, under the name of its variable.
+        is_ours = isinstance(meta := whole.get("#meta"), Mapping) and "parameters" in meta
         try:
-            if raw_names <= set(names):
+            if raw_names <= set(names) and not is_ours:
                 self.told: list[Told] = [self._raw(s) for s in whole["states"]]
             else:
                 self.told = [cells_of(names, s) for s in whole["states"]]

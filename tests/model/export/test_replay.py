@@ -17,7 +17,7 @@ from gangproof.cli import run
 from model.errors import FileError
 from model.explore import explore
 from model.export.itf import itf
-from model.language import Machine
+from model.language import Machine, Sort
 from model.replay import replay_itf
 from model.semantics import Fault, Semantics, State
 from model.trace import Trace
@@ -187,3 +187,19 @@ def test_itf_py_reads_it(spec: str, given: list[str]) -> None:
     assert len(read.states) == len(trace) + 1
     again = json.loads(json.dumps(itf_py.trace_to_json(read)))
     assert replay_itf(machine, again).problem is None
+
+
+def test_a_trace_without_steps_may_have_an_element() -> None:
+    class Job(Sort):
+        pass
+
+    machine = Machine("idle")
+    machine.sort(Job, 2)
+    holder = machine.element("holder", Job)
+
+    @machine.action
+    def take(j: Job) -> None:
+        holder.next = j
+
+    _, trace = a_run(machine, steps=0)
+    assert replay_itf(machine, itf(machine, trace)).trace == trace
