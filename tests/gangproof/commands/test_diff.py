@@ -38,7 +38,7 @@ def abstract(jobs: int = 2) -> Machine:
     status = m.variable("status", Job, Status, init=Status.IDLE)
     @m.action
     def toggle(j: Job):
-        require(all_((k == j) | (status[k] == Status.IDLE) for k in Job))
+        require(others_idle=all_((k == j) | (status[k] == Status.IDLE) for k in Job))
         status[j] = ite(status[j] == Status.IDLE, Status.BUSY, Status.IDLE)
     @m.always
     def alone(): return count_(status[j] == Status.BUSY for j in Job) <= 1
@@ -125,8 +125,34 @@ def test_a_terminal_condition_does_not_hide_a_deadlock():
 
 
 def test_a_redefinition_that_cannot_be_checked_is_not_a_pass(command, tmp_path):
-    (tmp_path / "t.py").write_text(SPECS.replace("for j in Job) <= 1", "for j in Job) <= 2"))
-    assert [command("s.py:abstract", f"{name}.py:abstract")[0] for name in "st"] == [0, 4]
+    weaker = SPECS.replace("for j in Job) <= 1", "for j in Job) <= 2")
+    (tmp_path / "t.py").write_text(weaker.replace('"status"', '"state"'))
+    assert [command("s.py:abstract", f"{name}.py:abstract", "jobs=3")[0] for name in "st"] == [0, 4]
+
+
+REPAIR = """
+def changed(jobs: int = 2):
+    new = gangproof.vary(abstract, jobs=jobs)
+    s = new.state
+    @new.always
+    def alone(): return count_(s.status[j] == s.Status.BUSY for j in s.Job) <= 2
+    return {}
+"""
+
+
+@pytest.mark.parametrize(("result", "status"), [("new", 0), ("new.drop_guard('toggle', 'others_idle')", 1)])
+def test_two_files_give_the_answer_of_one(command, tmp_path, result, status):
+    (tmp_path / "both.py").write_text(SPECS + REPAIR.format(result))
+    (tmp_path / "repair.py").write_text("from s import *" + REPAIR.format(result))
+    assert command("both.py:abstract", "both.py:changed", "jobs=3")[0] == status
+    assert command("s.py:abstract", "repair.py:changed", "jobs=3")[0] == status
+
+
+def test_a_copy_is_checked_against_the_statement_of_its_original(command, tmp_path):
+    weaker = SPECS.replace("for j in Job) <= 1", "for j in Job) <= 2")
+    (tmp_path / "t.py").write_text(weaker)
+    (tmp_path / "u.py").write_text(weaker.replace("(k == j) | (status[k]", "(k != j) | (status[k]"))
+    assert [command("s.py:abstract", f"{name}.py:abstract", "jobs=3")[0] for name in "tu"] == [0, 1]
 
 
 def test_the_command_exits_with_1_and_writes_reports(command, tmp_path):

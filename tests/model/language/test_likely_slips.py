@@ -99,6 +99,42 @@ def test_a_helper_that_is_defined_twice_and_a_stray_operand(tmp_path: Path, part
     assert named_lines(spec) == lines
 
 
+CHOSEN = """m.sort(Node, 2, ordered=True)
+place = m.element("place", Node, over=Job)
+leader = m.element("leader", Job)
+mode = m.scalar("mode", Phase, init=Phase.WAITING)
+def best(): return argmin(Node, key=lambda n: count_(place[k] == n for k in Job))
+"""
+PLACED = "\nplace[j] = best()"
+
+
+@pytest.mark.parametrize(
+    ("outside", "action"),
+    [
+        ("", "node = argmin(Node, key=lambda n: 0)\nwith when(node is None): #!\n    place[j] = node"),
+        ("", "node = argmax(Node, key=lambda n: 0)\nif node is not None: #!\n    place[j] = node"),
+        ("", "node = let(place[j])\nrequire(node is None) #!\nplace[j] = node"),
+        ("", "require(best() is not None) #!"),
+        ("def home(k): return place[k]", "require(home(j) is None) #!"),
+        ("def node_or_none(): return best() if strict else None", "require(node_or_none() is not None)" + PLACED),
+        ("", "node = best()\nassert node is not None\nplace[j] = node"),
+        ("", "node = best()\nrequire(~node.is_none())\nplace[j] = node"),
+        ("is_free = leader is None #!", "require(is_free)"),
+        ("is_on = mode in {Phase.RUNNING, Phase.DONE} #!", "require(is_on)"),
+        ("ACTIVE = frozenset(Phase) - {Phase.DONE}\nis_on = mode not in ACTIVE #!", "require(is_on)"),
+        ("costs = {Phase.RUNNING: 1}\ncost = costs.get(mode, 0) #!", "held[j] = cost"),
+        ("def is_on(p): return p in {Phase.RUNNING} #!\non = is_on(mode)", "require(on)"),
+        ("is_on = order in {Order.FIFO}", "require(is_on)"),
+        ("wanted = {mode: Phase.DONE}.get(mode)", "require(mode != wanted)"),
+        ("is_on = mode in {Phase.RUNNING}  # intended", "require(is_on)"),
+    ],
+)
+def test_a_question_about_a_python_object(tmp_path: Path, outside: str, action: str) -> None:
+    uses = "\nrequire(leader.is_none(), mode != Phase.DONE, best() != place[j])\n"
+    spec, lines = write(tmp_path, top="class Node(Sort): pass", scope=CHOSEN + outside, action=uses + action)
+    assert named_lines(spec) == lines
+
+
 LOST = [
     {"claim": "ok = all_(idle(j) for j in Job) #!\nok = any_(idle(j) for j in Job)\nreturn ok"},
     {"claim": "a = all_(idle(j) for j in Job) #!\nb = any_(idle(j) for j in Job)\nreturn b"},

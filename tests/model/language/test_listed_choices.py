@@ -4,10 +4,11 @@ from collections import Counter
 
 import pytest
 
+import gangproof
 from model.explore import Exploration
 from model.export.promela import promela
 from model.export.tla import tla
-from model.language import Machine, Sort, all_, choose, implies, require
+from model.language import Machine, Sort, all_, by_size, choose, implies, require
 from model.semantics import Semantics
 from model.verdict import Outcome
 from tests.helpers.model.routes import Routes
@@ -62,3 +63,24 @@ def test_every_route_agrees(limit, tmp_path):
     for route in (Routes.explorer, Routes.induction, Routes.certificate):
         route(routes)
     assert bool(answers["induction violated"]) == (limit == 999)
+
+
+def sized(size: int = 3) -> Machine:
+    m = Machine("sized")
+    held = m.scalar("held", by_size(lambda: range(size + 2)), init=0)
+
+    @m.action
+    def resize() -> None:
+        held.next = choose([1, size])
+
+    @m.always
+    def is_an_option():
+        return (held <= 1) | (held == size)
+
+    return m
+
+
+def test_a_proof_says_why_an_option_stays_fixed():
+    proof = gangproof.prove(sized, any_values=True)
+    assert proof.outcome is Outcome.HOLDS
+    assert "size is in the list of a choose()" in " ".join(str(proof).split())
