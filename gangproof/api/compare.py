@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 from gangproof._progress import shows_progress
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
-from gangproof.api.clusters.built_cluster import order_warnings
 from gangproof.api.clusters.inputs import RAY, Input, JobTable, asks_ray, paths_of, reading
 from gangproof.api.clusters.job_table import Nodes, Table, objectives_for, policy_for, with_table
 from gangproof.api.clusters.setups import Setups, unread_settings
@@ -361,6 +360,7 @@ def compare(
             tie_break_limit=None if named else side_limit,
             witness_limit=side_limit,
             spare_seconds=time_limit * _SETTINGS_SHARE,
+            most_gangs="nodes" not in named,
         )
         deadline = time.monotonic() + time_limit
         found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
@@ -382,7 +382,7 @@ def compare(
 
         write_plots(Path(plots), found.cluster, found.comparison)
     first, *others = {id(own): own for own in inputs}.values()
-    warnings = (*first.warnings_with(found.caveats), *order_warnings(cluster))
+    warnings = first.warnings_with(found.caveats)
     warnings += tuple(dict.fromkeys(each for own in others for each in own.warnings if each not in warnings))
     return ComparisonReport(
         **fields_of(found),

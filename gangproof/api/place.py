@@ -153,7 +153,7 @@ def place(
                 raise UsageError("`resource` does not apply to Ray's autoscaler")
             result = _place_demand(paths_of(cluster), **options)
         else:
-            with reading(cluster, system, gang_seed, shared_gpus) as loaded:
+            with reading(cluster, system, gang_seed, shared_gpus, uses_order=False) as loaded:
                 options["objectives"] = _objectives(chosen, cluster, loaded.cluster, resource)
                 solution = _solve(loaded.cluster, **options)
             warnings = loaded.warnings_with(solution.cluster.caveats)

@@ -12,7 +12,6 @@ from gangproof._progress import shows_progress
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.clusters.about import AboutCluster
-from gangproof.api.clusters.built_cluster import order_warnings
 from gangproof.api.clusters.gang_rows import gang_rows
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.api.clusters.job_table import Nodes, Table, policy_for, with_table
@@ -155,7 +154,7 @@ def schedule(
         seconds=seconds,
         after_timeouts=later,
         doubts=doubts_of(statuses),
-        warnings=(*loaded.warnings_with(run.caveats), *order_warnings(cluster)),
+        warnings=loaded.warnings_with(run.caveats),
     )
 
 

@@ -64,7 +64,10 @@ def rank(
     """
     chosen = chosen_policies(policies)
     source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
-    with _stopping_after(time_limit) as watch, reading(source, system, gang_seed, shared_gpus) as loaded:
+    with (
+        _stopping_after(time_limit) as watch,
+        reading(source, system, gang_seed, shared_gpus, uses_order=False) as loaded,
+    ):
         lineup = line_up(
             chosen, options, loaded, Setups(source, loaded, system, gang_seed, shared_gpus), policy_for(source)
         )
@@ -78,7 +81,8 @@ def rank(
         check_outputs(list(files.values()), source)
         scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
         doubts = _doubts(lineup.rows)
-        rounds, ended_by = _play(sampler, scorers, samples, steps if files else 0, seed, progress or (lambda *_: None))
+        report = progress or (lambda *_: None)
+        rounds, ended_by = _play(sampler, scorers, samples, steps, seed, report, keeps_worst=bool(files))
     unranked = [
         RankedPolicy(
             label,
@@ -131,7 +135,14 @@ def _doubts(rows: Sequence[Row]) -> dict[str, str]:
 
 
 def _play(
-    sampler: Sampler, scorers: Mapping[str, Scorer], samples: int, steps: int, seed: int, progress: Progress
+    sampler: Sampler,
+    scorers: Mapping[str, Scorer],
+    samples: int,
+    steps: int,
+    seed: int,
+    progress: Progress,
+    *,
+    keeps_worst: bool,
 ) -> tuple[list[dict[str, SampleLoss]], Ending | None]:
     """Return the losses by sample and policy. A sample counts only once all policies have had it."""
     rounds = []
@@ -142,13 +153,15 @@ def _play(
             for label, scorer in scorers.items():
                 if not scorer.failure:
                     with suppress(Disqualified):
-                        losses[label] = scorer.score(sample, is_random=True)
+                        losses[label] = scorer.score(sample, tie_seed=f"{seed}/{number}/ties")
+                        if keeps_worst and scorer.draws_ties:
+                            scorer.score(sample)
             if not losses:
                 break
             rounds.append(losses)
             progress(len(rounds), samples, "workloads")
         for number, scorer in enumerate(scorers.values()):
-            if steps and not scorer.failure:
+            if keeps_worst and steps and not scorer.failure:
                 progress(number, len(scorers), "worst cases")
                 with suppress(Disqualified):
                     search_worst(scorer, steps, seed)

@@ -10,10 +10,13 @@ from typing import Final
 from gangproof.api.comparison.contenders import Row
 from gangproof.rankings.results import SampleLoss
 from gangproof.rankings.sampling import Sample, Sampler
-from reference.cluster import Caveat, Placement, ReasonCode
+from gangproof.systems import profile_of, scheduler_of
+from reference.cluster import Caveat, Cluster, Placement, ReasonCode
+from reference.dynamics import Cycle
 from reference.external.errors import PolicyError
-from reference.framework import get_policy
-from reference.framework.registry import without_validation
+from reference.framework import PolicyRun, get_policy
+from reference.framework.registry import is_external, without_validation
+from reference.framework.ties import DrawnTies
 from reference.validate import validate
 from solver_placement.comparison.held_back import LIMITS, cause_of
 
@@ -25,12 +28,18 @@ class Disqualified(Exception):
 
 
 class Scorer:
-    """``worst`` is the sample with the largest loss so far, or the one that caused the ``failure``."""
+    """``worst`` is the sample with the largest loss so far, or the one that caused the ``failure``.
+
+    A scheduler that breaks ties at random does so on the random samples. By name, it would be first fit wherever all
+    nodes tie. ``worst`` is measured with ties by name, so that a comparison on its file shows the same loss.
+    """
 
     def __init__(self, row: Row, sampler: Sampler) -> None:
         self.row = row
         self.sampler = sampler
         self._policy = get_policy(without_validation(row.policy))
+        is_reference = not is_external(row.policy) and profile_of(row.policy) is not None
+        self.draws_ties = is_reference and scheduler_of(row.policy, row.options).draws_nodes
         self.failure: str | None = None
         self.worst: Sample | None = None
         self.worst_loss = Fraction(0)
@@ -39,12 +48,12 @@ class Scorer:
         self.started = Counter[str]()
         self.held_back_example: str | None = None
 
-    def placement(self, sample: Sample) -> Placement:
+    def placement(self, sample: Sample, tie_seed: str = "") -> Placement:
         """Run the policy. Raises Disqualified and Stopped."""
         self.sampler.check_time()
         workload = self.sampler.workload(sample, self.row)
         try:
-            run = self._policy.run(workload, self.row.options)
+            run = self._run(workload, tie_seed)
         except PolicyError as error:
             raise self._disqualify(sample, str(error)) from None
         for violation in validate(workload, run.placement):
@@ -55,9 +64,16 @@ class Scorer:
             self.caveats.setdefault(caveat.subject, replace(caveat, gang=""))
         return run.placement
 
-    def score(self, sample: Sample, *, is_random: bool = False) -> SampleLoss:
-        """Return the loss on a sample that is known to fit. Raises Disqualified and Stopped."""
-        placement = self.placement(sample)
+    def _run(self, workload: Cluster, tie_seed: str) -> PolicyRun | Cycle:
+        if not (tie_seed and self.draws_ties):
+            return self._policy.run(workload, self.row.options)
+        scheduler = scheduler_of(self.row.policy, self.row.options)
+        scheduler.choices = DrawnTies(tie_seed)
+        return scheduler.cycle(workload)
+
+    def score(self, sample: Sample, *, tie_seed: str = "") -> SampleLoss:
+        """Return the loss on a sample that fits. Only a random one has a seed. Raises Disqualified and Stopped."""
+        placement = self.placement(sample, tie_seed)
         admitted = set(placement.admitted)
         sizes = {name: self.sampler.sizes[shape] for name, shape in sample.shape_of.items()}
         waiting = [name for name in sizes if name not in admitted]
@@ -71,11 +87,11 @@ class Scorer:
             waiting_gangs=len(waiting),
             held_back=sum(sizes[name] for name in held),
         )
-        if is_random:  # the search for a worst case must not change the advice
+        if tie_seed:  # the search for a worst case must not change the advice
             self.started.update(shape for name, shape in sample.shape_of.items() if name in admitted)
             if held and not self.held_back_example:
                 self.held_back_example = f"{sample.shape_of[held[0]]}: {placement.pending[held[0]]}"
-        if found.loss >= self.worst_loss:
+        if found.loss >= self.worst_loss and not (tie_seed and self.draws_ties):
             self.worst = sample
             self.worst_loss = found.loss
         return found

@@ -29,13 +29,14 @@ def warnings_of(result: object) -> list[str]:
 
 
 def slips_of(result: object) -> list[str]:
-    """Return the warnings about a resource's name or unit. They come before the answer, which they may explain."""
+    """Return the warnings about a resource or the order of gangs. They come before the answer, and may explain it."""
     warnings = warnings_of(result)
     if not warnings or (cluster := getattr(result, "snapshot", None)) is None:
         return []
     from gangproof.api.clusters.built_cluster import name_warnings  # results about specs need not load it
+    from reference.manifests.native.order import order_warnings
 
-    slips = tuple(name_warnings(cluster))
+    slips = (*name_warnings(cluster), *order_warnings(cluster))
     return [warning for warning in warnings if warning.endswith(slips)]
 
 

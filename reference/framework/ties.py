@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -131,3 +132,21 @@ class NodeChoices(Choices):
     def _kind(self, node: Candidate) -> Hashable:
         new = Counter(self._owners[pod] for pod in node.pods if pod in self._owners) if self._nodes.pods_end else {}
         return self._nodes.kinds[node.name], node.amounts, frozenset(new.items())
+
+
+class DrawnTies(NodeChoices):
+    """One run as the real scheduler makes it: each of the best nodes or domains is equally likely."""
+
+    def __init__(self, seed: str) -> None:
+        super().__init__(Nodes({}, is_additive=False, is_sampled=False))
+        self._seed = seed
+        self._chance = random.Random(seed)
+
+    def again(self) -> DrawnTies:
+        return DrawnTies(self._seed)
+
+    def node(self, pod: str, owner: Hashable, tied: Sequence[Candidate]) -> str:
+        return self._chance.choice(tied).name if tied else ""
+
+    def domain(self, tied: Sequence[T]) -> T:
+        return self._chance.choice(tied)

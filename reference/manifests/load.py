@@ -14,6 +14,7 @@ from reference.errors import InputError, InputWarning
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import Collection
 from reference.manifests.configurations import Replacement, systems_with_settings
+from reference.manifests.native.order import order_warnings
 from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
 from reference.manifests.resource_names import cpu_name_warning, gpu_unit_warning, resource_warnings
@@ -93,7 +94,7 @@ def load(
         if require_applications and not cluster.applications:
             raise ManifestError("the input has no waiting pod or workload", "", first)
         _check(cluster, collection, first)
-        _warn_of_resources(cluster, collection, first)
+        _warn_of_slips(cluster, collection, first)
     except InputError as error:
         error.warnings = collection.notices.result()
         raise
@@ -115,10 +116,11 @@ def _is_read(system: System, cluster: Cluster) -> bool:
     return system.value == cluster.system or getattr(cluster.settings, system.value, None) is not None
 
 
-def _warn_of_resources(cluster: Cluster, collection: Collection, file: str) -> None:
+def _warn_of_slips(cluster: Cluster, collection: Collection, file: str) -> None:
     notices, is_native = collection.notices, collection.native is not None
-    for text in filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster))) if is_native else ():
-        notices.add_general(text, file)
+    if is_native:
+        for text in filter(None, (cpu_name_warning(cluster), gpu_unit_warning(cluster), *order_warnings(cluster))):
+            notices.add_general(text, file)
     for each in resource_warnings(cluster, is_native=is_native):
         if (source := notices.source(each.of, each.name)) is not None:
             notices.add(source, each.text)

@@ -73,6 +73,8 @@ class Studies:
     witness_limit: float | None = None
     spare_seconds: float = 0
     """What the studies leave of the time limit for the caller. The optimum does not get less for that."""
+    most_gangs: bool = False
+    """Whether the number of gangs breaks the ties of the objective ``amount``, before any ``nodes``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,7 +232,7 @@ def compare(
     questions = distinct_questions(yardsticks.values() or [Yardstick(cluster, Placement((), ()), names)])
     seconds = max(deadline - time.monotonic() - witness * time_limit / WITNESS_SHARE, time_limit / 3) / len(questions)
     optima = Optima(list(yardsticks.values()), method, seed, tie_break_limit=studies.tie_break_limit)
-    solution, *others = (optima.of(question, seconds) for question in questions)
+    solution, *others = (optima.of(question, seconds, most_gangs=studies.most_gangs) for question in questions)
     refused = tuple(str(violation) for best in (solution, *others) for violation in best.refusals)
     deadline -= studies.spare_seconds
     results: list[PolicyResult] = []
@@ -240,9 +242,7 @@ def compare(
         if results and not is_same_question(cluster, known[name].cluster):
             result = replace(result, own_optimum=best)
         if not result.refusals:
-            left = max(_share(deadline) - time.monotonic(), 0.0)
-            same_pods = _same_pods_optimum(yardstick, best, min(left, studies.tie_break_limit or left))
-            result = replace(result, same_pods=same_pods)
+            result = _with_same_pods(result, yardstick, best, studies, _share(deadline))
             share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
             now = time.monotonic()
             least = time_limit / 3 / len(yardsticks)  # a slow policy or optimum must not leave the losses without time
@@ -363,17 +363,27 @@ def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Polic
     return replace(result, busy_nodes=(_busy_nodes(cluster, run.placement), _busy_nodes(cluster, best.placement)))
 
 
-def _same_pods_optimum(yardstick: Yardstick, best: Solution, seconds: float) -> SamePodsOptimum | None:
-    solution = with_same_pods(yardstick, best, seconds)
+def _with_same_pods(
+    result: PolicyResult, yardstick: Yardstick, best: Solution, studies: Studies, deadline: float
+) -> PolicyResult:
+    """Make the nodes of a valid placement comparable with those of the optimum."""
+    counts_amount = counted_resource(yardstick.objectives[0]) is not None
+    if studies.most_gangs and counts_amount and len(best.placement.admitted) > result.admitted_gangs:
+        # The optimum's nodes hold more gangs, so their number is no bound for the policy.
+        gaps = (replace(own, gap=None) if own.name == "nodes" else own for own in result.objective_gaps)
+        return replace(result, objective_gaps=tuple(gaps))
+    left = max(deadline - time.monotonic(), 0.0)
+    solution = with_same_pods(yardstick, best, min(left, studies.tie_break_limit or left))
     if solution is best:
-        return None
+        return result
     cluster = yardstick.cluster
-    return SamePodsOptimum(
+    same_pods = SamePodsOptimum(
         solution,
         metrics=measure(cluster, solution.placement),
         objective_gaps=yardstick.objective_gaps(solution),
         busy_nodes=(_busy_nodes(cluster, yardstick.placement), _busy_nodes(cluster, solution.placement)),
     )
+    return replace(result, same_pods=same_pods)
 
 
 def _busy_nodes(cluster: Cluster, placement: Placement) -> int:

@@ -3,9 +3,11 @@
 # float: seconds only
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable, Sequence
 
 from solver_placement.answer import Solution
+from solver_placement.comparison.most_gangs import with_most_gangs
 from solver_placement.comparison.same_question import is_same_question
 from solver_placement.comparison.yardstick import Yardstick
 
@@ -40,12 +42,16 @@ class Optima:
         """Return the solution of the question, if it has been solved."""
         return next((best for other, best in self.solved if ask_the_same(yardstick, other)), None)
 
-    def of(self, yardstick: Yardstick, seconds: float) -> Solution:
+    def of(self, yardstick: Yardstick, seconds: float, *, most_gangs: bool = False) -> Solution:
         """Return the solution of the question. Raises what ``solve`` raises."""
         if (best := self.known(yardstick)) is None:
+            deadline = time.monotonic() + seconds
             starts = [other for other in self._starts if ask_the_same(yardstick, other)]
             best = yardstick.solve(
                 starts, tie_break_limit=self._tie_break_limit, time_limit=seconds, method=self._method, seed=self._seed
             )
+            if most_gangs:
+                left = min(deadline - time.monotonic(), self._tie_break_limit or seconds)
+                best = with_most_gangs(yardstick, best, starts, left)
             self.solved.append((yardstick, best))
         return best

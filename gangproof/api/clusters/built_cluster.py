@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import enum
 import functools
-import itertools
 import reprlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import MISSING, fields, is_dataclass, replace
@@ -172,23 +171,6 @@ def missing_names(cluster: Cluster) -> dict[str, str]:
         if pod.node not in nodes:
             found[pod.node] = f"pod {pod.name!r} runs on the node {pod.node!r}, which the cluster lacks"
     return found
-
-
-def order_warnings(cluster: object) -> Iterator[str]:
-    """Warn if the bundled policies take gangs in another order than that of the list, which a user's loop follows.
-
-    Only a typed cluster gets the warning, and only from a function that does not draw an order of its own.
-    """
-    if not isinstance(cluster, Cluster):
-        return
-    by_submission = sorted(normalised(cluster).applications, key=lambda gang: gang.submitted)
-    for listed_first, other in itertools.pairwise(by_submission):
-        if listed_first.submitted == other.submitted and other.name < listed_first.name:
-            yield (
-                f"bundled policies take {other.name} before {listed_first.name}, because gangs with the same "
-                "`submitted` go by name; to keep the order of the list, number them submitted=0, 1, 2 and so on"
-            )
-            return
 
 
 def name_warnings(cluster: Cluster) -> Iterator[str]:

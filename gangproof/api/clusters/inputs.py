@@ -19,6 +19,7 @@ from reference.errors import InputError
 from reference.framework import PolicyLike, get_policy, policy_names
 from reference.framework.registry import is_external, unknown_policy
 from reference.manifests import LoadResult, System
+from reference.manifests.native.order import order_warnings
 from reference.parsing.pipes import pipes_read_once
 
 Input: TypeAlias = Cluster | LoadResult | StrPath | Sequence[StrPath]
@@ -131,8 +132,13 @@ def recognising_ray(paths: Sequence[str], system: str | None) -> Iterator[None]:
 
 
 @contextmanager
-def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: bool = False) -> Iterator[Loaded]:
-    """Load ``source`` unless it is loaded. An InputError in the block gets the warnings, which may explain it."""
+def reading(
+    source: Input, system: str | None, gang_seed: int = 1, shared_gpus: bool = False, *, uses_order: bool = True
+) -> Iterator[Loaded]:
+    """Load ``source`` unless it is loaded. An InputError in the block gets the warnings, which may explain it.
+
+    ``uses_order`` is false for a caller that ignores the order of the gangs, or draws its own.
+    """
     if not isinstance(source, Cluster | LoadResult):
         with recognising_ray(paths := paths_of(source), system):
             source = load(*paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
@@ -140,7 +146,11 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
     missing = missing_names(cluster) if isinstance(source, Cluster) else {}
-    own = name_warnings(cluster) if isinstance(source, Cluster) else ()
+    own: list[str] = []
+    if isinstance(source, Cluster):
+        own += name_warnings(cluster)
+        if uses_order:
+            own += order_warnings(cluster)
     try:
         other_systems = () if isinstance(source, Cluster) else source.other_systems
         yield Loaded(cluster, (*map(str, warnings), *own, *missing.values()), other_systems)

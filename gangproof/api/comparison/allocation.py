@@ -83,7 +83,7 @@ def allocation_curves(
     names = [policy_name(each) for each in (given if isinstance(given, Iterable) else [given])]
     if not isinstance(cluster, Cluster | LoadResult):
         cluster = load(*paths_of(cluster), shared_gpus=True, single_pods=True)
-    with reading(cluster, None) as loaded:
+    with reading(cluster, None, uses_order=False) as loaded:
         gpu = gpu_resource(loaded.cluster.nodes) or "gpu"
         capacity = sum(node.capacity.amount(gpu) for node in loaded.cluster.nodes)
         if not capacity or not any(app.placeholder_ask.amount(gpu) for app in loaded.cluster.applications):

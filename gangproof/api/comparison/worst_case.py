@@ -101,7 +101,7 @@ def worst_case(
         )
     if resource is not None and AMOUNT not in named:
         raise UsageError(f"in the search for the worst case, `resource` needs the objective {AMOUNT}")
-    with reading(source, system, gang_seed, shared_gpus) as loaded:
+    with reading(source, system, gang_seed, shared_gpus, uses_order=False) as loaded:
         resource = None if resource is None else checked_resource(loaded.cluster, resource)
         resource = counted_resource(*with_resource(named, loaded.cluster, resource))
         (row,) = rows_of(

@@ -10,6 +10,7 @@ import yaml
 import gangproof
 from gangproof.cli import run
 from gangproof.errors import UserError
+from reference.manifests.native.write import to_native
 from tests.helpers.paths import ROOT
 
 JOBS = [{"name": name, "gpus": gpus} for name, gpus in [("warmup", 3), ("tune", 3), ("big1", 5), ("big2", 5)]]
@@ -249,3 +250,37 @@ def test_a_reason_does_not_speak_of_a_pod_of_members(policy):
 def test_a_priority_may_be_negative():
     jobs = [{"gpus": 1, "priority_value": -5}, {"gpus": 1, "priority_value": 3}]
     assert [gang.priority for gang in first_fit(jobs).snapshot.applications] == [-5, 3]
+
+
+@pytest.mark.parametrize("least", [None, 1], ids=["rigid", "elastic"])
+def test_the_optimum_starts_the_most_gangs_among_those_with_the_most_gpus(least):
+    jobs = [
+        {"name": "train", "members": 2, "min_members": least, "gpus": 4, "cpus": 8},
+        {"name": "tune", "gpus": 4, "cpus": 8},
+        {"name": "serve", "gpus": 4, "cpus": 8},
+        {"name": "etl", "cpus": 60},
+    ]
+    report = gangproof.compare(jobs, "kubernetes", nodes=["1:gpu=8,cpu=16", "1:cpu=64"], witness=False)
+    assert [(row["started"], row["gangs"], row["gap"]) for row in report.rows] == [(8, 2, 0), (8, 3, 0)]
+    assert report.objectives == ("amount", "nodes")
+    assert report.comparison.policies[0].objective_gaps[-1].gap is None
+
+
+@pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue"])
+def test_a_ranking_draws_the_ties_of_a_scheduler_that_breaks_them_at_random(policy):
+    jobs = [{"members": members, "gpus": gpus} for members, gpus in [(1, 1), (2, 1), (1, 2), (1, 4), (2, 8)]]
+    first, again = (gangproof.rank(jobs, [policy, "first-fit"], nodes="8:gpu=8", samples=12).rows for _ in range(2))
+    waiting = pd.DataFrame(first).groupby("policy")["loss"].mean()
+    assert first == again
+    assert waiting[policy] > 0.05 > waiting["first-fit"]
+
+
+@pytest.mark.parametrize("command", ["schedule", "compare", "simulate", "explain-pending"])
+def test_each_command_warns_that_a_file_without_submitted_goes_by_name(table, capsys, command):
+    cluster = to_native(first_fit([{"name": "job9", "gpus": 1}, {"name": "job10", "gpus": 1}]).snapshot)
+    run([command, table(json.dumps(cluster), "numbered.json")])
+    assert "`submitted`" not in "".join(capsys.readouterr())
+    for gang in cluster["applications"]:
+        gang.pop("submitted", None)
+    run([command, table(json.dumps(cluster), "listed.json")])
+    assert "take job10 before job9" in " ".join("".join(capsys.readouterr()).split())

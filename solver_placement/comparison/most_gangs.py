@@ -1,0 +1,73 @@
+"""Among the placements with the most of a resource, the one that starts the most gangs.
+
+The objective ``amount`` alone leaves out a job without GPUs, because that saves a node. An optimum that starts fewer
+jobs than a policy, for the same GPUs, is no optimum to its reader. The number of gangs only breaks ties, so it is no
+phase of the result, and the gap stays in the resource.
+"""
+
+# float: seconds only
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from reference.cluster import Cluster
+from solver_placement.answer import Objective, Solution, Status, is_left_out, left_out
+from solver_placement.classes.problem import LARGEST_WEIGHT, ProblemTooLarge
+from solver_placement.comparison.scarce_resource import started_by
+from solver_placement.comparison.yardstick import Yardstick, decisive
+from solver_placement.objectives.amount import counted_resource, weighed_by
+
+
+def with_most_gangs(yardstick: Yardstick, best: Solution, starts: Sequence[Yardstick], seconds: float) -> Solution:
+    """Return ``best``, or a placement with at least its amount and more gangs."""
+    amount, *others = decisive(yardstick.objectives)
+    resource = counted_resource(amount)
+    if resource is None or others or not any(map(is_left_out, best.placement.pending.values())):
+        return best
+    deadline = time.monotonic() + seconds
+    cluster, objectives = _gangs_after_amount(yardstick.snapshot, amount, resource)
+
+    def solve(start: Solution, names: Sequence[str]) -> Solution:
+        known = [Yardstick(cluster, start.placement, names), *starts]
+        left = max(deadline - time.monotonic(), 0)
+        return Yardstick(cluster, yardstick.placement, names).solve(known, time_limit=left).accepted()
+
+    with suppress(ProblemTooLarge):
+        found = solve(best, objectives)
+        if len(found.placement.admitted) > len(best.placement.admitted):
+            if best.phases[1:]:
+                found = solve(found, (*objectives, "nodes"))
+            return _as_answer_to(best, found, resource)
+    return best
+
+
+def _gangs_after_amount(cluster: Cluster, amount: str, resource: str) -> tuple[Cluster, tuple[str, ...]]:
+    """One weight for both objectives is much faster than two phases. A unit of the amount outweighs all gangs."""
+    if weighed := weighed_by(cluster, resource):
+        scale = len(cluster.applications) + 1
+        pairs = zip(cluster.applications, weighed.cluster.applications, strict=True)
+        gangs = tuple(replace(gang, weight=own.weight * scale + (gang.weight > 0)) for gang, own in pairs)
+        if sum(gang.weight for gang in gangs) <= LARGEST_WEIGHT:
+            return replace(cluster, applications=gangs), ("admission",)
+    return cluster, (amount, "admission")
+
+
+def _as_answer_to(best: Solution, found: Solution, resource: str) -> Solution:
+    """Return the placement of ``found`` with the phases and the weights of ``best``."""
+    cluster, placement = best.cluster, found.placement
+    amount = replace(best.phases[0], value=started_by(cluster, placement, resource))
+    phases = (amount, found.phases[-1]) if best.phases[1:] else (amount,)
+    admitted = set(placement.admitted)
+    weight = sum(max(gang.weight, 0) for gang in cluster.applications if gang.name in admitted)
+    pending = {gang: best.placement.pending.get(gang, left_out(proven=False)) for gang in placement.pending}
+    return replace(
+        best,
+        placement=replace(placement, pending=pending),
+        objective=Objective(weight, found.objective.nodes),
+        nodes_bound=found.nodes_bound,
+        phases=phases,
+        status=Status.OPTIMAL if all(phase.proven for phase in phases) else Status.FEASIBLE,
+    )
