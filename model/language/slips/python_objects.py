@@ -46,31 +46,82 @@ def _tested_for_none(node: ast.AST) -> ast.expr | None:
     return None
 
 
-def _is_element(node: ast.expr, file: File, callers: tuple[ast.AST, ...] = ()) -> bool:
-    """Whether ``node`` is an element that depends on the state, for all parameters of the spec."""
+def _is_element(node: ast.expr, file: File, path: tuple[ast.AST, ...] = (), item: int | None = None) -> bool:
+    """Whether ``node``, or that ``item`` of it, is an element that depends on the state, for all parameters of a spec.
 
-    def is_element(part: ast.expr) -> bool:
-        return _is_element(part, file, callers)
-
+    ``path`` has the nodes that are being judged, because definitions may be circular.
+    """
+    if node in path:
+        return False
+    path = (*path, node)
     match node:
         case ast.Name():
-            owner = file.owner(node)  # `identity` judges a parameter, which may be optional
-            return not (isinstance(owner, Function) and node.id in parameters(owner)) and file.always(node, is_element)
+            owner = file.owner(node)
+            is_parameter = isinstance(owner, Function) and node.id in parameters(owner)
+            if is_parameter and path[0] in ast.walk(owner):
+                return False  # a helper may ask whether it got an optional argument, which `identity` judges
+            sources = _sources(node, file) if item is None else [(value, item) for value in file.assigned(node)]
+            return bool(sources) and all(_is_element(value, file, path, position) for value, position in sources)
         case ast.NamedExpr(value=value):
-            return is_element(value)
+            return _is_element(value, file, path, item)
         case ast.IfExp(body=then, orelse=otherwise):
-            return is_element(then) and is_element(otherwise)
+            return _is_element(then, file, path, item) and _is_element(otherwise, file, path, item)
+        case ast.Tuple(items) if item is not None and not _has_star(items):
+            return item < len(items) and _is_element(items[item], file, path)
         case ast.Subscript(array):
             return _has_elements(array, file)
         case ast.Call(ast.Attribute(machine, "element")) if isinstance(file.value(machine), Machine):
             return True
         case ast.Call(function, [value]) if file.is_language(function, "let"):
-            return is_element(value)
+            return _is_element(value, file, path)
         case ast.Call(function) if file.is_language(function):
             return str(getattr(file.value(function), "__annotations__", {}).get("return")).startswith("ComputedElement")
-        case ast.Call(function):
-            return _returns_an_element(function, file, callers)
+        case ast.Call(function) if found := _helper(function, file):
+            helper, its_file = found
+            results = _results(helper, its_file)
+            return bool(results) and all(each and _is_element(each, its_file, path, item) for each in results)
     return False
+
+
+def _sources(name: ast.Name, file: File) -> list[tuple[ast.expr, int | None]]:
+    """Return the values that ``name`` may have, each with the position at which it is unpacked. Empty if unknown."""
+    stores = file.uses(name, ast.Store)
+    owner = file.owner(name)
+    if latest := _latest_store(name, stores, file):
+        stores = [latest]
+    elif isinstance(owner, Function) and name.id in parameters(owner):
+        return [(value, None) for value in file.assigned(name)]
+    found: list[tuple[ast.expr, int | None]] = []
+    for store in stores:
+        parent = file.source.parents[store]
+        match parent, file.source.parents[parent]:
+            case ast.Assign(value=value) | ast.AnnAssign(value=ast.expr() as value) | ast.NamedExpr(value=value), _:
+                found.append((value, None))
+            case ast.Tuple(targets), ast.Assign(value=value) if not _has_star(targets):
+                found.append((value, targets.index(store)))
+            case _:
+                return []
+    return found
+
+
+def _latest_store(name: ast.Name, stores: list[ast.Name], file: File) -> ast.Name | None:
+    """Return the assignment that always comes last before ``name`` is read, if the order of the lines shows it."""
+    source = file.source
+    if not stores or any(source.enclosing(store) is not source.enclosing(name) for store in stores):
+        return None
+    last = max(stores, key=lambda store: (store.lineno, store.col_offset))
+    statement = next(each for each in source.ancestors(last) if isinstance(each, ast.stmt))
+    if not isinstance(statement, ast.Assign | ast.AnnAssign):
+        return None
+    around = set(source.ancestors(name))
+    for _, block in ast.iter_fields(source.parents[statement]):
+        if isinstance(block, list) and statement in block:
+            return last if around.intersection(block[block.index(statement) + 1 :]) else None
+    return None
+
+
+def _has_star(items: list[ast.expr]) -> bool:
+    return any(isinstance(item, ast.Starred) for item in items)
 
 
 def _has_elements(array: ast.expr, file: File) -> bool:
@@ -82,20 +133,25 @@ def _has_elements(array: ast.expr, file: File) -> bool:
     return isinstance(file.value(array), ElementArray | FixedMapping)
 
 
-def _returns_an_element(function: ast.expr, file: File, callers: tuple[ast.AST, ...]) -> bool:
-    helper: ast.AST | None = file.definition(function)
+def _helper(function: ast.expr, file: File) -> tuple[ast.AST, File] | None:
+    """Return the definition of the spec's function that ``function`` names, with its file."""
+    if definition := file.definition(function):
+        return definition, file
+    match file.assigned(function) if isinstance(function, ast.Name) else []:
+        case [ast.Lambda() as definition_in_line]:
+            return definition_in_line, file
     value = file.value(function)
-    if helper is None and isinstance(value, FunctionType) and owner_of(value).is_spec and (found := opened(value, {})):
-        helper, file = found
-    if helper is None or helper in callers:
-        return False
-    results: list[ast.expr | None] = [None]
+    return opened(value, {}) if isinstance(value, FunctionType) and owner_of(value).is_spec else None
+
+
+def _results(helper: ast.AST, file: File) -> list[ast.expr | None]:
+    """Return what ``helper`` may return. Empty if it may end without a result."""
     if isinstance(helper, ast.Lambda):
-        results = [helper.body]
-    elif isinstance(helper, ast.FunctionDef) and _ends_with_return(helper.body):
-        exits = (each for each in ast.walk(helper) if isinstance(each, ast.Return))
-        results = [each.value for each in exits if file.source.enclosing(each) is helper]
-    return all(result is not None and _is_element(result, file, (*callers, helper)) for result in results)
+        return [helper.body]
+    if not (isinstance(helper, ast.FunctionDef) and _ends_with_return(helper.body)):
+        return []
+    exits = (node for node in ast.walk(helper) if isinstance(node, ast.Return))
+    return [node.value for node in exits if file.source.enclosing(node) is helper]
 
 
 def _ends_with_return(block: list[ast.stmt]) -> bool:
@@ -137,6 +193,8 @@ def _has_plain_keys(table: ast.expr, file: File) -> bool:
             if isinstance(given, tuple | list | range | enum.EnumType):
                 return bool(given) and all(map(_is_plain, given))
             return _has_plain_keys(items, file)
+        case ast.SetComp(ast.Name(key), [loop]) | ast.DictComp(ast.Name(key), _, [loop]):
+            return ast.unparse(loop.target) == key and isinstance(file.value(loop.iter), enum.EnumType)
         case ast.Call(ast.Attribute(mapping, "keys")):
             return _has_plain_keys(mapping, file)
         case ast.BinOp(left, _, right):
