@@ -233,7 +233,8 @@ def with_subject(heading: str, subject: str) -> str:
 
 def assignment(name: str, value: object) -> str:
     """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
-    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={typed(value)}"
+    word = typed(value).replace(", ", ",")  # a shell would split a nested tuple; certificates store it with spaces
+    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={word}"
 
 
 def changed(parameters: Mapping[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:

@@ -1,11 +1,12 @@
 """The command line accepts each value of a parameter as gangproof prints it."""
 
 import enum
+import shlex
 
 import pytest
 
 from gangproof.api.options.arguments import value_text
-from model.verdict import typed
+from model.verdict import assignment
 from specs._support.parameters import ParameterError, parameters_of, parse_assignments, shown
 
 
@@ -31,8 +32,8 @@ def spec(
     """Only the signature is read."""
 
 
-def parsed(assignment):
-    return parse_assignments(parameters_of(spec), [assignment])[assignment.partition("=")[0]]
+def parsed(word):
+    return parse_assignments(parameters_of(spec), [word])[word.partition("=")[0]]
 
 
 @pytest.mark.parametrize(
@@ -53,11 +54,16 @@ def parsed(assignment):
     ],
 )
 def test_a_printed_value_is_read_back(name, value):
-    for text in (value_text(value), typed(shown(value))):
-        assert repr(parsed(f"{name}={text}")) == repr(value)
+    for printed in (f"{name}={value_text(value)}", assignment(name, shown(value))):
+        (word,) = shlex.split(printed)
+        assert repr(parsed(word)) == repr(value)
 
 
-@pytest.mark.parametrize("assignment", ["size=true,false", "size=[1,2]", "gates=yes", "policies=0,1", "requests=[1,2"])
-def test_an_item_of_another_kind_is_refused(assignment):
+def test_values_as_certificates_store_them():
+    assert (parsed("gates=True,False"), parsed("requests=[1, 2],[3]")) == ((True, False), ((1, 2), (3,)))
+
+
+@pytest.mark.parametrize("word", ["size=true,false", "size=[1,2]", "gates=yes", "policies=0,1", "requests=[1,2"])
+def test_an_item_of_another_kind_is_refused(word):
     with pytest.raises(ParameterError, match="comma-separated list"):
-        parsed(assignment)
+        parsed(word)
