@@ -33,12 +33,14 @@ from gangproof.drivers.api import FuzzedDriver
 from gangproof.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.render.proof import caution_text
 from gangproof.render.verdict import headline
+from model.explain.evidence import with_evidence
 from model.explore import explore
 from model.language import Machine
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
+from model.main_properties import main_properties
 from model.trace import Value
-from model.verdict import Outcome, Verdict
+from model.verdict import Outcome, Verdict, leading_violation
 from specs._support.loading import find_function, load_spec
 from specs._support.own_mutants import load_mutants
 from specs._support.trials import Fate, tried
@@ -136,10 +138,9 @@ def assert_holds(
     failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and p.name in asked]
     if failing:
         reasons = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]
-        shown = next((p.trace for p in failing if p.trace is not None), None)
-        raise AssertionError(
-            f"{verdict.spec} does not hold\n" + "\n".join(reasons) + ("" if shown is None else f"\n\n{shown.table()}")
-        )
+        told = leading_violation(failing, main=main_properties(machine, only))
+        shown = [] if told is None else ["", str(with_evidence(machine, [told])[0].trace)]
+        raise AssertionError("\n".join([f"{verdict.spec} does not hold", *reasons, *shown]))
     if not only and verdict.outcome is not Outcome.HOLDS:
         raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
     return verdict

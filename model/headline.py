@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from model.drawn import Draws
+from model.language.terms.properties import DEADLOCK_FREE
 from model.main_properties import why_unprovable
-from model.trace import Trace, in_steps
+from model.trace import in_steps
 from model.verdict import (
     AS_WRITTEN,
     CHECKS_NOTHING,
     OUT_OF_DATE,
     Outcome,
+    PropertyVerdict,
     Verdict,
     assignment,
     changes_text,
+    traced_violations,
     with_subject,
 )
 
@@ -22,25 +25,55 @@ _MORE_DRAWS = 4
 """The factor to suggest if the draws ran out of work."""
 
 
-def finding_text(verdict: Verdict) -> str:
-    """Return what follows the outcome in a headline."""
-    finding = reason_of(verdict) or holding_text(verdict)
+def finding_text(verdict: Verdict, shown: str | None = None) -> str:
+    """Return what follows the outcome in a headline. If ``shown`` is violated, it is about that property."""
+    told = told_violation(verdict, shown)
+    finding = told.name if told else reason_of(verdict) or holding_text(verdict)
     if verdict.draws is not None:
-        finding += _draws_text(verdict, verdict.draws)
+        finding += _draws_text(verdict, verdict.draws, told)
+    elif told is not None:
+        finding += f". {what_happens(told)}"
     return f"{finding}. {verdict.caution}" if verdict.caution else finding
 
 
-def _draws_text(verdict: Verdict, draws: Draws) -> str:
+def told_violation(verdict: Verdict, shown: str | None = None) -> PropertyVerdict | None:
+    """Return the violation that the headline is about: ``shown`` if it is one, or else the leading one."""
+    if verdict.outcome is not Outcome.VIOLATED:
+        return None
+    return next(iter(traced_violations([verdict[shown]] if shown else [])), verdict.leading_violation)
+
+
+def what_happens(violation: PropertyVerdict) -> str:
+    """Return a sentence on the counterexample of a property, without its full stop."""
+    trace = violation.trace
+    assert trace is not None
+    lead_in = len(trace) if trace.loop_start is None else trace.loop_start
+    when = f"After {in_steps(lead_in)}" if lead_in else "From the start"
+    if lead_in < len(trace):
+        return f"{when}, a loop of {in_steps(len(trace) - lead_in)} repeats for ever"
+    if trace.loop_start is not None:
+        return f"{when}, the run may stay as it is for ever"
+    if violation.name == DEADLOCK_FREE:
+        return f"{when}, the run is stuck: work remains, and no action can happen"
+    if trace.steps and trace.steps[-1].fault is not None:
+        return f"Step {len(trace)} is an error in the spec"
+    if violation.kind == "possible":
+        return f"{when}, no run can reach that goal"
+    return f"Step {len(trace)} breaks it" if trace.steps else "It is false from the start"
+
+
+def _draws_text(verdict: Verdict, draws: Draws, first: PropertyVerdict | None) -> str:
     """Say where the fault is, or else how much was explored."""
-    first = verdict.leading_violation
     where = ""
     if first is not None and (part := verdict.scope_of(first)) is not None:
         sizes = " ".join(assignment(name, value) for name, value in part.verdict.changed_parameters.items())
-        where = f", at {sizes}" if sizes else ""
+        where = f" at {sizes}" if sizes else ""
         if any(p.name == first.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
             where += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
     elif verdict.outcome is Outcome.HOLDS:
         where = f", in {_sets(len(verdict.scopes), 'declared')} of sizes"
+    if first is not None:
+        where += f". {what_happens(first)}"
     if draws.undeclared:
         findings = "; ".join(violation.finding for violation in draws.undeclared)
         opening = "But" if first is None else "Also,"
@@ -72,9 +105,8 @@ def holding_text(verdict: Verdict) -> str:
 
 def reason_of(verdict: Verdict) -> str:
     """Return a short reason for the outcome, or nothing for HOLDS."""
-    first = verdict.leading_violation
-    if verdict.outcome is Outcome.VIOLATED and first is not None and first.trace is not None:
-        return f"{first.name}, {_length(first.trace)}"
+    if (first := told_violation(verdict)) is not None:
+        return f"{first.name}. {what_happens(first)}"
     if verdict.outcome is Outcome.UNKNOWN:
         return _why_unknown(verdict)
     return _why_vacuous(verdict) if verdict.outcome is Outcome.VACUOUS else ""
@@ -100,16 +132,6 @@ def _why_vacuous(verdict: Verdict) -> str:
     words += verdict.loose_ends
     words += [f"not exercised: {', '.join(silent)}"] if silent else []
     return "; ".join(words)
-
-
-def _length(trace: Trace) -> str:
-    """Describe the length of a trace or a lasso."""
-    if trace.loop_start is None:
-        return f"shortest trace {in_steps(len(trace))}"
-    return (
-        f"lasso with a shortest prefix of {in_steps(trace.loop_start)} "
-        f"and a loop of {in_steps(len(trace) - trace.loop_start)}"
-    )
 
 
 def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
@@ -160,7 +182,7 @@ def brief_text(verdict: Verdict) -> str:
     """Return what IPython shows in place of the view. It has no times, because notebooks store it."""
     states = f"{verdict.spec}: {verdict.outcome.name}, {verdict.coverage.distinct_states:,} states"
     lines = [f"{with_subject(states, verdict.about)}: {finding_text(verdict)}"]
-    words = {main.name: main.word for main in verdict.main_verdicts}
+    words = {} if verdict.leading_violation else {main.name: main.word for main in verdict.main_verdicts}
     words |= {result.name: result.outcome.name for result in verdict.properties if result.outcome is not Outcome.HOLDS}
     lines += [f"  {name}: {word}" for name, word in words.items()]
     if violation := verdict.leading_violation:

@@ -55,6 +55,34 @@ class AssumptionsJson(TypedDict):
     sometimes_enabled: list[str]
 
 
+class ConstantsJson(TypedDict):
+    """Elements of one sort, separated by commas, and the constants that they share."""
+
+    sort: str
+    elements: str
+    values: dict[str, str]
+
+
+class StoryRowJson(TypedDict):
+    """The steps from first to last, where 0 is the start. The notes have their decisions, and doc a docstring."""
+
+    first: int
+    last: int
+    calls: str
+    changes: str
+    doc: str
+    notes: list[ReasonJson]
+
+
+class StoryJson(TypedDict):
+    """The run as the text tells it. The ending says what is wrong, and what is blocked."""
+
+    constants: list[ConstantsJson]
+    parameters: dict[str, int]
+    steps: list[StoryRowJson]
+    ending: list[ReasonJson]
+
+
 class EvidenceJson(TypedDict):
     """Why the trace violates its property. Only a lasso has assumptions."""
 
@@ -62,6 +90,7 @@ class EvidenceJson(TypedDict):
     reasons: list[ReasonJson]
     quantities: list[QuantityJson]
     assumptions: AssumptionsJson | None
+    story: StoryJson | None
 
 
 class TraceJson(TypedDict):

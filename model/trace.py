@@ -9,10 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from model.json_types import AssumptionsJson, EvidenceJson, StepJson
+from model.json_types import AssumptionsJson, EvidenceJson, ReasonJson, StepJson
 from model.notebook import Displayed
 
 if TYPE_CHECKING:  # the review of a cluster has traces, but needs no spec language
+    from model.explain.story import Story
     from model.language import Machine
     from model.scene import Illustration
 
@@ -73,6 +74,10 @@ class Reason:
 
     depth: int
     text: str
+
+    def to_json(self) -> ReasonJson:
+        """The same as JSON."""
+        return {"depth": self.depth, "text": self.text}
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,6 +141,8 @@ class Evidence:
     """Such as "After step 7", if ``heading`` says only where the property is violated."""
     assumptions: Assumptions | None = field(default=None, compare=False, repr=False, kw_only=True)
     """Only a lasso has them."""
+    story: Story | None = field(default=None, compare=False, repr=False, kw_only=True)
+    """The whole run, with the constants, the decisions of its steps, and what is blocked at its end."""
 
     @property
     def brief_heading(self) -> str:
@@ -163,7 +170,7 @@ class Evidence:
         """The same as JSON."""
         return {
             "heading": self.heading,
-            "reasons": [{"depth": each.depth, "text": each.text} for each in self.reasons],
+            "reasons": [reason.to_json() for reason in self.reasons],
             "quantities": [
                 {
                     "text": q.text,
@@ -175,6 +182,7 @@ class Evidence:
                 for q in self.quantities
             ],
             "assumptions": None if self.assumptions is None else self.assumptions.to_json(),
+            "story": None if self.story is None else self.story.to_json(),
         }
 
 
@@ -208,9 +216,7 @@ class Trace(Displayed):
         if self.violated:
             sentence = f"This run violates {self.violated}{f': {self.claim}' if self.claim else '.'}"
             parts.append(textwrap.fill(sentence, 80, break_on_hyphens=False))
-        if self.evidence:
-            parts.append(self.evidence.text(is_brief=bool(self.violated)))
-        return "\n\n".join([*parts, self.table()])
+        return "\n\n".join([*parts, self.explained()])
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(str(self))
@@ -220,8 +226,15 @@ class Trace(Displayed):
         """The sentence that describes the violated property, if there is one."""
         return self.evidence.claim if self.evidence else ""
 
+    @property
+    def story(self) -> Story | None:
+        """A counterexample as it is told to a reader. One that is too large to interpret has none."""
+        return self.evidence.story if self.evidence else None
+
     def explained(self, width: int = 80) -> str:
-        """The evidence, followed by the table."""
+        """The story of a counterexample, or else the table."""
+        if self.story is not None:
+            return self.story.text(width)
         return (f"{self.evidence.text(width)}\n\n" if self.evidence else "") + self.table(width)
 
     @property

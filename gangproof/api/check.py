@@ -6,8 +6,8 @@ import copy
 import functools
 import pkgutil
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -41,6 +41,16 @@ class Checked(Verdict):
     """The checkpoint that this run wrote."""
     manifests: Manifests | None = None
     """What the option ``manifests`` wrote and found."""
+    commands: Mapping[str, str] = field(default_factory=dict, compare=False)
+    """For each property with a trace, the command or the call in Python that shows that run again."""
+
+    def markdown(self, name: str | None = None) -> str:
+        """Return the trace of the property ``name``, or the first counterexample, as a comment that is fit to post."""
+        told = self.leading_violation if name is None else self[name]
+        if told is None or told.trace is None:
+            raise UsageError(f"there is no trace; {f'{told.name}: {told.how}' if told else 'nothing is violated'}")
+        render = pkgutil.resolve_name("gangproof.render.markdown:verdict_markdown")
+        return str(render(self, told, self.commands[told.name]))
 
     def __bool__(self) -> bool:
         return is_true_with_warning(self.outcome)
@@ -188,7 +198,7 @@ def check(
         part = verdict.scope_of(verdict[manifests_for] if manifests_for else verdict.first_violation)
         source = (built, verdict) if part is None else (part.machine, part.verdict)
         folder = write_manifests(*source, manifests_for, Path(manifests), time_limit)
-    return Checked(**fields_of(verdict), checkpoint=written, manifests=folder)
+    return Checked(**fields_of(verdict), checkpoint=written, manifests=folder, commands=_commands(spec, verdict))
 
 
 def _explore(built: Machine, names: Sequence[str], ended_by: str | None = None, **options: Any) -> Verdict:
@@ -196,6 +206,14 @@ def _explore(built: Machine, names: Sequence[str], ended_by: str | None = None, 
     if names:
         verdict = restricted(built, verdict, built.with_parts(names))
     return replace(verdict, properties=_explained(built, verdict.properties))
+
+
+def _commands(spec: Spec, verdict: Verdict) -> dict[str, str]:
+    if all(result.trace is None for result in verdict.properties):
+        return {}
+    from gangproof.api.verification.repeating import trace_commands
+
+    return trace_commands(spec, verdict)
 
 
 def _with_properties_of(verdict: Verdict, built: Machine) -> Machine:

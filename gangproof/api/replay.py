@@ -15,6 +15,7 @@ from gangproof.api.options.arguments import StrPath, fields_of
 from gangproof.api.specs import Instance, Spec, current_machine, header, takes_parameters
 from gangproof.errors import UserError
 from model.errors import FileError, QueryError
+from model.explain.evidence import with_violation
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
@@ -124,7 +125,9 @@ def _earlier_forms(built: Machine, itf: object) -> Iterator[tuple[Machine, str]]
 
 def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:
     found = replay_itf(built, itf)
-    found = replace(found, trace=found.trace and illustrated(built, found.trace))
+    if found.trace is not None:
+        explained = with_violation if found.problem is None else illustrated
+        found = replace(found, trace=explained(built, found.trace))
     return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found), about=subject_of(built))
 
 

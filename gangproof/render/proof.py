@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import moved_names
 from gangproof.render.text import counted, paragraph
 from model.extent import listed
+from model.headline import what_happens
 from model.language import PropertyKind
 from model.language.terms.properties import NO_FAULT
 from model.main_properties import MAX_LISTED
 from model.proof import Blocked, Claimed, Proof, assumptions
-from model.trace import in_steps
 from model.verdict import CHECKS_NOTHING, Outcome, assignment, typed
 
 _MAX_LEMMAS = 20
@@ -46,7 +46,7 @@ def one_size_text(proof: Proof) -> str:
     if proof.outcome is Outcome.HOLDS:
         return _holding(proof)
     if (violated := proof.leading_violation) is not None:
-        return f"{violated.name}, shortest trace {in_steps(len(violated.trace or ()))}"
+        return f"{violated.name}. {what_happens(violated)}"
     if proof.outcome is Outcome.VACUOUS:
         return vacuous_text(proof)
     unknown = sum(verdict.outcome is Outcome.UNKNOWN for verdict in proof.properties)

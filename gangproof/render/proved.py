@@ -15,6 +15,7 @@ from gangproof.render.verdict import (
     instance_text,
     main_text,
     others_hold_text,
+    others_text,
     properties_text,
     trace_text,
     warnings_text,
@@ -40,11 +41,14 @@ def proved_text(result: Proved, *, verbose: bool = False) -> str:
         paragraph(f"{verdict}: {finding_text(result)} ({result.seconds:.2f} s).", indent="  "),
     ]
     if (violated := result.leading_violation) is not None:
-        parts += ["", *trace_text(None, violated), *command_text(result)]
+        parts += [*trace_text(None, violated, is_in_headline=True, verbose=verbose), *command_text(result)]
+    if violated is not None and not verbose:
+        others = others_text(result.properties, violated, "--only")
+    else:
         parts += also_violated(result.properties, violated, "--only")
-    parts += main_text(result.main_verdicts)
-    parts += ["", properties_text(result.properties)] if verbose else _paragraphs(list(reasons(result)))
-    others = [] if verbose else others_hold_text(result.properties, result.main_verdicts)
+        parts += main_text(result.main_verdicts)
+        parts += ["", properties_text(result.properties)] if verbose else _paragraphs(list(reasons(result)))
+        others = [] if verbose else others_hold_text(result.properties, result.main_verdicts)
     parts += _paragraphs([*others, *remarks(result, verbose=verbose)])
     if result.for_any_values and result.outcome is Outcome.HOLDS:  # not wrapped, so that it can be copied
         parts += ["For every size and value:", f"  {result.for_any_values}"]

@@ -19,5 +19,5 @@ def replay_text(result: Replay) -> str:
         if result.disabled is not None:
             lines += ["", explanation_text(None, None, result.disabled, f"after step {len(result.trace)}")]
         lines += [] if result.problem is None else ["", "valid prefix:", ""]
-        lines.append(result.trace.table(WIDTH))
+        lines += ["", str(result.trace)] if result.trace.violated else [result.trace.table(WIDTH)]
     return with_spec_line("\n".join(lines), result.spec, result.about)

@@ -9,11 +9,11 @@ from typing import Final
 
 from model.errors import QueryError
 from model.explain.calls import read_call
+from model.explain.naming import Naming
 from model.explain.reasons import Ordering, Reasoner
 from model.explain.timers import timer_fact
 from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
-from model.language.printing.helpers import wording_of_explanations
 from model.language.printing.wording import Wording
 from model.language.terms.definitions import Definition
 from model.language.terms.expressions import Let
@@ -196,7 +196,7 @@ class _Teller:
 
     def _ordering(self, expr: Ordering, env: Environment) -> Part:
         """Show shares and keys as the spec writes them, because their encoding is unreadable."""
-        wording, value = wording_of_explanations(self._machine), bool(self._raw(expr, env))
+        wording, value = Naming(self._semantics), bool(self._raw(expr, env))
         compared = Reasoner(self._semantics, wording, self._state).compared(expr, env)
         parts = () if value or compared else (self.part(expr.args[0], env),)
         return Part(wording.text(expr, env), value, parts, compared=compared)

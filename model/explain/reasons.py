@@ -1,21 +1,28 @@
-"""Says why a condition has its value, by the comparisons and cells that decide it: ``total() = 5 > 4``."""
+"""Says why a condition has its value, by the comparisons and cells that decide it: ``total() = 5 > 4``.
+
+This one walk explains a violated property, a blocked guard and the conditions inside a step. It tells two kinds of
+facts apart. A comparison of amounts or of ranks is a *decision* of the design. Any other test, such as
+``phase[j] == PENDING`` or ``asks[a] > 0``, only says whose turn it is, and the steps of a run show that already.
+"""
 
 from __future__ import annotations
 
+import enum
 import itertools
 import math
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
-from fractions import Fraction
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
+from model.explain.naming import Naming
+from model.explain.orders import Order, Orders
 from model.explain.timers import timer_fact
-from model.language import After, Const, Expr, Ite, Op, Quantified, Read, Share, Symbol
-from model.language.printing.helpers import HelperWording
+from model.language import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.expressions import Let
 from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL, INT
-from model.language.terms.walking import walk
+from model.language.terms.variables import Table
+from model.language.terms.walking import free_symbols, walk
 from model.language.vocabulary.ranking import Ranked
 from model.language.vocabulary.shares import ShareComparison
 from model.semantics import Environment, Semantics, State
@@ -23,223 +30,421 @@ from model.trace import Reason, show
 
 OPPOSITE: Final = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 Ordering: TypeAlias = ShareComparison | Ranked
+Case: TypeAlias = tuple[Expr, Environment]
 _MAX_DEPTH: Final = 3
 _MAX_CASES: Final = 4
+"""Of a condition that needs all its cases, those that the reasons list."""
+_MAX_VISITS: Final = 1_500
+"""Parts of one condition that are explained. That takes about a tenth of a second, and nobody reads more."""
 _MAX_TERMS: Final = 8
 _MAX_CHARACTERS: Final = 200
 
 
-@dataclass(frozen=True, slots=True, eq=False)
-class Comparison:
-    """Two integers that stand in ``relation`` where the condition was explained."""
+class Kind(enum.Enum):
+    """What a fact is about."""
 
-    left: Expr
-    relation: str
-    right: Expr
+    AMOUNT = enum.auto()
+    ORDER = enum.auto()
+    TURN = enum.auto()
+    ENABLED = enum.auto()
+    """It is ``enabled`` or ``any_enabled``."""
+    HELPER = enum.auto()
+    """A condition with a name. The facts ``below`` it give its value."""
+    MORE = enum.auto()
+    """It stands for cases that are left out."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Fact:
+    """The condition ``expr`` has the value ``holds`` in the state of ``reasoner``."""
+
+    kind: Kind
+    expr: Expr
     env: Environment
+    holds: bool
+    reasoner: Reasoner
+    below: tuple[Fact, ...] = ()
+    order: Order | None = None
+    label: str = ""
+    """For a result of `leaves`, the outermost helper around it, such as "not fits"."""
+    is_premise: bool = False
+    is_spare: bool = False
+    """Whether an earlier operand of a false conjunction is false too."""
+
+    @property
+    def is_decision(self) -> bool:
+        """Whether it compares amounts or ranks."""
+        return self.kind in (Kind.AMOUNT, Kind.ORDER)
+
+    @property
+    def is_constant(self) -> bool:
+        """Whether it is the same in every state."""
+        return not self.reasoner.naming.reads_state(self.expr)
+
+    @property
+    def compares_integers(self) -> bool:
+        """Whether ``expr`` is a comparison of two integers, as its author wrote it."""
+        return self.kind is not Kind.HELPER and self.reasoner.compares_integers(self.expr)
+
+    @property
+    def relation(self) -> str:
+        """How the sides of a comparison are related in fact."""
+        assert isinstance(self.expr, Op)
+        written = self.expr.relation if isinstance(self.expr, ShareComparison) else self.expr.op
+        return written if self.holds else OPPOSITE[written]
+
+    @property
+    def elements(self) -> set[tuple[object, int]]:
+        """The sort and the raw value of each element that it is about."""
+        return {(symbol.domain, self.env[symbol.uid]) for symbol in free_symbols(self.expr) if symbol.uid in self.env}
+
+    @property
+    def place(self) -> object:
+        """The comparison in the source. Python may have run it for several resources, or in several helpers."""
+        site = self.expr.origin
+        return (site.call.code, site.offset) if site else id(self.expr)
+
+    @property
+    def gist(self) -> object:
+        """What it has in common with a fact that would tell a reader the same."""
+        if not (self.compares_integers and isinstance(self.expr, Op)):
+            return self.text
+        return self.place, frozenset(self.elements), *(self.reasoner.value(side, self.env) for side in self.expr.args)
+
+    @property
+    def text(self) -> str:
+        """Such as ``used(node1) = 2 >= 2 = capacity[node1]``."""
+        return self.reasoner.text(self)
+
+    def __str__(self) -> str:
+        return f"{self.label}: {self.text}" if self.label else self.text
+
+
+def leaves(facts: Iterable[Fact], label: str = "") -> list[Fact]:
+    """Return the facts at the bottom, each with the name of the outermost helper around it."""
+    found = []
+    for fact in facts:
+        if fact.kind is Kind.HELPER and fact.below:
+            name = fact.reasoner.naming.helper_name(fact.expr)
+            found += [
+                replace(leaf, is_premise=leaf.is_premise or fact.is_premise, is_spare=leaf.is_spare or fact.is_spare)
+                for leaf in leaves(fact.below, label or (name if fact.holds else f"not {name}"))
+            ]
+        elif fact.kind is not Kind.MORE:
+            found.append(replace(fact, label=fact.label or label))
+    return found
+
+
+def closest(facts: Iterable[Fact]) -> list[Fact]:
+    """Of the amounts that one comparison in the source has compared, keep the one that is closest to its limit.
+
+    So one resource or node stands for the others, but two different rules do not stand for each other.
+    """
+    groups: dict[object, list[Fact]] = {}
+    for fact in facts:
+        groups.setdefault((fact.place, fact.holds, fact.label) if fact.kind is Kind.AMOUNT else fact, []).append(fact)
+    return [min(group, key=gap) for group in groups.values()]
+
+
+def gap(fact: Fact) -> float:
+    """Return how far the sides of a comparison differ. Two zeros say least: they come from an unused resource."""
+    if not fact.compares_integers:
+        return 0
+    assert isinstance(fact.expr, Op)
+    left, right = (fact.reasoner.value(side, fact.env) for side in fact.expr.args)
+    if left or right:
+        return abs(left - right)
+    tables = (part.table for part in walk(fact.expr) if isinstance(part, Lookup))
+    is_used = isinstance(fact.expr.args[1], Const) and all(any(table.values.values()) for table in tables)
+    return 0 if is_used else math.inf
 
 
 class Reasoner:
-    """Explains conditions in ``state``, or in the step from it to ``after``. It collects the ``comparisons``."""
+    """Explains conditions in ``state``, or in the step from it to ``after``.
 
-    def __init__(self, semantics: Semantics, wording: HelperWording, state: State, after: State | None = None) -> None:
-        self._semantics, self._wording, self._state, self._after = semantics, wording, state, after
-        self.comparisons: Final[list[Comparison]] = []
-        self._omitted: Final[list[Iterator[list[Reason]]]] = []
+    If one of several cases is enough for a value, it takes the first. With ``is_thorough`` it takes all of them, except
+    that the decisions in a false conjunction do not count while it is not their turn.
+    """
 
-    def reasons(self, expr: Expr, env: Environment, depth: int = 0) -> Iterator[Reason]:
-        """Yield the facts that give the condition ``expr`` its value. Facts about constants are left out."""
-        if not _reads(expr) or depth > _MAX_DEPTH:
-            return
-        if (fact := timer_fact(self._semantics, self._wording, expr, self._state, env)) is not None:
-            yield Reason(depth, fact)
-            return
-        value = bool(self._raw(expr, env))
-        is_encoded = self._wording.is_construct(expr) and not isinstance(expr, Ordering)
-        if is_encoded or (self._wording.is_named(expr) and not _is_comparison(expr)):
-            yield Reason(depth, f"{self._text(expr, env)} is {show(value)}")
-            if is_encoded or expr.stands_for is not None:
-                return
-            depth += 1
-        if depth <= _MAX_DEPTH:
-            yield from self._inside(expr, env, value, depth)
+    def __init__(
+        self,
+        semantics: Semantics,
+        naming: Naming,
+        state: State,
+        after: State | None = None,
+        *,
+        is_thorough: bool = False,
+        is_later: bool = False,
+    ) -> None:
+        self._semantics, self._after, self._is_thorough = semantics, after, is_thorough
+        self.naming: Final = naming
+        self.state: Final = state
+        self.is_later: Final = is_later
+        """Whether ``state`` follows the writes of a step, and another one was asked about."""
+        self.orders: Final = Orders(semantics, naming, self.value)
+        self._visits = 0
 
-    def omitted(self) -> Iterator[Reason]:
-        """Yield the facts of the cases that `reasons` has left out, such as a second gang that is stuck too."""
-        while self._omitted:
-            for lines in self._omitted.pop():
-                yield from lines
+    def value(self, expr: Expr, env: Environment) -> int:
+        """Return the raw value of ``expr``."""
+        return self._semantics.evaluate(expr, self.state, env, self._after)
 
-    def _inside(self, expr: Expr, env: Environment, value: bool, depth: int) -> Iterator[Reason]:
+    def facts(self, expr: Expr, env: Environment) -> list[Fact]:
+        """Return the facts that give the condition ``expr`` its value."""
+        self._visits = 0
+        return self._facts(expr, env)
+
+    def _facts(self, expr: Expr, env: Environment) -> list[Fact]:
+        self._visits += 1
+        if isinstance(expr, Const):
+            return []
+        fact = Fact(Kind.TURN, expr, env, bool(self.value(expr, env)), self)
+        if expr.stands_for is not None:
+            return [replace(fact, kind=Kind.ENABLED)]
+        is_encoded = self.naming.is_construct(expr) and not isinstance(expr, Ordering)
+        if is_encoded or self._visits > _MAX_VISITS or self._timer_text(expr, env):
+            return [fact]
+        below = self._below(fact)
+        return [replace(fact, kind=Kind.HELPER, below=tuple(below))] if self.naming.helper_name(expr) else below
+
+    def _below(self, fact: Fact) -> list[Fact]:
+        expr, env = fact.expr, fact.env
         match expr:
-            case ShareComparison() | Ranked():
-                values = self.compared(expr, env, is_opposite=not value)
-                yield Reason(depth, f"{self._text(expr, env)} is {show(value)}" + (f": {values}" if values else ""))
-                if isinstance(expr, Ranked) and not value and not values:
-                    yield from self.reasons(expr.args[0], env, depth + 1)
+            case ShareComparison():
+                return [replace(fact, kind=Kind.AMOUNT)]
+            case Ranked():
+                return self._ranked(fact, expr)
             case Op(op="&" | "|" as op):
-                parts = [(each, env) for side in expr.args for each in self._operands(side, op)]
-                yield from self._cases(parts, value, is_one_enough=value == (op == "|"), depth=depth)
+                cases = ((operand, env) for side in expr.args for operand in self._operands(side, op))
+                return self._cases(fact, cases, is_one_enough=fact.holds == (op == "|"))
             case Op(op="=>", args=(premise, conclusion)):
-                holds = self._raw(premise, env)
-                yield from self.reasons(conclusion, env, depth) if holds else ()
-                known = len(self.comparisons)
-                yield from self.reasons(premise, env, depth) if not (holds and value) else ()
-                del self.comparisons[known:]  # a premise is not what is violated
+                is_due = self.value(premise, env)
+                premises = [] if is_due and fact.holds else self._facts(premise, env)
+                premises = [replace(part, is_premise=True) for part in premises]
+                return [*(self._facts(conclusion, env) if is_due else ()), *premises]
             case Op(op="~", args=(operand,)):
-                yield from self.reasons(operand, env, depth)
+                return self._facts(operand, env)
             case Op(args=(left, right)) if left.type == BOOL:
-                yield from (*self.reasons(left, env, depth), *self.reasons(right, env, depth))
-            case Op():
-                yield from self._comparison(expr, env, value, depth)
-            case Quantified(kind=kind, symbols=symbols, body=body):
-                ranges = bound_values(self._semantics.machine, expr)
-                parts = [(body, inner) for inner in self._bindings(symbols, env, ranges)]
-                yield from self._cases(parts, value, is_one_enough=value == (kind == "any"), depth=depth)
+                return [*self._facts(left, env), *self._facts(right, env)]
+            case Op() if self.compares_integers(expr) and self._weighs_amounts(expr):
+                return [] if self._compares_with_itself(expr, env) else [replace(fact, kind=Kind.AMOUNT)]
+            case Quantified(kind=kind, body=body):
+                cases = ((body, inner) for inner in self.bindings(expr, env))
+                return self._cases(fact, cases, is_one_enough=fact.holds == (kind == "any"))
             case Ite(condition=condition, then=then, otherwise=otherwise):
-                yield from self.reasons(then if self._raw(condition, env) else otherwise, env, depth)
-                yield from self.reasons(condition, env, depth)
+                taken = then if self.value(condition, env) else otherwise
+                return [*self._facts(taken, env), *(replace(f, is_premise=True) for f in self._facts(condition, env))]
             case Let(definition=definition) if definition.stage is not None:
                 inner = expr.environment(env)
-                if (state := self._semantics.state_of(definition, self._state, inner)) is not None:
-                    later = Reasoner(self._semantics, self._wording, state).reasons(definition.body, inner, depth)
-                    yield from _afterwards(later, depth)
-            case Let():
-                yield from self.reasons(expr.body, env, depth)
+                state = self._semantics.state_of(definition, self.state, inner)
+                return [] if state is None else self._later(state, None).facts(definition.body, inner)
+            case Let(definition=definition):
+                return self._facts(definition.body, expr.environment(env))
             case After(body=body) if self._after is not None:
-                later = Reasoner(self._semantics, self._wording, self._after, self._after).reasons(body, env, depth)
-                yield from _afterwards(later, depth)
-            case _:
-                yield Reason(depth, f"{self._text(expr, env)} is {show(value)}")
+                return self._later(self._after, self._after).facts(body, env)
+        return [fact]
+
+    def _later(self, state: State, after: State | None) -> Reasoner:
+        return Reasoner(self._semantics, self.naming, state, after, is_thorough=self._is_thorough, is_later=True)
+
+    def _cases(self, whole: Fact, cases: Iterable[Case], *, is_one_enough: bool) -> list[Fact]:
+        deciding = (self._facts(*case) for case in cases if bool(self.value(*case)) == whole.holds)
+        if is_one_enough and (whole.holds or not self._is_thorough):
+            return next(deciding, [])
+        if not self._is_thorough:
+            groups = list(itertools.islice(filter(self._has_news, deciding), _MAX_CASES + 1))
+            more = [replace(whole, kind=Kind.MORE)] if len(groups) > _MAX_CASES else []
+            return [*itertools.chain.from_iterable(groups[:_MAX_CASES]), *more]
+        groups = list(itertools.takewhile(lambda _: self._visits <= _MAX_VISITS, deciding))
+        if is_one_enough and isinstance(whole.expr, Op):
+            turns = [group for group in groups if not any(leaf.is_decision for leaf in leaves(group))]
+            groups = turns or [*groups[:1], *([replace(fact, is_spare=True) for fact in rest] for rest in groups[1:])]
+        return list(itertools.chain.from_iterable(groups))
+
+    @staticmethod
+    def _has_news(facts: list[Fact]) -> bool:
+        return any(not fact.is_constant for fact in facts)
+
+    def _ranked(self, fact: Fact, expr: Ranked) -> list[Fact]:
+        """Compare with a better rival or, if there is none, with the one that ties longest."""
+        is_candidate, is_best = expr.args
+        if not self.value(is_candidate, fact.env):
+            return self._facts(is_candidate, fact.env) or [fact]
+        if not isinstance(is_best, Quantified):
+            return [fact]
+        (rival,) = is_best.symbols
+        pairs = [pair for pair in self.bindings(is_best, fact.env) if pair[rival.uid] != fact.env[expr.element.uid]]
+        deciding = (pair for pair in pairs if fact.holds or not self.value(is_best.body, pair))
+        orders = filter(None, (self.orders.between(is_best.body, expr.element, rival, pair) for pair in deciding))
+        order = max(orders, key=lambda order: len(order.ties), default=None)
+        found = [] if order is None else [replace(fact, kind=Kind.ORDER, order=order)]
+        if not fact.holds:
+            return found
+        return [*self._lost_earlier(is_best.body, pairs), *found, *self._facts(is_candidate, fact.env)]
+
+    def _lost_earlier(self, is_no_worse: Expr, pairs: list[Environment]) -> list[Fact]:
+        """Find a rival that is no candidate because it has lost another ranking, as that of its own queue."""
+        match is_no_worse:
+            case Op(op="|", args=(Op(op="~") as is_out, _)) if self._is_thorough:
+                facts = (leaves(self._facts(is_out, pair)) for pair in pairs if self.value(is_out, pair))
+                lost = (fact for group in facts for fact in group if fact.kind is Kind.ORDER and not fact.holds)
+                return list(itertools.islice(lost, 1))
+        return []
 
     def _operands(self, expr: Expr, op: str) -> list[Expr]:
         """Flatten a chain of ``op``, but keep the helpers in it."""
         found, todo = [], [expr]
         while todo:
-            each = todo.pop()
-            if isinstance(each, Op) and each.op == op and not (self._wording.is_named(each) or _is_comparison(each)):
-                todo += reversed(each.args)
+            part = todo.pop()
+            if (
+                isinstance(part, Op)
+                and part.op == op
+                and not (self.naming.is_named(part) or isinstance(part, Ordering))
+            ):
+                todo += reversed(part.args)
             else:
-                found.append(each)
+                found.append(part)
         return found
 
-    def _cases(
-        self, cases: list[tuple[Expr, Environment]], value: bool, *, is_one_enough: bool, depth: int
-    ) -> Iterator[Reason]:
-        deciding = ((each, env) for each, env in cases if bool(self._raw(each, env)) == value)
-        told = (lines for each, env in deciding if (lines := list(self.reasons(each, env, depth))) or is_one_enough)
-        groups = list(itertools.islice(told, 1 if is_one_enough else _MAX_CASES + 1))
-        self._omitted.append(itertools.chain(groups[_MAX_CASES:], told))
-        yield from (line for lines in groups[:_MAX_CASES] for line in lines)
-        if len(groups) > _MAX_CASES:
-            yield Reason(depth, "and so on")
+    def bindings(self, expr: Quantified, env: Environment) -> Iterator[Environment]:
+        """Yield ``env`` with each value of the symbols of ``expr``."""
+        for values in itertools.product(*bound_values(self._semantics.machine, expr)):
+            yield env | {symbol.uid: raw for symbol, raw in zip(expr.symbols, values, strict=True)}
 
-    def _comparison(self, expr: Op, env: Environment, value: bool, depth: int) -> Iterator[Reason]:
-        (left, right), relation = expr.args, expr.op if value else OPPOSITE[expr.op]
-        a, b = (show(self._wording.value(each, self._raw(each, env))) for each in expr.args)
-        name = f"{self._text(expr, env)} is {show(value)}: " if self._wording.is_named(expr) else ""
-        if isinstance(right, Const) and relation in ("==", "!="):
-            fact = f"{self._text(left, env)} = {a}"
-            if relation == "!=":
-                fact += f", not {b}"
-        else:
-            fact = _compared(self._text(left, env), a, relation, b, self._text(right, env))
-        yield Reason(depth, name + fact)
-        if left.type == INT:
-            self.comparisons.append(Comparison(left, relation, right, env))
-            for side in expr.args if depth < _MAX_DEPTH else ():
-                if terms := list(dict.fromkeys(self._terms(side, env))):
-                    more = f", and {len(terms) - _MAX_TERMS} more" if len(terms) > _MAX_TERMS else ""
-                    yield Reason(depth + 1, ", ".join(terms[:_MAX_TERMS]) + more)
+    def compares_integers(self, expr: Expr) -> bool:
+        """Return whether ``expr`` compares two integers, and is no encoding of something else."""
+        match expr:
+            case Op(args=(Lookup(table=table), _)) if type(table) is not Table:
+                return False
+            case Op(op=op, args=(left, _)) if op in OPPOSITE and left.type == INT:
+                return not self.naming.is_construct(expr)
+        return False
+
+    def _compares_with_itself(self, expr: Op, env: Environment) -> bool:
+        """That happens if a job is among its own rivals."""
+        left, right = expr.args
+        if type(left) is not type(right) or self.value(left, env) != self.value(right, env):
+            return False
+        return self.naming.text(left, env) == self.naming.text(right, env)
+
+    def _weighs_amounts(self, expr: Op) -> bool:
+        """Tell a limit from a test for "any", as ``asks[a] > 0``, and from a number that serves as a name."""
+        left, right = expr.args
+        if isinstance(right, Const) and right.raw == 0 and expr.op in ("==", "!=", ">"):
+            is_difference = isinstance(left, Op) and left.op == "-"
+            return is_difference or (isinstance(left, Read) and left.variable.is_local)
+        is_stage = isinstance(left, Read | Symbol) and isinstance(right, Const)
+        return expr.op not in ("==", "!=") or not (is_stage or not self.naming.reads_state(expr))
+
+    def text(self, fact: Fact) -> str:
+        """Return a fact of this state in words."""
+        expr, env = fact.expr, fact.env
+        if fact.kind is Kind.MORE:
+            return "and so on"
+        if fact.order is not None:
+            return str(fact.order)
+        if text := self._timer_text(expr, env):
+            return text
+        is_plain = fact.kind in (Kind.HELPER, Kind.ENABLED)
+        if isinstance(expr, ShareComparison) and not is_plain:
+            names = [self.naming.share_text(share, expr.origin, env) for share in expr.shares]
+            values = [self.orders.value_text(share, env) for share in expr.shares]
+            compared = _compared(names[0] or values[0], values[0], fact.relation, values[1], names[1] or values[1])
+            return compared if any(names) else f"{self._short(expr, env)} is {show(fact.holds)}: {compared}"
+        is_enum = isinstance(expr, Op) and expr.op in OPPOSITE and not isinstance(expr.args[0], Symbol | Lookup)
+        if is_plain or not (fact.compares_integers or (is_enum and not self.naming.is_construct(expr))):
+            return f"{self._short(expr, env)} is {show(fact.holds)}"
+        assert isinstance(expr, Op)
+        left, right = map(_cut, self.naming.operands(expr, env))
+        a, b = (self.orders.value_text(side, env) for side in expr.args)
+        if right == b and fact.relation in ("==", "!="):
+            return f"{left} = {a}" + (f", not {b}" if fact.relation == "!=" else "")
+        return _compared(left, a, fact.relation, b, right)
+
+    def terms(self, fact: Fact) -> list[str]:
+        """Return a line for each side of a comparison, with the cells and helpers that make it up."""
+        lines = []
+        for side in fact.expr.args if fact.compares_integers and isinstance(fact.expr, Op) else ():
+            if terms := list(dict.fromkeys(self._terms(side, fact.env))):
+                more = f", and {len(terms) - _MAX_TERMS} more" if len(terms) > _MAX_TERMS else ""
+                lines.append(", ".join(terms[:_MAX_TERMS]) + more)
+        return lines
 
     def _terms(self, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[str]:
-        """Yield the cells and helpers that make up an integer. Terms of a sum that are 0 are left out."""
-        if not _reads(expr):
+        """Terms of a sum that are 0 are left out. So is a constant that is always added."""
+        is_helper = bool(self.naming.helper_name(expr))
+        if not self.naming.reads_state(expr):
+            if is_helper and not is_top:
+                yield f"{self._short(expr, env)} = {self.orders.value_text(expr, env)}"
+            elif is_helper and not isinstance(expr, Let):
+                yield f"{self._short(expr, env)} = {_cut(self.naming.expanded(expr, env))}"
             return
-        is_named = self._wording.is_named(expr)
-        if not is_top and (is_named or expr.type == BOOL or isinstance(expr, Read | After)):
-            value = show(self._wording.value(expr, self._raw(expr, env)))
-            yield f"{self._text(expr, env)} {'is' if expr.type == BOOL else '='} {value}"
+        if not is_top and (self.naming.is_named(expr) or expr.type == BOOL or isinstance(expr, Read | After)):
+            yield f"{self._short(expr, env)} {'is' if expr.type == BOOL else '='} {self.orders.value_text(expr, env)}"
             return
-        below: list[tuple[Expr, Environment]] = []
+        below: list[Case] = []
         match expr:
-            case _ if self._wording.is_construct(expr):
+            case _ if self.naming.is_construct(expr):
                 pass
-            case Let():
-                below = [(expr.body, env)]
+            case Let(definition=definition):
+                below = [(definition.body, expr.environment(env))]
             case Op(op="+"):
-                below = [(each, env) for each in self._operands(expr.args[0], "+") + self._operands(expr.args[1], "+")]
-                below = [each for each in below if self._raw(*each)]
+                below = [(term, env) for side in expr.args for term in self._operands(side, "+")]
+                below = [case for case in below if self.value(*case)]
             case Op(args=args):
-                below = [(each, env) for each in args]
+                below = [(operand, env) for operand in args]
             case Ite(condition=condition, then=then, otherwise=otherwise):
-                taken = then if self._raw(condition, env) else otherwise
-                below = [(taken if _reads(taken) else condition, env)]
-            case Quantified(kind=kind, symbols=symbols, body=body):
-                ranges = bound_values(self._semantics.machine, expr)
-                below = [(body, inner) for inner in self._bindings(symbols, env, ranges)]
-                below = [each for each in below if kind in ("min", "max") or self._raw(*each)]
-        for each, inner in below:
-            yield from self._terms(each, inner, is_top=False)
+                taken = then if self.value(condition, env) else otherwise
+                if isinstance(taken, Lookup):
+                    yield f"{self._short(taken, env)} = {self.value(taken, env)}"
+                else:
+                    below = [(taken if self.naming.reads_state(taken) else condition, env)]
+            case Quantified(kind=kind, body=body):
+                below = [(body, inner) for inner in self.bindings(expr, env)]
+                below = [case for case in below if kind in ("min", "max") or self.value(*case)]
+        for part, inner in below:
+            yield from self._terms(part, inner, is_top=False)
 
-    def compared(self, expr: Ordering, env: Environment, *, is_opposite: bool = False) -> str | None:
+    def compared(self, expr: Ordering, env: Environment) -> str | None:
         """Return the values of two shares, or the keys of a candidate and of a better rival if there is one."""
-        relation = OPPOSITE[expr.relation] if is_opposite else expr.relation
         if isinstance(expr, ShareComparison):
-            return f" {relation} ".join(self._key([each], env) for each in expr.shares)
+            return f" {expr.relation} ".join(self.orders.value_text(share, env) for share in expr.shares)
         is_candidate, is_best = expr.args
         assert isinstance(is_best, Quantified)
-        for inner in self._bindings(is_best.symbols, env) if self._raw(is_candidate, env) else ():
-            if not self._raw(is_best.body, inner):
-                sides = zip((expr.element, *is_best.symbols), expr.keys, strict=True)
-                return f" {relation} ".join(f"{self._key(key, inner)} of {self._text(s, inner)}" for s, key in sides)
+        for inner in self.bindings(is_best, env) if self.value(is_candidate, env) else ():
+            if not self.value(is_best.body, inner):
+                sides = []
+                for element, key in zip((expr.element, *is_best.symbols), expr.keys, strict=True):
+                    values = ", ".join(self.orders.value_text(part, inner) for part in key)
+                    sides.append(f"{values if len(key) == 1 else f'({values})'} of {self._short(element, inner)}")
+                return f" {expr.relation} ".join(sides)
         return None
 
-    def _key(self, parts: list[Share | Expr], env: Environment) -> str:
-        texts = [
-            str(self._share(each, env)).replace("inf", "infinite")
-            if isinstance(each, Share)
-            else show(self._wording.value(each, self._raw(each, env)))
-            for each in parts
-        ]
-        return texts[0] if len(texts) == 1 else f"({', '.join(texts)})"
+    def _timer_text(self, expr: Expr, env: Environment) -> str | None:
+        return timer_fact(self._semantics, self.naming, expr, self.state, env)
 
-    def _share(self, share: Share, env: Environment) -> Fraction | float:
-        pairs = [
-            (self._raw(each.amount, inner), self._raw(each.total, inner))
-            for each in share.ratios
-            for inner in self._bindings(each.symbols, env)
-        ]
-        greatest = max(math.inf if amount and not total else Fraction(amount, total or 1) for amount, total in pairs)
-        return -greatest if share.is_negated else greatest
-
-    def _bindings(
-        self, symbols: tuple[Symbol, ...], env: Environment, ranges: Sequence[Sequence[int]] = ()
-    ) -> Iterator[Environment]:
-        for values in itertools.product(*(ranges or (self._semantics.machine.values(s.domain) for s in symbols))):
-            yield env | {each.uid: raw for each, raw in zip(symbols, values, strict=True)}
-
-    def _raw(self, expr: Expr, env: Environment) -> int:
-        return self._semantics.evaluate(expr, self._state, env, self._after)
-
-    def _text(self, expr: Expr, env: Environment) -> str:
-        text = self._wording.text(expr, env)
-        return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
+    def _short(self, expr: Expr, env: Environment) -> str:
+        return _cut(self.naming.text(expr, env))
 
 
-def _afterwards(reasons: Iterator[Reason], depth: int) -> Iterator[Reason]:
-    for each in reasons:
-        yield Reason(depth, f"afterwards, {each.text}") if each.depth == depth else each
+def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) -> Iterator[tuple[Reason, Fact]]:
+    """Yield the facts as indented lines, each with the fact that it states. Those about constants are left out."""
+    for fact in facts if depth <= _MAX_DEPTH else ():
+        if fact.is_constant and fact.kind is not Kind.AMOUNT:
+            continue
+        text, is_after = fact.text, fact.reasoner.is_later
+        if len(fact.below) == 1 and fact.below[0].expr is fact.expr:  # a helper that is one comparison or cell
+            fact = fact.below[0]
+            text = text if fact.text == text else f"{text}: {fact.text}"
+        yield Reason(depth, f"afterwards, {text}" if is_after and not is_later else text), fact
+        yield from reasons(fact.below, depth + 1, is_later=is_after)
+        for line in fact.reasoner.terms(fact) if depth < _MAX_DEPTH else ():
+            yield Reason(depth + 1, line), replace(fact, kind=Kind.MORE)
+
+
+def _cut(text: str) -> str:
+    return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
 
 
 def _compared(left: str, a: str, relation: str, b: str, right: str) -> str:
-    """Return ``left = a < b = right``. A constant stands once."""
+    """Return ``left = a < b = right``. A literal stands once."""
     return " ".join([*([left, "="] if left != a else []), a, relation, b, *(["=", right] if right != b else [])])
-
-
-def _reads(expr: Expr) -> bool:
-    return any(isinstance(each, Read) for each in walk(expr))
-
-
-def _is_comparison(expr: Expr) -> bool:
-    return isinstance(expr, Ordering) or (isinstance(expr, Op) and expr.op in OPPOSITE and expr.args[0].type != BOOL)

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 from typing import Any, Final
 
 from model.language import Machine, Read, SpecError
+from model.language.data.mappings import MappingTable
 from model.language.data.shown import BagText, QueueText, SetText
 from model.language.terms.walking import children
 from model.language.variations.inheritance import Inheritance
@@ -133,7 +134,19 @@ def _fixed_values(machine: Machine) -> dict[str, Any]:
             _key([machine.sorts[sort].names[i] for sort, i in zip(table.sorts, position, strict=True)]): value
             for position, value in table.values.items()
         }
+        if isinstance(table, MappingTable):  # the pairs stay, because released pictures read ``s.home[j, q]``
+            found[table.name] = _Mapping(found[table.name])
     return found
+
+
+class _Mapping(dict[Any, Any]):
+    """The table of ``m.mapping``, in which one element also finds the name of its image."""
+
+    def __missing__(self, source: object) -> str:
+        for pair, is_image in self.items():
+            if is_image and pair[0] == source:
+                return str(pair[1])
+        raise KeyError(source)
 
 
 def _variables(state: NamedState) -> dict[str, Any]:

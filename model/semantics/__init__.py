@@ -14,7 +14,7 @@ from __future__ import annotations
 import enum
 import itertools
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from model.language import (
@@ -80,6 +80,7 @@ class Semantics:
         self.cells = machine.cells()
         self._meanings = Meanings(machine, self.state_of)
         self.index = self._meanings.numbers.of_state
+        self.bindings = self._meanings.bindings
         self._domains = [machine.values(c.variable.domain) for c in self.cells]
         self._passes: dict[Action | Definition, list[Pass]] = {}
         self.instances = [
@@ -132,6 +133,21 @@ class Semantics:
                 message = f"{name} becomes {state[cell]}, outside {describe_domain(domain)}"
                 return Fault(FaultKind.RANGE, message, written[cell])
         return state
+
+    def passes_of(self, instance: Instance, state: State) -> Iterator[tuple[Pass, State, State]]:
+        """Each pass of a step, with the states before and after it, which also have local cells. A fault ends them."""
+        for current in passes(self.machine, instance.action.updates):
+            after = self._write(current.updates, instance._environment | current.turn, state, {})
+            if isinstance(after, Fault):
+                return
+            yield current, state, after
+            state = after
+
+    def local_values(self, state: State) -> dict[Cell, int]:
+        """The local cells of a state within a step that are not 0."""
+        numbers = self._meanings.numbers
+        cells = zip(numbers.variables, numbers.positions, state, strict=False)
+        return {Cell(variable, position): raw for variable, position, raw in cells if variable.is_local and raw}
 
     def state_of(self, definition: Definition, state: State, env: Environment) -> State | None:
         """The state in which the body of ``definition`` is read, or None if the writes that it depends on clash."""

@@ -67,6 +67,24 @@ def check_command(instance: Instance, verdict: Verdict, shown: str | None = None
     return call if shown is None else _showing(call, instance, shown)
 
 
+def trace_commands(spec: object, verdict: Verdict) -> dict[str, str]:
+    """Return for each property with a trace the plain `check` that shows it. A machine is called by its name."""
+    commands = {}
+    for result in (result for result in verdict.properties if result.trace is not None):
+        part, is_leading = verdict.scope_of(result), result is verdict.leading_violation
+        if not isinstance(spec, Instance):
+            commands[result.name] = f"gangproof.check({verdict.spec})[{result.name!r}]"
+        elif part is None:
+            commands[result.name] = check_command(spec, verdict, None if is_leading else result.name)
+        elif part.command and is_leading:
+            commands[result.name] = part.command
+        else:
+            changed = part.verdict.changed_parameters.items()
+            values = {name: tuple(value) if isinstance(value, list) else value for name, value in changed}
+            commands[result.name] = _showing(_call("check", spec, values, {}), spec, result.name)
+    return commands
+
+
 def _command(instance: Instance, opened: Mapping[str, object], search: Search, name: str) -> str:
     values = {**instance.values, **opened, **search.parameters}
     verb, options = "check", {} if search.is_complete else {"max_states": search.states}

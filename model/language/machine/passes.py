@@ -67,6 +67,8 @@ class CellNumbers:
         self.of_state = {(each.variable.name, each.indices): number for number, each in enumerate(cells)}
         self.variables = [each.variable for each in cells]
         """The variable of each cell."""
+        self.positions = [each.indices for each in cells]
+        """The indices of each cell."""
         self._of_locals: dict[tuple[int, tuple[int, ...]], int] = {}
 
     def of(self, variable: VariableBase, position: tuple[int, ...]) -> int:
@@ -76,4 +78,5 @@ class CellNumbers:
         if (id(variable), position) not in self._of_locals:
             self._of_locals[id(variable), position] = len(self.variables)
             self.variables.append(variable)
+            self.positions.append(position)
         return self._of_locals[id(variable), position]

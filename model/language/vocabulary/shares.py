@@ -65,7 +65,7 @@ class Share(NoPythonValue):
     def __init__(self, ratios: tuple[Ratio, ...], *, is_negated: bool = False) -> None:
         self.ratios, self.is_negated = ratios, is_negated
         self._operands = tuple(part for each in ratios for part in (each.amount, each.total))
-        note_built(self)
+        self.origin = note_built(self)
 
     def __repr__(self) -> str:
         texts = ", ".join(f"share({each.amount!r}, {each.total!r})" for each in self.ratios)
@@ -78,7 +78,9 @@ class Share(NoPythonValue):
     def shared(self, name: str) -> Share:
         """Return the same share, whose amounts and totals are each computed once."""
         ratios = tuple(Ratio(shared(name, r.amount), shared(name, r.total), r.symbols) for r in self.ratios)
-        return Share(ratios, is_negated=self.is_negated)
+        other = Share(ratios, is_negated=self.is_negated)
+        other.origin = self.origin  # an explanation names it after the helper that has built it
+        return other
 
     def __truediv__(self, weight: Operand) -> Share:
         by = integer(weight, "a share's weight")
