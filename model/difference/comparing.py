@@ -16,7 +16,7 @@ from model.difference.effect import have_same_graph
 from model.difference.inclusion import Search, Side, Unfinished, Witness
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.restating import DEADLOCK, former, with_old_statements
-from model.difference.result import NO_EFFECT, Change, Difference, Edited, Inclusion, PropertyChange
+from model.difference.result import NEVER_FIRES, NO_EFFECT, Change, Difference, Edited, Inclusion, PropertyChange
 from model.explain.evidence import with_evidence
 from model.explain.listing import declarations
 from model.explain.scenes import illustrated
@@ -212,7 +212,7 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
 def no_longer_firing(old: Verdict, new: Verdict) -> list[str]:
     """Return a warning for each action that fires only in the old spec."""
     names = new.never_fired if new.coverage.complete else ()
-    return [f"{name} never fires in the new spec" for name in names if name not in old.never_fired]
+    return [f"{name} {NEVER_FIRES}" for name in names if name not in old.never_fired]
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:

@@ -18,6 +18,7 @@ from model.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
+NEVER_FIRES: Final = "never fires in the new spec"
 NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
 
 
@@ -316,9 +317,13 @@ class Difference(Displayed):
 
     @property
     def other_warnings(self) -> list[str]:
-        """The warnings that are not in the headline."""
+        """The warnings that are not in the headline. Those about several actions that have stopped firing are one."""
         in_headline = [NO_EFFECT, *(scope.warning for scope in self.broken_scopes[:1])]
-        return [text for text in self.warnings if text not in in_headline]
+        others = [text for text in self.warnings if text not in in_headline]
+        lost = {f"{name} {NEVER_FIRES}": name for name in self.new.never_fired if f"{name} {NEVER_FIRES}" in others}
+        if len(lost) < 2:
+            return others
+        return [f"no longer possible: {', '.join(lost.values())}", *(text for text in others if text not in lost)]
 
     def _finding(self) -> str:
         outcome = self.outcome
@@ -333,7 +338,8 @@ class Difference(Displayed):
                 groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
         if self.never_run and outcome is Outcome.VACUOUS:
             groups["never runs"] = list(self.never_run)
-        words = [f"{what}: {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
+        leads = {what: "the change breaks" if what == Change.BROKE.value else f"{what}:" for what in groups}
+        words = [f"{leads[what]} {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
         if self.refines is outcome:
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
             words.insert(0, f"{self.names[1]} {verb} {self.names[0]}")

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
 from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
@@ -90,7 +90,9 @@ def _blocked(instance: Instance, reasoner: Reasoner, is_about_others: bool) -> B
             decisions += deciding
         else:
             changing = [fact for fact in found if not fact.is_constant]
-            turns += changing or [Fact(Kind.TURN, guard.condition, env, False, reasoner)]
+            turns += [replace(fact, label="") for fact in changing] or [
+                Fact(Kind.TURN, guard.condition, env, False, reasoner)
+            ]
     obstacles = turns or decisions
     distance = Distance(is_about_others, bool(turns), len(turns) + len(decisions), -met, gap(obstacles[0]))
     return Blocked(instance, obstacles, distance)

@@ -79,7 +79,7 @@ class Endings:
         machine, reasoner = self._semantics.machine, self._reasoner(self._last, is_thorough=True)
         unfinished = [fact for end in machine.terminals for fact in reasoner.facts(end.condition, {})]
         calls = self._blocked(machine.actions, self._last, _elements(unfinished))
-        found = (Reason(0, f"{self._semantics.call(call.instance)}: {call.obstacles[0].text}") for call in calls)
+        found = (Reason(0, f"{self._semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls)
         heading = f"No action is enabled {_place(self._last)}"
         evidence = Evidence(BUILT_IN_CLAIMS.get(self._trace.violated, ""), heading, _few(found, _MAX_REASONS))
         return Ending(evidence, _section(heading, self._waits(calls)), is_stuck=True)

@@ -24,7 +24,7 @@ from model.trace import NamedState, Reason, Trace, named_state, show, summary
 
 _MAX_ROWS: Final = 20
 """With the headline and the ending, so many still fit on a screen or two. Earlier steps are folded into one row."""
-_MAX_NOTES: Final = 22
+_MAX_NOTES: Final = 30
 """Below all steps together. Later steps of a loop then show only their changes."""
 _MAX_FACTS: Final = 4
 """Of one pass."""

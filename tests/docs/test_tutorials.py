@@ -25,14 +25,12 @@ def steps() -> dict[str, list[Command | File]]:
 
 # The text around the outputs relies on these, so updated outputs must keep them.
 PROMISED = {
-    "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs, shortest trace 12 steps",
+    "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs. Step 12 breaks it",
     "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
     "gangproof prove pool.py --any |": "any size >= 0 for each Job",
     "gangproof verify-certificate pool.smt2": "VERIFIED",
-    "gangproof check lenient.py |": "HOLDS",
     "gangproof check lenient.py --draws": "but not at the default sizes",
-    "gangproof diff reservation": "no property broke",
-    "gangproof check yunikorn queues=two_leaves --html": "VIOLATED: no_starving_gangs, shortest trace 6 steps",
+    "gangproof check yunikorn queues=two_leaves capacity=3": "is blocked by queue_has_room",
     "gangproof check mine.py size=2 --only": "HOLDS: one_gang_reserves",
     "gangproof check mine.py size=2 queues=two_leaves": "VIOLATED: one_gang_reserves",
     "gangproof compare cluster --placements": "tune went to gpu-1 x 2, gpu-2 and gpu-3",

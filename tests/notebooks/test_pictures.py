@@ -259,7 +259,7 @@ def test_a_bundled_picture_agrees_with_its_spec(words, usage):
 
 
 def test_the_picture_in_the_readme_is_current():
-    trace = gangproof.check("yunikorn", queues="two_leaves")["no_starving_gangs"].trace
+    trace = gangproof.check("yunikorn", queues="two_leaves", capacity=3)["no_starving_gangs"].trace
     assert (ROOT / "docs/two-leaves.svg").read_text(encoding="utf-8") == trace.svg()
 
 

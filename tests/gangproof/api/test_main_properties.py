@@ -9,6 +9,7 @@ import gangproof
 from gangproof.cli import run
 from gangproof.errors import UsageError
 from gangproof.render import proved
+from gangproof.render.verdict import verdict_text
 from gangproof.testing import assert_holds
 from model import headline
 from model.language import SpecError, after, all_
@@ -56,7 +57,8 @@ def test_each_main_property_has_its_own_verdict_after_the_counterexample():
     assert words(result) == {"within_quota": "violated", "deadlock_free": "holds", "every_gang_ends": "holds"}
     assert result.to_json()["main"][0]["sentence"] == "Pods, e.g. Spark's, fit the <quota>."
     assert "whole_gangs" not in str(result)
-    assert str(result).index("launch(") < str(result).index("every_gang_ends")
+    text = verdict_text(None, result, verbose=True)
+    assert text.index("launch(") < text.index("every_gang_ends")
     assert "<quota>" not in result._repr_html_()
 
 

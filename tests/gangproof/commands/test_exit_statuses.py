@@ -67,7 +67,7 @@ def test_check_of_a_users_spec(capsys: pytest.CaptureFixture[str], toy: str) -> 
 def test_check_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["check", toy, "leak=true"]) == 1
     text = capsys.readouterr().out
-    assert "VIOLATED: slots_suffice, shortest trace 2 steps" in text.replace("\n ", "")
+    assert "VIOLATED: slots_suffice. Step 2 " in text.replace("\n ", "")
     assert max(len(line) for line in text.splitlines() if "/" not in line) <= 80
 
 
@@ -87,7 +87,7 @@ def test_a_vacuous_spec_names_its_vacuous_parts(capsys: pytest.CaptureFixture[st
 
 def test_a_built_in_property_can_be_shown(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["check", toy, "jobs=1", "slots=0", "--property", "deadlock_free"]) == 1
-    assert "This run violates deadlock_free" in capsys.readouterr().out
+    assert "VIOLATED: deadlock_free" in capsys.readouterr().out
     assert run(["check", toy, "--property", "values_in_range"]) == 0
     assert "values_in_range: there is no trace" in capsys.readouterr().out
 

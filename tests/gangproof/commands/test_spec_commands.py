@@ -367,7 +367,7 @@ def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFi
     assert (status, parsed["verdict"], parsed["trace_property"]) == (1, "violated", "slots_suffice")
     assert [row["action"] for row in parsed["trace"]] == [None, "start", "start"]
     assert run(["prove", toy, "leak=true", "--property", "slots_suffice"]) == 1
-    assert "slots_suffice, shortest trace 2 steps" in capsys.readouterr().out
+    assert "slots_suffice. Step 2 " in capsys.readouterr().out
 
 
 def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> None:

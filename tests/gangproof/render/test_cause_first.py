@@ -1,4 +1,4 @@
-"""A violation begins with its property, its values and its steps, and the evidence names only what is to blame."""
+"""A violation has its property, its steps and its values, and the evidence names only what is to blame."""
 
 import pytest
 
@@ -22,11 +22,11 @@ def printed(capsys, *arguments):
 @pytest.mark.parametrize(
     "arguments", ["ray edition=design --property releases_before_launches", "yunikorn queues=two_leaves"]
 )
-def test_the_values_and_the_first_step_are_on_the_first_screen(arguments, capsys):
-    screen = printed(capsys, *arguments.split())[:24]
-    (values,) = [number for number, line in enumerate(screen) if " is violated after step " in line]
-    (step,) = [number for number, line in enumerate(screen) if line.startswith("   1  ")]
-    assert values < step
+def test_the_steps_are_on_the_first_screen_and_the_values_follow(arguments, capsys):
+    lines = printed(capsys, *arguments.split())
+    (values,) = [number for number, line in enumerate(lines) if line.startswith("After step ")]
+    (step,) = [number for number, line in enumerate(lines) if line.lstrip().startswith("1  ")]
+    assert step < min(24, values)
 
 
 def test_only_changed_parameters_are_shown_unless_all_are_asked_for(capsys):

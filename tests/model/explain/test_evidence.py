@@ -78,7 +78,7 @@ def test_the_values_that_violate_a_property():
     assert reasons(found["fair"])[0].endswith(": 2 > 1")
     assert "pods[job1]" in reasons(found["fair"])[0]
     assert reasons(found["slow"])[0] == "after(total()) + total() = 7 > 6"
-    assert reasons(found["deadlock_free"])[0].endswith("total() = 5 >= 5")
+    assert reasons(found["deadlock_free"])[0].endswith("total() = 5 >= 5 = most")
     assert reasons(found["served"])[0].endswith("= 2 < 3")
     assert pickle.loads(pickle.dumps(found["quota"])).trace.evidence == found["quota"].trace.evidence
 

@@ -109,4 +109,4 @@ def test_a_blocked_guard_is_printed_as_written() -> None:
     verdict = gangproof.check(room, coverage=True)
     assert [conjunct.condition for conjunct in verdict.unseen.blocked[0].conjuncts] == ["~fits(j, is_running)"]
     (reason,) = verdict["deadlock_free"].trace.evidence.reasons
-    assert reason.text.startswith("park(job1): fits(job1, is_running) is true")
+    assert reason.text.startswith("park(job1): fits: used(")

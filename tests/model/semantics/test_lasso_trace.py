@@ -95,7 +95,7 @@ def test_table_and_json() -> None:
     assert json.loads(json.dumps(data)) == data
     assert {p["name"]: p["trace_length"] for p in data["properties"]}["every_job_runs_once_open"] == len(found.trace)
     text = verdict_text(machine, verdict, shown="every_job_runs_once_open")
-    assert "violates every_job_runs_once_open: Jobs that wait in an open shop run at last." in " ".join(text.split())
+    assert "Expected: Jobs that wait in an open shop run at last." in " ".join(text.split())
     assert text.count("--- the loop:") == 1
 
 
