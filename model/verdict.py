@@ -55,7 +55,7 @@ NOT_REACHED = "not reached in "
 """How the reason begins if no state satisfies a goal."""
 
 BUILT_IN_CLAIMS = {
-    "deadlock_free": "Every reachable state has an enabled action or is a terminal state.",
+    "deadlock_free": "While work remains, some action can happen.",
     "values_in_range": "No step gives a variable a value outside its domain.",
     "one_write_per_cell": "No step writes the same cell twice.",
 }

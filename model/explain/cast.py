@@ -18,7 +18,6 @@ _MAX_COLUMNS: Final = 3
 _MAX_VALUES: Final = 12
 _MAX_ROWS: Final = 6
 """Of one sort. Beyond that, only the elements that take part in the run are listed."""
-_MAX_NAMES: Final = 3
 
 
 def constants_of(machine: Machine, involved: Collection[tuple[object, int]]) -> tuple[Constants, ...]:
@@ -43,7 +42,8 @@ def constants_of(machine: Machine, involved: Collection[tuple[object, int]]) -> 
 
 
 def _names(names: tuple[str, ...], raws: list[int]) -> str:
-    if len(raws) > _MAX_NAMES and raws[-1] - raws[0] == len(raws) - 1:
+    are_numbered = all(names[raw].endswith(str(raw + 1)) for raw in raws)
+    if len(raws) > 2 and are_numbered and raws[-1] - raws[0] == len(raws) - 1:
         return f"{names[raws[0]]} to {names[raws[-1]]}"
     return ", ".join(names[raw] for raw in raws)
 

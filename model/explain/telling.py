@@ -66,7 +66,8 @@ class Teller:
             rows, loop = [self._folded(1, start)] if start else [], self._rows(steps, steps, steps)
         else:
             steps = range(1, last + 1)
-            rows, loop = self._rows(steps, [last] if explains_last else [], sorted({last, *key_steps})[::-1]), []
+            explained = [last] if explains_last else []
+            rows, loop = self._rows(steps, explained, sorted({*explained, *key_steps}, reverse=True)), []
         involved = {
             (symbol.domain, raw)
             for instance in self._instances
@@ -153,7 +154,11 @@ class Teller:
 
     def _notes(self, number: int, parts: list[Part], *, is_by_pass: bool) -> Iterator[Reason]:
         """Tell each part that writes or decides something new. Of many parts, those that write come first."""
-        listed = [part for part in _without_repeats(parts) if part.facts or self._written(part)]
+        listed = [
+            part
+            for part in _without_repeats(parts)
+            if part.facts or self._written(part) or (part.title and self._marked(part))
+        ]
         kept = sorted(listed, key=lambda part: not self._written(part))[:_MAX_PARTS]
         for part in (part for part in listed if part in kept):
             changes, depth = self._written(part), int(bool(part.title))
