@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     from gangproof.sweeps.api import sweep
     from gangproof.sweeps.over_time import compare_over_time
     from gangproof.whatif.api import what_if
+    from model.ranges.between import Between
     from model.verdict import Outcome
     from reference.cluster import (
         Application,
@@ -94,8 +95,8 @@ _shared_names.install()
 _cells.current_notebook()  # a cell may define helpers before anything else is imported
 
 __all__ = [
-    "Application", "Assignment", "Cluster", "CompositeGroup", "Context", "Eviction", "EvictionRule", "Feature",
-    "History", "InvalidPlacement",
+    "Application", "Assignment", "Between", "Cluster", "CompositeGroup", "Context", "Eviction", "EvictionRule",
+    "Feature", "History", "InvalidPlacement",
     "Node", "NodeType", "Outcome", "Placement", "Policy", "PolicyError", "Queue", "QueueTree", "Resources", "Spec",
     "TaskGroup", "TopologyConstraint", "UserError", "allocation_curves",
     "check", "check_slice", "combine", "compare", "conform", "diff", "example", "examples", "explain",
@@ -140,6 +141,7 @@ _MODULES: Final = {
     "gangproof.api.comparison.worst_case": ("worst_case",),
     "gangproof.render.answers": ("to_json",),
     "gangproof.whatif.api": ("what_if",),
+    "model.ranges.between": ("Between",),
     "model.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",

@@ -39,6 +39,7 @@ from model.language import Machine
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
 from model.main_properties import main_properties
+from model.ranges.between import is_range
 from model.trace import Value
 from model.verdict import Outcome, Verdict, leading_violation
 from specs._support.loading import find_function, load_spec
@@ -97,7 +98,7 @@ def assert_holds(
     as a value out of range, always fails, because it hides the states behind it.
 
     With ``draws=N``, assert instead that `gangproof.check` passes with that option. If the spec has a parameter of that
-    name, it gets the number.
+    name, it gets the number. A parameter may be a `Between`, and the same then holds for every set of values.
 
     With ``any_values=True``, assert instead that `gangproof.prove` proves the main properties, or ``only`` these, for
     every size and value, and return the proof. A list opens only the parameters that it names. A number that
@@ -113,7 +114,8 @@ def assert_holds(
         if caution_text(concerning) or proof.why_fixed.keys() - parameters.keys():
             warnings.warn(str(proof), stacklevel=2)
         return proof
-    if "draws" in parameters and not _has_parameter(spec, "draws"):
+    has_draws = "draws" in parameters and not _has_parameter(spec, "draws")
+    if has_draws or any(map(is_range, parameters.values())):
         checked = gangproof.check(spec, only=only or None, symmetry=symmetry, time_limit=time_limit, **parameters)
         if checked.outcome is not Outcome.HOLDS:
             raise AssertionError(f"{checked.spec} does not hold\n{checked}")

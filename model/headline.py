@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from model.drawn import Draws
 from model.language.terms.properties import DEADLOCK_FREE
 from model.main_properties import why_unprovable
+from model.ranges.covered import Covered
 from model.trace import in_steps
 from model.verdict import (
     AS_WRITTEN,
@@ -31,6 +32,8 @@ def finding_text(verdict: Verdict, shown: str | None = None) -> str:
     finding = told.name if told else reason_of(verdict) or holding_text(verdict)
     if verdict.draws is not None:
         finding += _draws_text(verdict, verdict.draws, told)
+    elif verdict.ranges is not None:
+        finding += _ranges_text(verdict, verdict.ranges, told)
     elif told is not None:
         finding += f". {what_happens(told)}"
     return f"{finding}. {verdict.caution}" if verdict.caution else finding
@@ -60,6 +63,14 @@ def what_happens(violation: PropertyVerdict) -> str:
     if violation.kind == "possible":
         return f"{when}, no run can reach that goal"
     return f"Step {len(trace)} breaks it" if trace.steps else "It is false from the start"
+
+
+def _ranges_text(verdict: Verdict, covered: Covered, told: PropertyVerdict | None) -> str:
+    """Say where the fault is and how common, or else which sets the outcome is about."""
+    if told is not None and (part := verdict.scope_of(told)) is not None:
+        share = covered.share(told.name)
+        return f" at {part.scope.name}. {what_happens(told)}" + (f". {share}" if share else "")
+    return f". No fault in {covered.extent}" if verdict.outcome is Outcome.UNKNOWN else f", for {covered.extent}"
 
 
 def _draws_text(verdict: Verdict, draws: Draws, first: PropertyVerdict | None) -> str:
@@ -150,7 +161,9 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
         yield verdict.see_also
     if verdict.draws is not None:
         yield from _remarks_on_draws(verdict.draws, in_python)
-    if verdict.outcome is Outcome.HOLDS:
+    if verdict.ranges is not None:
+        yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
+    elif verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
 
 

@@ -272,6 +272,25 @@ class UndeclaredViolationJson(TypedDict):
     command: str
 
 
+class RangesJson(TypedDict):
+    """The sets of values in the ranges. Some were searched in full, and the spec has rejected some, as for rejection.
+
+    sets is null if the search ended before it was known. sizes has the sorts with one size in all sets. Each element
+    of the tables has had its own value. faulty has the number of sets that violate a property, if they were counted.
+    by_value says why a parameter was built value by value.
+    """
+
+    ranges: dict[str, str]
+    sets: int | None
+    searched: int
+    rejected: int
+    rejection: str | None
+    sizes: dict[str, int]
+    tables: list[str]
+    by_value: dict[str, str]
+    faulty: dict[str, int]
+
+
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 

@@ -18,7 +18,7 @@ def merged(parts: Sequence[ScopeVerdict]) -> Verdict:
     verdicts = [part.verdict for part in parts]
     coverage = _total([verdict.coverage for verdict in verdicts])
     must_fire = {name for verdict in verdicts for name in verdict.coverage.actions if name not in verdict.need_not_fire}
-    entered = {line for part in parts for line in _entered_blocks(part)}
+    entered = {line for part in parts for line in entered_blocks(part)}
     missed = dict.fromkeys(line for verdict in verdicts for line in verdict.never_entered or ())
     are_blocks_known = all(verdict.never_entered is not None for verdict in verdicts)
     obsolete = tuple(f"{line}: this when block" for line in missed if line in entered)
@@ -35,6 +35,13 @@ def merged(parts: Sequence[ScopeVerdict]) -> Verdict:
         added=frozenset(name for verdict in verdicts for name in verdict.added),
         scopes=tuple(parts),
     )
+
+
+def without_blocks(verdict: Verdict) -> Verdict:
+    """Return ``verdict`` without its ``when`` blocks that are never entered, because further sets may enter them."""
+    obsolete = tuple(f"{line}: this when block" for line in verdict.never_entered or ())
+    warnings = tuple(warning for warning in verdict.warnings if not warning.startswith(obsolete))
+    return replace(verdict, never_entered=(), warnings=warnings)
 
 
 def deciding(results: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
@@ -69,7 +76,7 @@ def _total(searches: Sequence[Coverage]) -> Coverage:
     )
 
 
-def _entered_blocks(part: ScopeVerdict) -> set[Location]:
+def entered_blocks(part: ScopeVerdict) -> set[Location]:
     """Return the lines of the ``when`` blocks that some step of this scope is known to enter."""
     verdict = part.verdict
     if verdict.never_entered is None or not verdict.coverage.complete:

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from model.drawn import Draws
     from model.language import Location, Machine
     from model.language.terms.components import Scope
+    from model.ranges.covered import Covered
     from model.vacuity import Vacuity
 
 
@@ -325,6 +326,8 @@ class Verdict(Displayed):
     """Without that option, the names of the scopes that the spec declares."""
     draws: Draws | None = field(default=None, kw_only=True, repr=False)
     """With the option ``draws``, what it has explored. The smallest set with a fault is the last of ``scopes``."""
+    ranges: Covered | None = field(default=None, kw_only=True, repr=False)
+    """If a parameter has a range, the sets that were searched. ``scopes`` then has those that were checked plainly."""
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
     changes: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
@@ -337,6 +340,11 @@ class Verdict(Displayed):
     def main_verdicts(self) -> list[MainVerdict]:
         """The verdicts that lead the answer."""
         return main_verdicts(self.main, self.properties)
+
+    @property
+    def has_chosen_sets(self) -> bool:
+        """Whether draws or ranges have chosen sets among ``scopes``. An answer then names their values."""
+        return self.draws is not None or self.ranges is not None
 
     def scope_of(self, result: PropertyVerdict | None) -> ScopeVerdict | None:
         """Return the scope from which a merged verdict has taken ``result``."""
@@ -362,8 +370,9 @@ class Verdict(Displayed):
 
     @property
     def changed_parameters(self) -> dict[str, Any]:
-        """The parameters that differ from their defaults."""
-        return changed(self.parameters, self.defaults)
+        """The parameters that differ from their defaults, other than those with a range."""
+        ranges = self.ranges.ranges if self.ranges else ()
+        return {name: value for name, value in changed(self.parameters, self.defaults).items() if name not in ranges}
 
     @property
     def not_tested(self) -> tuple[str, ...]:

@@ -15,12 +15,13 @@ import model.explore
 from gangproof._notebook import attribute_or_advice, short_repr
 from gangproof._progress import Status, shows_progress, states
 from gangproof.api.options.arguments import StrPath, bytes_of, fields_of, selection_of
-from gangproof.api.specs import Spec, check_properties, instance_for, machine, source_files, takes_parameters
+from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine, source_files, takes_parameters
 from gangproof.api.verification.scopes import explore_scopes, in_scopes, warnings_of_omitted
 from gangproof.api.verification.selection import holding_own_properties, inherited_violations, restricted
 from gangproof.errors import UsageError
 from gangproof.files import check_empty_directory, check_file, write_text
 from gangproof.reproduction.result import Manifests
+from model.deadline import Deadline
 from model.explore import Progress, Saving
 from model.explore.explorer import unexplored
 from model.explore.search.checkpoint import check_target, machine_to_resume
@@ -106,13 +107,24 @@ def check(
     ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
     ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
     ``draws`` checks those scopes, and then looks for a fault in up to that many drawn sets of sizes and values.
+    A parameter may be a `Between`. The verdict then covers every combination of the values.
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
     if (scopes or draws) and (vacuity or strict or checkpoint or checkpoint_every or resume):
         option = "`draws`" if draws else "`scopes`"
         raise UsageError(f"{option} cannot be combined with `vacuity`, `strict`, `checkpoint` or `resume`")
-    built = machine(spec, **parameters)
+    ranged = spec if isinstance(spec, Instance) and spec.ranges and not parameters else None
+    if ranged is None:
+        built = machine(spec, **parameters)
+    else:
+        from gangproof.api.verification.ranges import check_ranges, typical_machine
+
+        others = {"scopes": scopes, "draws": draws, "symmetry": symmetry, "vacuity": vacuity, "strict": strict}
+        files = {"checkpoint": checkpoint or checkpoint_every, "resume": resume, "spill": spill}
+        if refused := [name for name, value in (others | files).items() if value]:
+            raise UsageError(f"a range cannot be combined with `{refused[0]}`")
+        built, saving, coverage = typical_machine(ranged), None, False
     if draws:
         spec = instance_for(spec, "`draws`")
     by_scope = in_scopes(spec, are_required=scopes) if scopes or draws else []
@@ -149,7 +161,14 @@ def check(
         spill=None if spill is None else Path(spill),
     )
     started = time.monotonic()
-    if by_scope:
+    tell = draw_progress or (lambda _: None)
+    if ranged is not None:
+        from model.ranges.budget import Budget
+
+        budget = Budget(Deadline(time_limit, stop), tell, max_memory=memory, max_states=max_states, threads=threads)
+        verdict = check_ranges(ranged, explore, budget, names)
+        machines = [part.machine for part in verdict.scopes]
+    elif by_scope:
         parts = explore_scopes(by_scope, explore, time_limit=time_limit, stop_at_first=stop_at_first, stop=stop)
         verdict = merged(list(parts))
         notes = warnings_of_omitted(by_scope)
@@ -174,18 +193,17 @@ def check(
     written = saving.path if saving and saving.written is not None else None
     verdict = replace(verdict, about=subject_of(built), strict=strict, warnings=(*verdict.warnings, *notes))
     main = {claim.name: claim for scoped in (built, *machines) for claim in main_properties(scoped, names)}
-    for name, why in () if by_scope else untested_limits(built).items():
+    for name, why in () if verdict.scopes else untested_limits(built).items():
         if name in main and verdict[name].outcome is Outcome.HOLDS:
             main[name] = replace(main[name], sentence=f"{main[name].sentence} {why}")
     verdict = replace(verdict, main=tuple(main.values()), see_also=remark_on_code(built))
     verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if draws:
         from gangproof.api.verification.draws import with_draws
-        from model.deadline import Deadline
 
         deadline = Deadline(time_limit, stop, spent=time.monotonic() - started)
         scoped = [instance for _, instance in by_scope]
-        verdict = with_draws(verdict, scoped, draws, explore, deadline, draw_progress or (lambda _: None))
+        verdict = with_draws(verdict, scoped, draws, explore, deadline, tell)
     verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
     if html is not None:
         from gangproof.views.page import check_page

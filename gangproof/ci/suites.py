@@ -62,7 +62,11 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         cases.append(case)
     # Without these options, the command in the report's title could give another verdict.
     sizes = f"--draws {verdict.draws.asked}" if verdict.draws else "--scopes"
-    options = {sizes: verdict.scopes, "--strict": verdict.strict, "--vacuity": verdict.vacuity is not None}
+    options = {
+        sizes: verdict.scopes and not verdict.ranges,
+        "--strict": verdict.strict,
+        "--vacuity": verdict.vacuity is not None,
+    }
     return Suite(" ".join([*words, *(name for name, is_given in options.items() if is_given)]), (*cases, whole))
 
 

@@ -50,7 +50,7 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
         if result.trace is not None:
             part = verdict.scope_of(result)
             title = f"A run that violates {result.name}"
-            if part is not None and verdict.draws is None:
+            if part is not None and not verdict.has_chosen_sets:
                 title += f", in the scope {part.scope.name}"
             elif part is not None and part.verdict.changed_parameters:
                 title += instance_text(", at", part.verdict.changed_parameters)

@@ -28,6 +28,11 @@ class Declarations:
     tables: Tables
     layout: Hashable
 
+    @property
+    def sizes(self) -> list[int]:
+        """The size of each sort."""
+        return [declared.size for declared in self.sorts.values()]
+
 
 def declarations_of(machine: Machine) -> Declarations:
     """The declarations of ``machine`` so far."""

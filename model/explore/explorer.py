@@ -111,6 +111,7 @@ class Exploration:
     - ``spill``: a directory for states that do not fit in memory. Raises SpillError if it is unusable.
     - ``any_traces``: accept any shortest trace instead of one that changes few cells.
     - ``lowering``, ``compiling``: replace `lower` and `Native`, to share work between similar machines.
+    - ``recovering``: replaces `Recovery`, for a program that the interpreter cannot replay.
     """
 
     def __init__(
@@ -132,6 +133,7 @@ class Exploration:
         lowering: Callable[[Machine], Program] = lower,
         time_spent: float = 0.0,
         compiling: Callable[[PackedProgram], Native] = Native,
+        recovering: type[Recovery] = Recovery,
     ) -> None:
         for name, value in (("max_states", max_states), ("max_memory", max_memory), ("time_limit", time_limit)):
             if value is not None and value < 0:
@@ -152,7 +154,7 @@ class Exploration:
             read(resume, self.search)
         self.search.run()
         self._budget = Budget(self.search)
-        self._recovery = Recovery(self.search, 0 if any_traces else MAX_STATES, self._budget)
+        self._recovery = recovering(self.search, 0 if any_traces else MAX_STATES, self._budget)
         properties = tuple(map(self._property, machine.properties)) + tuple(
             self._universal(event.name, event.kind.value, event.kind, []) for event in BUILT_IN_EVENTS
         )

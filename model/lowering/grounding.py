@@ -127,7 +127,7 @@ class Grounder:
             case Op(op=op, args=args):
                 parts = [self.ground(x, env, after) for x in args]
                 graph.at = expr.at
-                return self._apply(op, parts)
+                return applied(graph, op, parts)
             case Quantified(kind=kind, symbols=symbols, body=body):
                 parts = [
                     self.ground(body, inner, after)
@@ -164,37 +164,6 @@ class Grounder:
         clashes = [clash for written, clash in pairs if written in deciding or self.every_clash_enables]
         return self.graph.either([*clashes, effect.afterwards().ground(definition.body, env)])
 
-    def _apply(self, op: str, x: list[Node]) -> Node:
-        graph = self.graph
-        match op:
-            case "+":
-                return graph.add(*x)
-            case "-":
-                return graph.sub(*x)
-            case "*":
-                return graph.mul(*x)
-            case "//":
-                return graph.div(x[0], x[1].value)
-            case "%":
-                return graph.mod(x[0], x[1].value)
-            case "==":
-                return graph.equal(*x)
-            case "!=":
-                return graph.no(graph.equal(*x))
-            case "<":
-                return graph.less(*x)
-            case "<=":
-                return graph.no(graph.less(x[1], x[0]))
-            case ">":
-                return graph.less(x[1], x[0])
-            case ">=":
-                return graph.no(graph.less(*x))
-            case "=>":
-                return graph.either([graph.no(x[0]), x[1]])
-            case "~":
-                return graph.no(x[0])
-        raise ValueError(f"unknown operator {op!r}")
-
     def _fold(self, kind: str, parts: list[Node]) -> Node:
         graph = self.graph
         match kind:
@@ -211,6 +180,38 @@ class Grounder:
             case "max":
                 return graph.fold(graph.greatest, parts)
         raise ValueError(f"unknown quantifier {kind!r}")
+
+
+def applied(graph: Graph, op: str, x: list[Node]) -> Node:
+    """Apply an operator of the language to the operands ``x``."""
+    match op:
+        case "+":
+            return graph.add(*x)
+        case "-":
+            return graph.sub(*x)
+        case "*":
+            return graph.mul(*x)
+        case "//":
+            return graph.div(x[0], x[1].value)
+        case "%":
+            return graph.mod(x[0], x[1].value)
+        case "==":
+            return graph.equal(*x)
+        case "!=":
+            return graph.no(graph.equal(*x))
+        case "<":
+            return graph.less(*x)
+        case "<=":
+            return graph.no(graph.less(x[1], x[0]))
+        case ">":
+            return graph.less(x[1], x[0])
+        case ">=":
+            return graph.no(graph.less(*x))
+        case "=>":
+            return graph.either([graph.no(x[0]), x[1]])
+        case "~":
+            return graph.no(x[0])
+    raise ValueError(f"unknown operator {op!r}")
 
 
 __all__ = ["Environment", "Grounder"]

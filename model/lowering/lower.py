@@ -125,12 +125,12 @@ def lower(machine: Machine, tick: Callable[[], None] | None = None) -> Program:
 
     ``tick`` is called regularly, and may raise to cancel.
     """
-    return _Lowering(machine, tick or (lambda: None)).program()
+    return Lowering(machine, tick or (lambda: None)).program()
 
 
 def lower_without_ranges(machine: Machine, tick: Callable[[], None]) -> Program:
     """Like `lower`, but integer variables are unbounded, so no step leaves a range. Only a solver can use it."""
-    lowering = _Lowering(machine, tick)
+    lowering = Lowering(machine, tick)
     lowering.graph = Graph(has_64_bits=False)
     lowering.grounder = Grounder(machine, lowering.graph, has_ranges=False)
     return lowering.program()
@@ -138,7 +138,7 @@ def lower_without_ranges(machine: Machine, tick: Callable[[], None]) -> Program:
 
 def lower_as_released(machine: Machine) -> Program:
     """Like `lower`, but a guard after writes is true if any of them clash. Only for comparing stored certificates."""
-    lowering = _Lowering(machine, lambda: None)
+    lowering = Lowering(machine, lambda: None)
     lowering.grounder.every_clash_enables = True
     return lowering.program()
 
@@ -148,12 +148,14 @@ def lowering_like(original: Machine) -> Callable[[Machine], Program]:
 
     They must have its sorts, constants and variables.
     """
-    first = _Lowering(original, lambda: None)
+    first = Lowering(original, lambda: None)
     first.program()
     return lambda machine: first.continued_with(machine).program()
 
 
-class _Lowering:
+class Lowering:
+    """Lowers one machine, in one call of `program`."""
+
     def __init__(self, machine: Machine, tick: Callable[[], None]) -> None:
         self._tick = tick
         self.machine = machine.finish()
@@ -166,9 +168,9 @@ class _Lowering:
         self._in_step: dict[object, dict[int, Node]] = {}
         """For a guard and its writes, what each step property has become, by the number of its node."""
 
-    def continued_with(self, machine: Machine) -> _Lowering:
+    def continued_with(self, machine: Machine) -> Lowering:
         """The tables are copied, so that no program depends on those that were lowered in between."""
-        other = _Lowering(machine, self._tick)
+        other = Lowering(machine, self._tick)
         other.grounder = self.grounder.copy()
         other.graph = other.grounder.graph
         other._depends = self._depends.copy()

@@ -40,9 +40,9 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
         return replace(verdict, outcome=Outcome.VACUOUS, how=f"{CHECKS_NOTHING}true before any step {where}")
     if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or claim.counted or _reads_guards(claim):
         return verdict
-    valid = is_valid(_condition(Grounder(machine), claim))
+    valid = is_valid(demanded(Grounder(machine), claim))
     if valid and claim.kind.is_universal:
-        valid = is_valid(_condition(_WithoutRanges(machine, Graph(has_64_bits=False)), claim))
+        valid = is_valid(demanded(_WithoutRanges(machine, Graph(has_64_bits=False)), claim))
         if valid is False:  # a step beyond a range is a violation, so this is checked
             return replace(verdict, how=f"{verdict.how}; follows from values_in_range")
     if valid is None:
@@ -55,8 +55,8 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
 def follows_from(machine: Machine, claim: Property, premises: Iterable[Property]) -> bool:
     """Return whether ``claim`` is known to be true for all values that satisfy ``premises``, reachable or not."""
     grounder = Grounder(machine)
-    denied = [grounder.graph.no(_condition(grounder, premise)) for premise in premises]
-    return is_valid(grounder.graph.either([*denied, _condition(grounder, claim)])) is True
+    denied = [grounder.graph.no(demanded(grounder, premise)) for premise in premises]
+    return is_valid(grounder.graph.either([*denied, demanded(grounder, claim)])) is True
 
 
 class _WithoutRanges(Grounder):
@@ -74,7 +74,7 @@ def _reads_guards(claim: Property) -> bool:
     return any(each.stands_for for root in roots for each in walk(root))
 
 
-def _condition(grounder: Grounder, claim: Property) -> Node:
+def demanded(grounder: Grounder, claim: Property) -> Node:
     """Return what ``claim`` demands of one state or step, for all its parameters."""
     graph, cases = grounder.graph, []
     for env in grounder.bindings(claim.parameters, {}):

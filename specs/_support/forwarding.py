@@ -119,4 +119,6 @@ def _is_default(parameter: inspect.Parameter | None, value: object) -> bool:
 
 def _is_same(first: object, second: object) -> bool:
     """Types are compared by name, because a file that is read again has new enums. A symbolic size is not compared."""
+    if type(first) is tuple and type(second) is tuple:
+        return len(first) == len(second) and all(map(_is_same, first, second))
     return first is second or (type(first).__name__ == type(second).__name__ and shown(first) == shown(second))

@@ -33,6 +33,7 @@ from model.language import Location, Machine, SpecError, Variation
 from model.language.python.errors import explained
 from model.language.terms.parameters import converted_arguments, note_call, takes_any_keyword
 from model.language.variations.variation import UNNAMED
+from model.ranges.between import Range, is_range
 from specs._support.designs import varied_design, why_no_variation
 from specs._support.editions import EDITION, editions, of_edition
 from specs._support.forwarding import (
@@ -42,7 +43,7 @@ from specs._support.forwarding import (
     with_forwarded_parameters,
 )
 from specs._support.legacy import LEGACY, has_legacy, rebuild, with_frozen_variations
-from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
+from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, parse_ranges, shown
 from specs._support.unread import warn_of_unread
 from specs.registry import SHIPPED, SLICED, SOURCE_DESIGNS, SpecFunction, slice_of, spec_function
 
@@ -113,6 +114,8 @@ class Instance:
     def values(self) -> dict[str, Any]:
         """The given parameters, with the types that the function declares."""
         function = self.function
+        if self.ranges:
+            raise SpecLoadError(f"{self.name}: {min(self.ranges)} has a range, which only `check` takes")
         with self.reading_parameters():
             known = parameters_of(function)
             if self.keywords is None:
@@ -120,6 +123,23 @@ class Instance:
             for name in self.keywords:
                 check_known({parameter.name: parameter for parameter in known}, name)
             return converted_arguments(function, self.keywords)
+
+    @functools.cached_property
+    def ranges(self) -> dict[str, Range]:
+        """The parameters that are given a range, as in ``quota=1..3``."""
+        texts = [text.partition("=")[::2] for text in self.assignments]
+        given = list(self.keywords.items()) if self.keywords else texts
+        if not any(is_range(value) for _, value in given):
+            return {}
+        with self.reading_parameters():
+            return parse_ranges(parameters_of(self.function), given)
+
+    @functools.cached_property
+    def without_ranges(self) -> Instance:
+        """The same spec with only its other parameters."""
+        assignments = [text for text in self.assignments if text.partition("=")[0] not in self.ranges]
+        keywords = self.keywords and {name: value for name, value in self.keywords.items() if name not in self.ranges}
+        return self.given(assignments, keywords or None)
 
     @contextlib.contextmanager
     def reading_parameters(self) -> Iterator[None]:

@@ -12,11 +12,12 @@ from dataclasses import dataclass, field
 from math import prod
 from typing import Any
 
-from gangproof.errors import UserError
+from gangproof.errors import UsageError, UserError
 from model.language import Machine
 from model.language.terms.open_values import Open, is_open
 from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of
 from model.language.terms.sizes import Size, number_of, within
+from model.ranges.between import Range, as_range, is_range
 from specs._support.editions import ByEdition, default_edition
 
 
@@ -97,6 +98,32 @@ def parse_assignments(known: Sequence[Parameter], assignments: Sequence[str]) ->
             raise ParameterError(f"{name} is given twice")
         values[name] = by_name[name].parse(value)
     return values
+
+
+def parse_ranges(known: Sequence[Parameter], given: Sequence[tuple[str, object]]) -> dict[str, Range]:
+    """Return those of the ``given`` values or texts that are ranges. Raise ParameterError."""
+    by_name = {p.name: p for p in known}
+    names = [name for name, _ in given]
+    ranges = {}
+    for name, value in given:
+        if not is_range(value):
+            continue
+        check_known(by_name, name)
+        if names.count(name) > 1:
+            raise ParameterError(f"{name} is given twice")
+        parameter = by_name[name]
+        takes_numbers = tuple in parameter.kinds and int in parameter.items
+        if not (takes_numbers or int in parameter.kinds):
+            if isinstance(value, str):
+                continue  # the value of an enum may look like a range, and another text is refused as usual
+            raise ParameterError(f"{name} is {parameter.kind}, and only a number can have a range")
+        try:
+            ranges[name] = as_range(value)
+        except UsageError as error:
+            raise ParameterError(f"{name}: {error}") from None
+        if isinstance(ranges[name], tuple) and not takes_numbers:
+            raise ParameterError(f"{name} is one number, so it takes one range")
+    return ranges
 
 
 def check_known(by_name: Mapping[str, object], name: str) -> None:

@@ -13,6 +13,7 @@ from model.json_types import (
     EnablingJson,
     ProofJson,
     PropertyJson,
+    RangesJson,
     RefinementJson,
     SpecJson,
     StepJson,
@@ -66,6 +67,7 @@ class CheckAnswer(VerdictJson):
     scopes: NotRequired[list[ScopeJson]]
     trace_scope: NotRequired[str | None]
     draws: NotRequired[DrawsJson | None]
+    ranges: NotRequired[RangesJson | None]
     command: NotRequired[str | None]
 
 
@@ -84,6 +86,7 @@ def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
         ],
         "trace_scope": None if traced is None else traced.scope.name,
         "draws": None if result.draws is None else result.draws.to_json(),
+        "ranges": None if result.ranges is None else result.ranges.to_json(),
         "command": None if traced is None else traced.command,
     }
 

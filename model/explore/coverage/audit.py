@@ -21,6 +21,7 @@ from model.language.terms.tracing import Block, Guard
 from model.lowering.effects import Effect
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
+from model.lowering.lower import Program
 from model.lowering.trivial import is_audited, unless_trivial
 from model.semantics import Semantics
 from model.verdict import Outcome, PropertyVerdict, Verdict
@@ -85,16 +86,16 @@ def _never_entered(search: Search, budget: Budget, actions: Sequence[Action]) ->
     blocks = [block for action in actions for block in action.blocks if block.is_audited]
     if not blocks:
         return ()
-    conditions = list(_conditions(search, {each.at for each in blocks}).items())
+    grounder = Grounder(search.program.machine, search.program.graph)
+    conditions = list(entry_conditions(search.program, grounder, {each.at for each in blocks}).items())
     groups = (dict(conditions[first : first + _WORD]) for first in range(0, len(conditions), _WORD))
     dead = {at for group in groups for at in _never_true(search, group, budget)}
     return tuple(dict.fromkeys(each.at for each in blocks if each.at in dead and each.outer not in dead))
 
 
-def _conditions(search: Search, lines: set[Location]) -> dict[Location, Node]:
+def entry_conditions(program: Program, grounder: Grounder, lines: set[Location]) -> dict[Location, Node]:
     """Return for each line the condition under which some step enters it."""
-    program, graph = search.program, search.program.graph
-    grounder, instances = Grounder(program.machine, graph), Semantics(program.machine).instances
+    graph, instances = program.graph, Semantics(program.machine).instances
     cases: dict[Location, list[Node]] = {at: [] for at in lines}
     for lowered in program.instances:
         instance = instances[lowered.number]

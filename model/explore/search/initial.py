@@ -12,6 +12,7 @@ from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram
 from model.language import Const, SpecError
 
+NO_INITIAL_STATE = "has no initial state"
 _CHUNK = 1 << 14
 
 
@@ -51,7 +52,7 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
     if not found:
         constraints = machine.initial_constraints
         names = ", ".join(c.name for c in constraints)
-        raise SpecError(f"{machine.name} has no initial state: no combination satisfies {names}", constraints[0].at)
+        raise SpecError(f"{machine.name} {NO_INITIAL_STATE}: no combination satisfies {names}", constraints[0].at)
 
 
 __all__ = ["initial_batches"]

@@ -11,8 +11,9 @@ from model.language.data.base import Derived, elements_of, sorts_of
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Expr, Lookup, Symbol
 from model.language.terms.indexing import ComputedElement, Selection
+from model.language.terms.open_values import BOUNDS, Open
 from model.language.terms.sized import revealed
-from model.language.terms.sizes import Opaque, Size
+from model.language.terms.sizes import Opaque, Size, within
 from model.language.terms.sorts import Sort
 from model.language.terms.tracing import closed
 from model.language.terms.variables import Table
@@ -46,11 +47,8 @@ class FixedMapping(Derived, Generic[I, S]):
         values = revealed(given)
         if not isinstance(values, list | tuple) or len(values) != count:
             raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
-        if any(isinstance(target, Size | Opaque) for target in values):
-            raise SpecError(f"{name}: for a proof, {IN_BY_SIZE}", where())
-        targets = [position_of(name, each, names) for each in values]
         pairs: dict[tuple[int, ...], Any] = {
-            (i, j): int(j == target) for i, target in enumerate(targets) for j in range(len(names))
+            (i, j): entry for i, target in enumerate(values) for j, entry in enumerate(_row(name, target, names))
         }
         if isinstance(given, Opaque):  # a proof covers every map, and must notice a spec that reads one back
             pairs = {pair: Opaque(given._name, entry, given._record) for pair, entry in pairs.items()}
@@ -63,6 +61,19 @@ class FixedMapping(Derived, Generic[I, S]):
         if isinstance(index, tuple) and len(index) == 2:  # released variations got the table, and read `map[j, q] == 1`
             return cast("ComputedElement[S]", self.table[index])
         return _Image(self.table, Selection(index))
+
+
+def _row(name: str, target: Any, names: tuple[str, ...]) -> list[Any]:
+    """Return 1 for the element ``target``, and 0 for each other one."""
+    positions = range(len(names))
+    if type(target) is Open and BOUNDS.get() is not None:
+        if not within((target,), 0, positions[-1]):
+            raise SpecError(f"{name}: expected a position from 0 to {positions[-1]}", where())
+        return [Open(target._name, int(target._value == j), target._record, ("==", target._term, j)) for j in positions]
+    if isinstance(target, Size | Opaque):
+        raise SpecError(f"{name}: for a proof, {IN_BY_SIZE}", where())
+    position = position_of(name, target, names)
+    return [int(j == position) for j in positions]
 
 
 def position_of(name: str, value: object, names: tuple[str, ...]) -> int:

@@ -5,11 +5,12 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable, Iterator
 from typing import Any, Final
 
-from model.language.terms.open_values import Open, OpenItems, summary_name, term_of, unrecorded
-from model.language.terms.sizes import READ, SET_ASIDE, Opaque
+from model.language.terms.open_values import BOUNDS, Open, OpenItems, summary_name, term_of, unrecorded
+from model.language.terms.sizes import READ, SET_ASIDE, Opaque, Term
 
 
 def _is_readable(value: object) -> bool:
@@ -23,8 +24,23 @@ def _length(items: Any, /) -> Any:
     return items._count
 
 
+def _extreme(builtin: Callable[..., Any], items: Any) -> Open | None:
+    """``max`` or ``min`` of open numbers with ranges, as one term. The real function would compare each pair."""
+    if BOUNDS.get() is None or SET_ASIDE.get() is not None or type(items) not in (tuple, list):
+        return None
+    opened = [item for item in items if type(item) is Open]
+    if not opened or any(type(item) not in (Open, int) for item in items):
+        return None
+    term: Term = functools.reduce(lambda left, right: (builtin.__name__, left, right), map(term_of, items))
+    return Open(opened[0]._name, builtin(map(unrecorded, items)), opened[0]._record, term)
+
+
 def _summarising(builtin: Callable[..., Any]) -> Callable[..., Any]:
     def _summarise(*arguments: Any, **options: Any) -> Any:
+        if builtin is not sum and not options:
+            extreme = _extreme(builtin, arguments[0] if len(arguments) == 1 else arguments)
+            if extreme is not None:
+                return extreme
         if len(arguments) != 1 or options.keys() - {"default"} or not _is_readable(arguments[0]):
             return builtin(*arguments, **options)
         (items,) = arguments

@@ -10,6 +10,7 @@ from __future__ import annotations
 import operator
 import sys
 from collections.abc import Callable, Iterable, Iterator
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
 from model.language.python.checking import begins_checking_loop
@@ -32,9 +33,15 @@ OPERATORS: Final[dict[str, Callable[[Any, Any], Any]]] = {
     "<=": operator.le,
     ">": operator.gt,
     ">=": operator.ge,
+    "max": max,
+    "min": min,
 }
 DIVISIONS: Final = ("//", "%")
 _SIGNS: Final = {function: sign for sign, function in OPERATORS.items()}
+
+BOUNDS: Final[ContextVar[Callable[[Term], range] | None]] = ContextVar("bounds", default=None)
+"""While `model.ranges` calls a spec, it returns a range that contains each value of a term. A tuple is then a real one
+of open numbers."""
 
 
 class Open(Size):

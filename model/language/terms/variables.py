@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeAlias, TypeVar
 
 from gangproof._owners import owner_of
 from model.language.python.errors import Location, SpecError, where
-from model.language.terms.expressions import Const, Expr, Lookup, Op, Operand, Read, Symbol, integer, lift
+from model.language.terms.expressions import Const, Expr, Ite, Lookup, Op, Operand, Read, Symbol, integer, lift
 from model.language.terms.indexing import ComputedElement, Selection
 from model.language.terms.open_values import OpenRange, is_open
 from model.language.terms.per_element import refuse_text
@@ -363,8 +363,10 @@ def expression_of(term: Term, parameter: Callable[[str], Expr]) -> Expr:
     """``term`` as an expression. ``parameter`` returns that of a parameter's name."""
     if isinstance(term, tuple):
         sign, left, right = term
-        kind = INT if sign in ("+", "-", "*", "//", "%") else BOOL
-        return Op(sign, kind, expression_of(left, parameter), expression_of(right, parameter))
+        first, second = expression_of(left, parameter), expression_of(right, parameter)
+        if sign in ("max", "min"):
+            return Ite(Op(">" if sign == "max" else "<", BOOL, first, second), first, second)
+        return Op(sign, INT if sign in ("+", "-", "*", "//", "%") else BOOL, first, second)
     return parameter(term) if isinstance(term, str) else Const(term)
 
 

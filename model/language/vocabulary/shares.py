@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from model.language.python.errors import SpecError, where
 from model.language.python.origins import note_built
@@ -24,6 +24,7 @@ from model.language.terms.expressions import (
     ite,
     read_here,
 )
+from model.language.terms.open_values import BOUNDS, Open, term_of
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.types import BOOL
 from model.language.terms.walking import conjunction, disjunction, substitute
@@ -181,13 +182,19 @@ def _over(kind: str, symbols: tuple[Symbol, ...], body: Expr) -> Expr:
     return Quantified(kind, symbols, body) if symbols else body
 
 
+def _least_entry(entry: Any) -> int:
+    bounds_of = BOUNDS.get()
+    least: int = bounds_of(term_of(entry)).start if bounds_of and type(entry) is Open else entry
+    return least
+
+
 def _least(expr: Expr) -> int | None:
     """Return a lower bound of ``expr`` if one is evident. It must not depend on the sizes of the sorts."""
     match expr:
         case Const(raw=raw):
             return raw
         case Lookup(table=table):
-            return min(table.values.values())
+            return min(map(_least_entry, table.values.values()))
         case Read():  # a variation may widen the range, and a loop may leave it for a while
             return None
         case Let(definition=definition) if definition.is_encoding:

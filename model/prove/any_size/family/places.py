@@ -17,6 +17,7 @@ from typing import Any, Final
 
 from gangproof._owners import Owner, owner_of
 from model.language.terms.environments import CACHE, wrapped_by
+from model.language.terms.sorts import Sort
 
 _UNKNOWN: Final = object()
 _MAX_WRAPPING: Final = 4  # or else ``x = [x]`` would be followed without end
@@ -45,6 +46,8 @@ class Place:
         """Return what a subscript or a loop may take out of it."""
         if self.wrapping:
             return {replace(self, wrapping=self.wrapping - 1)}
+        if inspect.isclass(self.value) and issubclass(self.value, Sort):
+            return set()  # each loop over it makes a new symbol
         if isinstance(self.value, defaultdict) and self.value.default_factory not in (int, float, bool, str):
             # A missing key makes a new item that stays in it, so a write to that item is a write to the whole.
             return {self, *places(self.name, self.value.values())}

@@ -112,4 +112,6 @@ class Regions:
             return self._terms.variable(term) if isinstance(term, str) else self._terms.constant(term)
         sign, left, right = term
         first, second = self._formula(left), self._formula(right)
+        if sign in ("max", "min"):
+            return z3.If(first > second if sign == "max" else first < second, first, second)
         return first / second if sign == "//" else OPERATORS[sign](first, second)

@@ -1,0 +1,81 @@
+"""``check`` with ranges: puts the question to `model.ranges`, and gives each of its plain checks a command."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from gangproof.api.specs import Instance
+from gangproof.api.verification.repeating import check_command
+from gangproof.errors import UserError
+from model.explore.explorer import unexplored
+from model.language import Machine
+from model.language.printing.describe import describe
+from model.parameters.points import RELOADING, Build, Reload
+from model.prove.any_size.family.kept_state import kept_state
+from model.ranges.budget import Budget
+from model.ranges.check import RangeCheck
+from model.ranges.question import Question
+from model.verdict import Verdict
+from specs._support.editions import of_edition
+from specs._support.families import builder
+from specs._support.parameters import parameters_of
+from specs._support.reloading import reloaded
+
+
+def typical_machine(instance: Instance) -> Machine:
+    """The machine without the ranges, to check the options against. If the spec rejects that, the default one."""
+    fixed = instance.without_ranges
+    _ = fixed.values  # a bad parameter is no rejection
+    with contextlib.suppress(UserError):
+        return fixed.machine
+    return instance.given().machine
+
+
+def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]) -> Verdict:
+    """Check the properties ``names``, or all, for every set of values. ``explore`` checks one machine."""
+    fixed = instance.without_ranges
+    build = builder(fixed, {})
+    if places := kept_state(instance.written):
+        # One call may leave a value for the next, so each gets a new load of the file, as a plain check does.
+        build = _reloading(build)
+        if not _is_renewed(instance):
+            why = f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
+            return unexplored(typical_machine(instance), why)
+    question = Question(
+        build,
+        given=fixed.values,
+        ranges=instance.ranges,
+        defaults=of_edition(fixed.function, fixed.values),
+        tuples=[parameter.name for parameter in parameters_of(fixed.function) if tuple in parameter.kinds],
+    )
+    check = RangeCheck(question, explore, budget, names)
+    verdict = check.run(lambda why: unexplored(typical_machine(instance), why))
+    parts = []
+    for part in verdict.scopes:
+        there = fixed.given(keywords={**fixed.values, **part.scope.parameters})
+        parts.append(replace(part, command=check_command(there, part.verdict)))
+    seconds = max(0.0, budget.deadline.spent - verdict.coverage.compile_seconds)
+    return replace(verdict, scopes=tuple(parts), coverage=replace(verdict.coverage, seconds=seconds))
+
+
+def _is_renewed(instance: Instance) -> bool:
+    """Whether a new load gives the same spec, and shares nothing with this one that a call could write."""
+    defaults = instance.given()
+    fresh = reloaded(defaults.function, is_imported=instance.file is None)
+    if not set(kept_state(defaults.function)).isdisjoint(kept_state(fresh)):
+        return False
+    return instance.file is not None or describe(Instance.parse(fresh).machine) == describe(defaults.machine)
+
+
+def _reloading(build: Build) -> Build:
+    def from_a_new_load(**values: Any) -> Machine:
+        token = RELOADING.set(Reload())
+        try:
+            return build(**values)
+        finally:
+            RELOADING.reset(token)
+
+    return from_a_new_load

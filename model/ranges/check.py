@@ -1,0 +1,168 @@
+"""Covers every set of a `Question`.
+
+It tries one program for all sets. If a parameter is in the way, such as a size, it takes the values of that parameter
+one after another, and tries again for the rest.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Final
+
+from gangproof.errors import UsageError
+from model.deadline import OutOfTime
+from model.merging import deciding, merged
+from model.ranges.box import Box, Numbers, parameter_of
+from model.ranges.budget import Budget, OutOfRoom, OutOfWork
+from model.ranges.cases import cases_of, set_to_try
+from model.ranges.deciding import AFTER_A_FAULT, Decision
+from model.ranges.findings import Findings
+from model.ranges.opening import narrowed, opened
+from model.ranges.plain import PlainChecks
+from model.ranges.program import NeedsValues, OpenProgram
+from model.ranges.question import Question
+from model.ranges.spot_checks import Differs, spot_check
+from model.ranges.tally import Tally
+from model.verdict import CHECKS_NOTHING, Verdict
+
+_MAX_PLAIN: Final = 4
+"""So few sets are checked one by one, because one program and its spot checks would cost more."""
+_AFTER_A_VIOLATION: Final = "stopped after a violation"
+
+
+class RangeCheck:
+    """Checks the properties ``names``, or all. ``explore`` checks one machine as the plain command does."""
+
+    def __init__(
+        self, question: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str] = ()
+    ) -> None:
+        self._question: Final = question
+        self._budget: Final = budget
+        self._names: Final = names
+        self._plain: Final = PlainChecks(question, explore, budget)
+        self._tally: Final = Tally(question)
+        self._by_value: Final = self._tally.by_value
+
+    def run(self, unexplored: Callable[[str], Verdict]) -> Verdict:
+        """Return the verdict, or that of ``unexplored`` if a limit comes before the first set.
+
+        Raises UsageError if the spec crashes at a set, or rejects all.
+        """
+        ended_by = None
+        try:
+            self._cover(self._question)
+        except (OutOfTime, OutOfRoom, Differs) as why:
+            ended_by = str(why)
+        except OutOfWork:
+            ended_by = _AFTER_A_VIOLATION
+        if self._plain.parts:
+            return self._tally.verdict(merged(self._plain.parts), self._plain, ended_by)
+        if ended_by is None:
+            raise UsageError(f"the spec rejects every set of the ranges, such as {self._plain.rejection}")
+        return self._tally.verdict(unexplored(ended_by), self._plain, ended_by)
+
+    def _cover(self, question: Question) -> None:
+        """A size is fixed here and not in a box, because the lengths of the tables may follow it."""
+        if sizes := [name for name in question.possible_sizes if name in self._by_value]:
+            self._tally.sets = None
+            for smaller in question.fixing(sizes[0]):
+                self._cover(smaller)
+            return
+        try:
+            box = question.box(self._budget.deadline)
+            self._tally.note(box, is_whole=question is self._question)
+            self._cover_box(box, question.possible_sizes)
+        except NeedsValues as needs:
+            self._by_value.setdefault(min(needs.parameters), str(needs))
+            self._cover(question)
+
+    def _cover_box(self, box: Box, possible_sizes: Collection[str] = ()) -> None:
+        """Raises NeedsValues if one of the ``possible_sizes`` is in the way, and has then counted nothing."""
+        self._budget.deadline.check()
+        if self._work_left() <= 0:
+            raise OutOfWork
+        if box.count == 1:
+            self._tally.add_set(self._plain.check(box.point(box.centre)))
+        elif (number := self._number_to_fix(box)) is not None:
+            self._check_are_open(box, possible_sizes)
+            for smaller in box.fixing(number):
+                self._cover_box(smaller)
+        else:
+            try:
+                self._cover_at_once(box)
+            except NeedsValues as needs:
+                culprit = narrowed(needs, self._question.build, box, self._budget)
+                self._by_value[min(culprit.parameters)] = str(culprit)
+                self._cover_box(box, possible_sizes)
+
+    def _number_to_fix(self, box: Box) -> str | None:
+        is_tiny = box.count <= _MAX_PLAIN
+        return next((number for number in box.open_numbers if is_tiny or parameter_of(number) in self._by_value), None)
+
+    def _check_are_open(self, box: Box, names: Collection[str]) -> None:
+        if not names:
+            return
+        if in_the_way := self._by_value.keys() & names:
+            raise NeedsValues(in_the_way, "it is built value by value")
+        alone = box.varying(names)
+        if alone.count <= _MAX_PLAIN:
+            raise NeedsValues(names, "it has few values")
+        try:
+            found = opened(self._question.build, alone, self._budget, self._names)
+        except NeedsValues as needs:
+            raise narrowed(needs, self._question.build, alone, self._budget) from None
+        if not found.programs:
+            raise NeedsValues(names, "the spec rejects each value")
+
+    def _cover_at_once(self, box: Box) -> None:
+        self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
+        with self._budget.at_most(self._work_left(), is_quiet=False):
+            found = opened(self._question.build, box, self._budget, self._names)
+        for numbers in found.rejected[:1]:
+            self._plain.check(box.point(numbers))
+        self._tally.rejected += box.count - sum(map(self._decide, found.programs))
+
+    def _decide(self, program: OpenProgram) -> int:
+        """Search ``program``, check plainly what that finds, and return the number of its sets."""
+        box, plain = program.box, self._plain
+        plain.check(box.point(program.nearest))
+        findings = Findings(cases_of(program, plain.exercised))
+        try:
+            with self._budget.at_most(self._work_left(), is_quiet=False):
+                Decision(program, box, self._budget, findings).run()
+        except (OutOfTime, OutOfRoom, OutOfWork):
+            self._confirm(box, findings.witnesses)
+            self._tally.add(findings)
+            raise
+        self._confirm(box, findings.witnesses)
+        spot_check(program, findings, plain.check)
+        self._tally.add(findings)
+        if not findings.is_complete:
+            raise OutOfWork
+        self._check_cases(program, findings)
+        return findings.sets
+
+    def _check_cases(self, program: OpenProgram, findings: Findings) -> None:
+        """Check plainly the sets that exercise more than those checked so far."""
+        box, plain = program.box, self._plain
+        for key, numbers in findings.with_case.items():
+            if key not in plain.exercised:
+                plain.check(box.point(numbers))
+            if key not in plain.exercised:
+                raise Differs(box.point(numbers))
+        for result in deciding(result for part in plain.parts for result in part.verdict.properties):
+            if result.how.startswith(CHECKS_NOTHING) and (other := set_to_try(program, result.name)):
+                plain.check(box.point(other))
+                self._tally.partly_trivial.add(result.name)
+
+    def _confirm(self, box: Box, witnesses: Mapping[str, Numbers]) -> None:
+        """All are checked first, so that a wrong one cannot hide the others."""
+        summaries = {name: self._plain.check(box.point(found), is_witness=True) for name, found in witnesses.items()}
+        for name, summary in summaries.items():
+            if summary is None or name not in summary.violated:
+                raise Differs(box.point(witnesses[name]))
+
+    def _work_left(self) -> float:
+        fault_at = self._plain.fault_at
+        return math.inf if fault_at is None else fault_at + AFTER_A_FAULT - self._budget.spent

@@ -1,0 +1,83 @@
+"""What a check of ranges has covered, and how an answer says it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from model.extent import listed
+from model.json_types import RangesJson
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Covered:
+    """Of all ``sets`` in the ``ranges``, some were ``searched`` in full, and the spec has ``rejected`` some.
+
+    ``sets`` is None if the search ended before the lengths of all tables were known.
+    """
+
+    ranges: Mapping[str, str]
+    """As on a command line."""
+    sets: int | None
+    searched: int
+    rejected: int = 0
+    rejection: str | None = None
+    """One rejected set, and the spec's reason."""
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    """The sorts that have one size in all sets."""
+    tables: tuple[str, ...] = ()
+    """The parameters of which each element has had its own value."""
+    by_value: Mapping[str, str] = field(default_factory=dict)
+    """The parameters that were built value by value, which is far slower, with the reason."""
+    faulty: Mapping[str, int] = field(default_factory=dict)
+    """For each violated property, the number of sets that violate it, if those were counted."""
+
+    @property
+    def ranges_text(self) -> str:
+        """The ranges, as on a command line."""
+        return " ".join(f"{name}={asked}" for name, asked in self.ranges.items())
+
+    @property
+    def extent(self) -> str:
+        """The sets that were searched, for a sentence such as "It holds for ..."."""
+        if self.sets == self.searched + self.rejected:
+            count = "the only set" if self.searched == 1 else f"all {self.searched:,} sets"
+        elif self.sets is None:
+            count = f"{self.searched:,} of the sets"
+        else:
+            count = f"{self.searched:,} of {self.sets:,} sets"
+        accepted = " that the spec accepts" if self.rejected else ""
+        sizes = listed([f"{size} {sort}" for sort, size in self.sizes.items()])
+        return f"{count} of {self.ranges_text}{accepted}" + (f", with {sizes}" if sizes else "")
+
+    def share(self, name: str) -> str:
+        """A sentence on how many sets violate the property ``name``, or nothing if that is not known."""
+        if not (faulty := self.faulty.get(name)):
+            return ""
+        if faulty == self.searched:
+            return f"It fails in {'the only set' if faulty == 1 else f'all {faulty:,} sets'} of {self.ranges_text}"
+        rarity = f", about 1 in {round(self.searched / faulty):,}" if 1 < faulty <= self.searched // 10 else ""
+        return f"It fails in {faulty:,} of {self.searched:,} sets of {self.ranges_text}{rarity}"
+
+    def remarks(self, *, is_unknown: bool) -> Iterator[str]:
+        """Yield what the count of sets includes and leaves out, and why an answer that ``is_unknown`` was slow."""
+        if is_unknown:
+            yield from (f"{name} is built value by value, which is slow: {why}." for name, why in self.by_value.items())
+        if self.tables:
+            yield f"Each element has its own value of {listed(self.tables)}."
+        if self.rejected:
+            example = f", such as {self.rejection}" if self.rejection else ", or they have no initial state"
+            yield f"The spec rejects {self.rejected:,} {'set' if self.rejected == 1 else 'sets'}{example}"
+
+    def to_json(self) -> RangesJson:
+        return {
+            "ranges": dict(self.ranges),
+            "sets": self.sets,
+            "searched": self.searched,
+            "rejected": self.rejected,
+            "rejection": self.rejection,
+            "sizes": dict(self.sizes),
+            "tables": list(self.tables),
+            "by_value": dict(self.by_value),
+            "faulty": dict(self.faulty),
+        }

@@ -1,0 +1,129 @@
+"""Decides one open program, with whichever engine is faster.
+
+The explorer pays for each set, and the diagrams for the states of all sets together. Only the first cost can be
+foreseen. So the explorer takes a sample, and goes on alone if the rest is cheap. Otherwise the diagrams start, and the
+explorer keeps sampling beside them, because it often meets a fault long before they end.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Iterator
+from typing import Final
+
+from model.language import SpecError
+from model.ranges.box import Box
+from model.ranges.budget import Budget, OutOfRoom
+from model.ranges.explicit import ExplicitSearch
+from model.ranges.findings import Findings
+from model.ranges.program import OpenProgram
+from model.ranges.symbolic import search_symbolically
+
+_TO_SAMPLE: Final = 0.5
+"""In units of `search_cost`, like all work here."""
+_CHEAP: Final = 3.0
+"""The diagrams of a real design rarely need less."""
+_EXPLORERS_SHARE: Final = 0.25
+AFTER_A_FAULT: Final = 4.0
+"""To count the faulty sets and to decide the other properties. The answer is red already, so it must not wait long."""
+_TO_MOVE_NEARER: Final = 1.0
+_HOPELESS: Final = 3_600.0
+"""If the diagrams run out of memory, the explorer does not begin a search that is longer than this."""
+
+
+class _GiveUp(Exception):
+    """Ends the search with diagrams."""
+
+
+class Decision:
+    """The search of ``box``, which lies within that of ``opened``. ``findings`` stay true if a budget ends it."""
+
+    def __init__(self, opened: OpenProgram, box: Box, budget: Budget, findings: Findings) -> None:
+        self.findings: Final = findings
+        self._opened: Final = opened
+        self._box: Final = box
+        self._budget: Final = budget
+        self._explorer: ExplicitSearch | None = None
+        self._batches: Iterator[int] = iter(())
+        self._left = box.count
+        self._cost_per_set = math.inf
+        self._explorers_work = 0.0
+        self._fault_at = math.inf
+
+    @property
+    def work_to_list(self) -> float:
+        """What the explorer would still need, judging by its last batch."""
+        return self._left * self._cost_per_set if self._left else 0.0
+
+    def run(self) -> None:
+        """Decide the box, unless it has a fault. Raises OutOfRoom, OutOfTime or OutOfWork."""
+        findings = self.findings
+        self.sample(_TO_SAMPLE)
+        if self.work_to_list <= _CHEAP:
+            self.sample(math.inf, ends_at_a_fault=False)
+        if findings.witnesses or not findings.is_complete:  # only the diagrams count the faulty sets
+            try:
+                self._race()
+            except _GiveUp:
+                pass
+            except OutOfRoom:
+                if self.work_to_list > _HOPELESS and not self._has_fault:
+                    raise
+        self.sample(math.inf)
+        if not findings.faulty:
+            self._move_nearer()
+
+    def sample(self, work: float, *, ends_at_a_fault: bool = True) -> None:
+        """Let the explorer search further sets, in a random order."""
+        if self._explorer is None:
+            with contextlib.suppress(SpecError):  # its states have a limited size
+                self._explorer = ExplicitSearch(self._opened, self._budget)
+                self._batches = self._explorer.search(self._box.in_random_order(), self.findings)
+        end = self._explorers_work + work
+        while self._explorers_work < end and not self.findings.is_complete:
+            before = self._budget.spent
+            if (ends_at_a_fault and self._has_fault) or (taken := next(self._batches, None)) is None:
+                return
+            self._left -= taken
+            self._explorers_work += self._budget.spent - before
+            self._cost_per_set = (self._budget.spent - before) / taken
+            self.findings.is_complete = self._left == 0
+            self._budget.tell(f"{self._box.count - self._left:,} of {self._box.count:,} sets of values")
+
+    @property
+    def _has_fault(self) -> bool:
+        return any(name not in self._opened.machine.known_violations for name in self.findings.witnesses)
+
+    def _race(self) -> None:
+        budget = self._budget
+        started, sampled = budget.spent, self._explorers_work
+
+        def meanwhile() -> None:
+            work = budget.spent - started
+            self.sample(_EXPLORERS_SHARE * work - (self._explorers_work - sampled))
+            if self._has_fault or (self.findings.is_complete and self.findings.witnesses):
+                self._fault_at = min(self._fault_at, work)
+                if work > self._fault_at + AFTER_A_FAULT:
+                    raise _GiveUp
+            elif work > self.work_to_list:
+                raise _GiveUp
+
+        search_symbolically(self._opened, self._box, budget, self.findings, meanwhile)
+
+    def _move_nearer(self) -> None:
+        """Look for nearer witnesses: first among the sets around the centre, and then from each witness towards it."""
+        explorer, witnesses = self._explorer, self.findings.witnesses
+        if explorer is None or not witnesses:
+            return
+        nearest = Findings()
+        with self._budget.at_most(_CHEAP if self.findings.is_complete else _TO_MOVE_NEARER):
+            for _ in explorer.search(self._box.nearest_first(), nearest):
+                if nearest.witnesses.keys() >= witnesses.keys():
+                    break
+        farther = [name for name in witnesses if name not in nearest.witnesses]
+        witnesses |= nearest.witnesses
+        for name in farther:
+            with self._budget.at_most(_TO_MOVE_NEARER):
+                while nearer := explorer.nearer(self._box, name, witnesses[name]):
+                    witnesses[name] = nearer

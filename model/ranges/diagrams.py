@@ -1,0 +1,143 @@
+"""The binary decision diagrams of one box: their variables, their memory, and questions about a diagram."""
+
+from __future__ import annotations
+
+import bisect
+import os
+from collections import Counter
+from collections.abc import Callable
+from typing import Final
+
+from model.explore.search.memory import available_memory
+from model.lowering.ground import Node
+from model.ranges.box import Box, Numbers
+from model.ranges.budget import Budget, OutOfRoom
+from model.ranges.circuit import Circuit, Sets
+from model.ranges.program import OpenProgram
+
+OUT_OF_MEMORY: Final = "memory ran out"
+_BYTES_PER_NODE: Final = 80
+"""A node takes about 35. Its table doubles as it grows, and the library aborts the process if that fails."""
+_BYTES_PER_ITEM: Final = 250
+"""For each result that a search keeps in Python."""
+_MAX_NODES: Final = 200_000_000
+_CACHE_ENTRIES: Final = 1 << 20
+_STACK_BYTES: Final = 16 << 20
+_TO_START: Final = 320 << 20
+"""The addresses that the library takes at once, for its cache, its two threads and their heaps."""
+_COST_PER_ITEM: Final = 4e-6
+_COST_PER_NODE: Final = 8e-7
+_ITEMS_PER_CHECK: Final = 256
+
+
+class Diagrams:
+    """Diagrams over the numbers of ``opened``. ``sets`` are those of ``box`` that are in its region.
+
+    Half of the memory is for nodes, and beyond it an operation raises MemoryError. The other half is for `count_item`.
+    """
+
+    def __init__(self, opened: OpenProgram, box: Box, budget: Budget, meanwhile: Callable[[], None]) -> None:
+        self._meanwhile: Final = meanwhile
+        self._opened: Final = opened
+        self._box: Final = box
+        self._budget: Final = budget
+        memory = min(budget.memory, available_memory() - _TO_START) // 2
+        if memory < _BYTES_PER_NODE * 1_000:
+            raise OutOfRoom(OUT_OF_MEMORY)
+        self._max_items: Final = memory // _BYTES_PER_ITEM
+        self._items = self._steps = self._nodes = 0
+
+        # The default of 1 GiB for each thread aborts the process under `ulimit -v`.
+        os.environ.setdefault("OXIDD_STACK_SIZE", str(_STACK_BYTES))
+        from oxidd.bcdd import BCDDManager
+
+        nodes = min(_MAX_NODES, memory // _BYTES_PER_NODE)
+        self._manager: Final = BCDDManager(nodes, min(nodes, _CACHE_ENTRIES), 1)
+        cells = {}
+        for number in _in_order(opened):
+            width = (len(opened.box.ranges[number]) - 1).bit_length()
+            cells[opened.cells[number]] = [self._manager.var(each) for each in self._manager.add_vars(width)][::-1]
+        self.circuit: Final = Circuit(self._manager.true(), cells)
+        in_box = self.circuit.every(self._within(number, values) for number, values in box.ranges.items())
+        self.sets: Final = in_box & self.circuit.where(opened.in_region)
+
+    def count_item(self) -> None:
+        """Count a result that the search keeps. Raises OutOfRoom, and what `count_step` raises."""
+        self._items += 1
+        if self._items > self._max_items:
+            raise OutOfRoom(OUT_OF_MEMORY)
+        self.count_step()
+
+    def count_step(self) -> None:
+        """Count a few operations. Raises OutOfTime or OutOfWork."""
+        self._steps += 1
+        if self._steps % _ITEMS_PER_CHECK == 0:
+            nodes = self._manager.num_inner_nodes()
+            added, self._nodes = max(0, nodes - self._nodes), nodes
+            self._budget.spend(_COST_PER_ITEM * _ITEMS_PER_CHECK + _COST_PER_NODE * added)
+            self._meanwhile()
+
+    def count(self, sets: Sets) -> int:
+        """The number of ``sets``, which must be among ``self.sets``."""
+        return sets.sat_count(self._manager.num_vars())
+
+    def only(self, numbers: Numbers) -> Sets:
+        """The diagram of one set."""
+        pairs = zip(self._opened.cells, numbers, strict=True)
+        return self.circuit.every(self._within(number, range(value, value + 1)) for number, value in pairs)
+
+    def nearest(self, sets: Sets) -> Numbers:
+        """The one of ``sets`` with the least `Box.distance`. There must be one."""
+        graph, distance = self._opened.program.graph, self._distance()
+
+        def up_to(most: int) -> Sets:
+            return sets & self.circuit.where(graph.less(distance, graph.const(most + 1)))
+
+        left = up_to(bisect.bisect_left(range(distance.high), True, key=lambda most: up_to(most).satisfiable()))
+        numbers = []
+        for number, values in self._box.ranges.items():
+            value = values[self._first_place(left, number, values)]
+            left &= self._within(number, range(value, value + 1))
+            numbers.append(value)
+        return tuple(numbers)
+
+    def _first_place(self, sets: Sets, number: str, values: range) -> int:
+        def is_reached(place: int) -> bool:
+            return (sets & self._within(number, values[: place + 1])).satisfiable()
+
+        return bisect.bisect_left(range(len(values)), True, key=is_reached)
+
+    def _distance(self) -> Node:
+        graph = self._opened.program.graph
+        distance = graph.const(0)
+        for cell, middle in zip(self._opened.cells.values(), self._box.centre, strict=True):
+            above = graph.sub(self._opened.grounder.read(cell), graph.const(middle))
+            distance = graph.add(distance, graph.greatest(above, graph.sub(graph.const(0), above)))
+        return distance
+
+    def _within(self, number: str, values: range) -> Sets:
+        least = self._opened.box.ranges[number].start
+        return self.circuit.within(self._opened.cells[number], values[0] - least, values[-1] - least)
+
+
+def _in_order(opened: OpenProgram) -> list[str]:
+    """The order of the variables decides the size of a diagram.
+
+    Numbers that meet in a comparison stay together, small groups first. In a group, the most compared one leads.
+    """
+    groups = {cell: frozenset([cell]) for cell in opened.cells.values()}
+    operands: dict[Node, frozenset[int]] = {}
+    comparisons = Counter[int]()
+    for node in opened.program.graph.nodes:
+        own = frozenset([node.value] if node.op == "cell" and node.value in groups else [])
+        operands[node] = own.union(*(operands[each] for each in node.args if not each.boolean))
+        if node.boolean:
+            comparisons.update(operands[node])
+            joined = frozenset[int]().union(*(groups[cell] for cell in operands[node]))
+            groups |= dict.fromkeys(joined, joined)
+
+    def rank(number: str) -> tuple[int, int, int]:
+        cell = opened.cells[number]
+        return len(groups[cell]), min(groups[cell]), -comparisons[cell]
+
+    return sorted(opened.cells, key=rank)

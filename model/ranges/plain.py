@@ -1,0 +1,123 @@
+"""The plain checks of single sets. Every violation, trace and case in the verdict of a range comes from one."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Hashable
+from typing import Any, Final
+
+from gangproof.errors import UsageError
+from model.draws.search_cost import SearchCost, cost_to_build
+from model.explore.search.initial import NO_INITIAL_STATE
+from model.language import Machine, SpecError
+from model.language.terms.components import Scope
+from model.language.terms.properties import DOES_NOT_APPLY
+from model.parameters.points import Point, format_values
+from model.parameters.rejections import is_crash
+from model.parameters.tuples import items_of
+from model.ranges.box import default_items
+from model.ranges.budget import Budget, OutOfRoom
+from model.ranges.cases import exercised_by
+from model.ranges.findings import Summary
+from model.ranges.question import Question
+from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict, Verdict
+
+_COST_TO_REJECT: Final = 0.003
+_MAX_RECENT: Final = 1_000
+
+
+class PlainChecks:
+    """``explore`` checks a machine as the plain command does."""
+
+    def __init__(self, question: Question, explore: Callable[..., Verdict], budget: Budget) -> None:
+        self._question: Final = question
+        self._explore: Final = explore
+        self._budget: Final = budget
+        self._kept: Final[dict[Hashable, ScopeVerdict]] = {}
+        """Of the sets with equal results, the nearest one. There may be millions."""
+        self._recent: Final[dict[Hashable, Summary | None]] = {}
+        self._sizes: Final[defaultdict[str, set[int]]] = defaultdict(set)
+        self.exercised: Final[set[Hashable]] = set()
+        self.rejection: str | None = None
+        """The first set that the spec has rejected, and why."""
+        self.fault_at: float | None = None
+        """The work that was spent when the first violation was seen that is not a known one."""
+
+    @property
+    def parts(self) -> list[ScopeVerdict]:
+        """The checks that matter, in the order in which their traces are preferred."""
+        return sorted(self._kept.values(), key=lambda part: (not _has_fault(part.verdict), self._distance(part)))
+
+    @property
+    def fixed_sizes(self) -> dict[str, int]:
+        """The sorts that have had one size in all checks."""
+        return {sort: min(sizes) for sort, sizes in self._sizes.items() if len(sizes) == 1}
+
+    def check(self, point: Point, *, is_witness: bool = False) -> Summary | None:
+        """Check the set ``point``, or return None if the spec rejects it. Raises OutOfRoom if a limit ends the search.
+
+        No limit on time applies to a witness, which a search has finished already.
+        """
+        if (key := tuple(point.items())) not in self._recent:
+            if len(self._recent) == _MAX_RECENT:
+                self._recent.clear()
+            self._recent[key] = self._checked(point, is_witness)
+        return self._recent[key]
+
+    def _checked(self, point: Point, is_witness: bool) -> Summary | None:
+        budget, deadline = self._budget, self._budget.deadline
+        budget.tell(f"checking {format_values(point)}")
+        if (machine := self._built(point)) is None:
+            return None
+        limits: dict[str, Any] = {"time_limit": deadline.seconds, "time_spent": deadline.spent}
+        try:
+            verdict = self._explore(machine, **({"stop": None} if is_witness else limits))
+        except SpecError as error:
+            if NO_INITIAL_STATE not in error.message:
+                raise
+            self._reject(point, error)
+            return None
+        coverage = verdict.coverage
+        budget.spent += cost_to_build(machine) + SearchCost(machine).of(coverage.distinct_states, coverage.transitions)
+        self._keep(ScopeVerdict(Scope(format_values(point), "One set of the ranges.", point), verdict, machine))
+        if verdict.what_to_run or not coverage.complete:
+            raise OutOfRoom(coverage.budget or verdict.what_to_run)
+        violated = (result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED)
+        undecided = (result.name for result in verdict.properties if result.how == STOPS_AT_INVALID_STEP)
+        return Summary(coverage.distinct_states, frozenset(violated), frozenset(undecided))
+
+    def _built(self, point: Point) -> Machine | None:
+        try:
+            return self._question.build(**{**self._question.given, **point}).finish()
+        except (ValueError, SpecError) as error:
+            if is_crash(error):
+                raise UsageError(f"with {format_values(point)}: {error}") from None
+            self._reject(point, error)
+            return None
+
+    def _reject(self, point: Point, error: Exception) -> None:
+        self._budget.spent += _COST_TO_REJECT
+        self.rejection = self.rejection or f"{format_values(point)}: {error}"
+
+    def _keep(self, part: ScopeVerdict) -> None:
+        verdict = part.verdict
+        results = tuple((p.name, p.outcome, p.is_known, p.how == DOES_NOT_APPLY) for p in verdict.properties)
+        key = results, verdict.coverage.fired, verdict.need_not_fire, verdict.never_entered
+        self._kept[key] = min(self._kept.get(key, part), part, key=self._distance)
+        for sort, declared in part.machine.sorts.items():
+            self._sizes[sort.__name__].add(declared.size)
+        self.exercised.update(exercised_by(part))
+        if self.fault_at is None and _has_fault(verdict):
+            self.fault_at = self._budget.spent
+
+    def _distance(self, part: ScopeVerdict) -> int:
+        distance = 0
+        for name, value in part.scope.parameters.items():
+            items = items_of(value)  # type: ignore[arg-type]
+            defaults = default_items(self._question.defaults.get(name), len(items))
+            distance += sum(abs(item - default) for item, default in zip(items, defaults, strict=True))
+        return distance
+
+
+def _has_fault(verdict: Verdict) -> bool:
+    return any(result.outcome is Outcome.VIOLATED and not result.is_known for result in verdict.properties)

@@ -1,0 +1,100 @@
+"""Counts the sets that a check of ranges has searched, and words its verdict for all of them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, field, replace
+
+from model.language.terms.properties import DOES_NOT_APPLY
+from model.merging import without_blocks
+from model.ranges.between import range_text
+from model.ranges.box import Box
+from model.ranges.covered import Covered
+from model.ranges.findings import Findings, Summary
+from model.ranges.plain import PlainChecks
+from model.ranges.question import Question
+from model.verdict import CHECKS_NOTHING, NOT_REACHED, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
+
+
+@dataclass
+class Tally:
+    """Each set is counted once, as ``searched`` or as ``rejected``. Spot checks are not counted."""
+
+    question: Question
+    sets: int | None = None
+    """All of them, if that is known before the end."""
+    searched: int = 0
+    rejected: int = 0
+    faulty: Counter[str] = field(default_factory=Counter)
+    uncounted: set[str] = field(default_factory=set)
+    """The properties whose faulty sets the explorer has met, which does not count them."""
+    undecided: set[str] = field(default_factory=set)
+    partly_trivial: set[str] = field(default_factory=set)
+    """The properties that check nothing in some plain check, and may check something in other sets."""
+    by_value: dict[str, str] = field(default_factory=dict)
+    """The parameters that one program cannot stand for, with the reason."""
+    without_elements: set[str] = field(default_factory=set)
+    """The tables of the question that have had one value for all elements."""
+
+    def note(self, box: Box, *, is_whole: bool) -> None:
+        """The search turns to ``box``."""
+        self.sets = box.count if is_whole else None
+        self.without_elements.update(name for name in self.question.tables if name in box.ranges)
+
+    def add_set(self, summary: Summary | None) -> None:
+        """Count a set that only a plain check covers."""
+        if summary is None:
+            self.rejected += 1
+        else:
+            self.searched += 1
+            self.faulty.update(summary.violated)
+            self.uncounted |= summary.undecided
+
+    def add(self, findings: Findings) -> None:
+        """Count the sets of an open program."""
+        self.searched += findings.sets
+        self.faulty.update(findings.faulty)
+        self.uncounted |= findings.undecided | (findings.witnesses.keys() - findings.faulty.keys())
+        self.undecided |= findings.undecided
+
+    def verdict(self, merged: Verdict, plain: PlainChecks, ended_by: str | None) -> Verdict:
+        """Turn the ``merged`` verdict of the plain checks into one about all sets."""
+        question = self.question
+        ranges = {name: range_text(asked) for name, asked in question.ranges.items()}
+        counted = {name: count for name, count in self.faulty.items() if name not in self.uncounted}
+        covered = Covered(
+            ranges=ranges,
+            sets=self.sets if ended_by else self.searched + self.rejected,
+            searched=self.searched,
+            rejected=self.rejected,
+            rejection=plain.rejection if self.rejected else None,
+            sizes=plain.fixed_sizes,
+            tables=tuple(name for name in question.tables if name not in self.without_elements),
+            by_value=self.by_value,
+            faulty={} if ended_by else counted,
+        )
+        verdict = replace(
+            without_blocks(merged) if ended_by else merged,
+            parameters={**merged.parameters, **ranges},
+            properties=tuple(self._for_all_sets(result, ended_by) for result in merged.properties),
+            left_out=tuple(self._for_all_sets(result, "it was left out") for result in merged.left_out),
+            ranges=covered,
+        )
+        return replace(verdict, coverage=replace(verdict.coverage, complete=not ended_by, budget=ended_by))
+
+    def _for_all_sets(self, result: PropertyVerdict, ended_by: str | None) -> PropertyVerdict:
+        is_reached = result.kind == "sometimes" and result.outcome is Outcome.HOLDS
+        if result.outcome is Outcome.VIOLATED or is_reached:  # one set decides these
+            return result
+        sets = f"{self.searched:,} {'set' if self.searched == 1 else 'sets'} of values"
+        if ended_by:
+            return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, f"{ended_by}; {sets} searched")
+        if result.name in self.undecided:
+            return replace(result, outcome=Outcome.UNKNOWN, how=STOPS_AT_INVALID_STEP)
+        if result.how.startswith(CHECKS_NOTHING) and result.name in self.partly_trivial:
+            return replace(result, outcome=Outcome.UNKNOWN, how=f"in the sets that were built, it {result.how}")
+        if result.how.startswith(NOT_REACHED):
+            return replace(result, how=NOT_REACHED + sets)
+        if result.outcome is Outcome.HOLDS and result.how != DOES_NOT_APPLY:
+            return replace(result, how=f"in every state of {sets}")
+        return result

@@ -1,0 +1,307 @@
+"""`check` with ranges covers every set, and means what plain checks of those sets mean together."""
+
+import functools
+import itertools
+import json
+import resource
+import shlex
+import subprocess
+import sys
+
+import pytest
+
+import gangproof
+from gangproof import Between, Outcome, UserError
+from gangproof.cli import run
+from gangproof.testing import assert_holds
+from model.language import Machine, Sort, all_, by_size, implies, ite, require, sum_, when
+from model.ranges import deciding
+from model.ranges.program import OpenProgram
+from tests.helpers.gangproof.command_line import answer
+from tests.helpers.paths import ROOT
+
+pytestmark = pytest.mark.extended
+
+LAWS = str(ROOT / "bench" / "proposals" / "laws_repaired.py")
+BORROW = str(ROOT / "bench" / "proposals" / "borrow_repaired.py")
+
+
+class Job(Sort):
+    pass
+
+
+class Team(Sort):
+    pass
+
+
+def pool(jobs: int = 2, size: int | tuple[int, ...] = 1, quota: int = 3, slack: int = 0, fast: bool = False) -> Machine:
+    """With ``slack``, a job may exceed the quota."""
+    m = Machine("pool")
+    m.sort(Job, jobs)
+    need = m.constant("need", Job, size)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def used():
+        return sum_(ite(runs[k], need[k], 0) for k in Job)
+
+    @m.action
+    def start(j: Job):
+        require(~runs[j], used() + need[j] <= quota + slack)
+        runs[j] = True
+
+    @m.action
+    def finish(j: Job):
+        require(runs[j])
+        runs[j] = False
+
+    @m.terminal
+    def nothing_fits():
+        return ~m.any_enabled()
+
+    @m.always
+    def within_quota():
+        return used() <= quota
+
+    return m
+
+
+def with_property(build, condition):
+    """``pool``, and the property that ``condition`` of its parameters is true whenever a job runs."""
+
+    @functools.wraps(pool)
+    def spec(jobs: int = 2, size: int | tuple[int, ...] = 1, quota: int = 3, slack: int = 0, fast: bool = False):
+        m = gangproof.vary(build, jobs=jobs, size=size, quota=quota, slack=slack)
+        is_met = condition(jobs, size, quota)
+
+        @m.always
+        def extra():
+            return all_(~m.state.runs[j] | is_met for j in Job)
+
+        return m
+
+    del spec.__wrapped__
+    return spec
+
+
+@pytest.fixture(params=["explorer", "diagrams"])
+def engine(request, monkeypatch):
+    if request.param == "diagrams":
+        monkeypatch.setattr(deciding.Decision, "sample", lambda *_, **__: None)
+
+
+def test_each_element_gets_its_own_value(engine):
+    result = gangproof.check(pool, size=Between(1, 3), quota=Between(0, 4))
+    assert result.outcome is Outcome.HOLDS
+    assert (result.ranges.searched, result.ranges.sets, result.ranges.sizes) == (45, 45, {"Job": 2})
+    assert "size=1..3 quota=0..4" in " ".join(str(result).split())
+
+
+def test_a_violation_has_its_share_and_the_nearest_plain_trace(engine):
+    result = gangproof.check(pool, size=Between(1, 3), quota=Between(2, 6), slack=1)
+    sets = [((first, second), quota) for first, second, quota in itertools.product([1, 2, 3], [1, 2, 3], range(2, 7))]
+    faulty = [(size, quota) for size, quota in sets if quota + 1 in (*size, sum(size))]
+    assert result.ranges.faulty == {"within_quota": len(faulty)}
+    witness = result.scope_of(result["within_quota"]).scope.parameters
+    assert sum(witness["size"]) - 2 + abs(witness["quota"] - 3) == min(sum(s) - 2 + abs(q - 3) for s, q in faulty)
+    assert result["within_quota"].trace == gangproof.check(pool, slack=1, **witness)["within_quota"].trace
+
+
+@pytest.mark.parametrize("failing", [1, 2, 3])
+def test_every_size_is_built_with_tables_of_its_length(failing):
+    spec = with_property(pool, lambda jobs, size, quota: jobs != failing)
+    result = gangproof.check(spec, jobs=Between(1, 3), size=Between(1, 2), quota=Between(2, 3))
+    assert result.outcome is Outcome.VIOLATED
+    assert result.ranges.searched == 2 * (2 + 4 + 8)
+    assert result.ranges.faulty == {"extra": 2 * 2**failing}
+    assert result.ranges.sizes == {}
+
+
+READINGS = {
+    "a text": lambda jobs, size, quota: str(quota) != "7",
+    "a dictionary": lambda jobs, size, quota: {7: False}.get(quota, True),
+    "a loop": lambda jobs, size, quota: sum(1 for _ in range(quota)) != 7,
+    "a comparison": lambda jobs, size, quota: not (quota > 6 and quota < 8),
+    "a power": lambda jobs, size, quota: 2**quota != 128,
+    "a divisor": lambda jobs, size, quota: (49 // quota != 7) | (quota < 7),
+}
+
+
+@pytest.mark.parametrize("condition", READINGS.values(), ids=READINGS)
+def test_no_value_is_skipped_however_python_reads_it(condition):
+    result = gangproof.check(with_property(pool, condition), size=Between(1, 2), quota=Between(2, 9))
+    assert (result.ranges.searched, result.ranges.faulty) == (32, {"extra": 4})
+
+
+def strict_pool(size: tuple[int, ...] = (1, 1), quota: int = 3, jobs: int = 2) -> Machine:
+    if len(size) != jobs:
+        raise ValueError("one size for each job")
+    if max(size) > quota:
+        raise ValueError("each job must fit")
+    return pool(jobs, size, quota)
+
+
+def test_rejected_sets_are_counted_and_named(engine):
+    result = gangproof.check(strict_pool, size=Between(1, 3), quota=Between(1, 3), jobs=Between(2, 3))
+    assert result.outcome is Outcome.HOLDS
+    assert (result.ranges.searched, result.ranges.sets) == (1 + 4 + 9 + 1 + 8 + 27, 3 * (9 + 27))
+    assert "each job must fit" in result.ranges.rejection
+    with pytest.raises(UserError, match="each job must fit"):
+        gangproof.check(strict_pool, size=Between(2, 4), quota=1)
+
+
+def test_a_crash_in_one_set_is_no_rejection():
+    spec = with_property(pool, lambda jobs, size, quota: ([True] * 5)[quota])
+    with pytest.raises(UserError, match=r"quota=5.*IndexError"):
+        gangproof.check(spec, quota=Between(1, 8))
+
+
+def rare(size: int | tuple[int, ...] = 1, home: tuple[int, ...] = (0, 0), threshold: int = 9) -> Machine:
+    """Only a large job of the second team is ever promoted."""
+    m = Machine("rare")
+    m.sort(Job, 2)
+    m.sort(Team, 3)
+    need, team = m.constant("need", Job, size), m.mapping("team", Job, Team, home)
+    weight = m.constant("weight", Team, (0, 1, 0))
+    level = m.variable("level", Job, range(3), init=0)
+
+    @m.action
+    def toggle(j: Job):
+        level[j] = ite(level[j] == 0, 1, 0)
+
+    @m.action
+    def promote(j: Job):
+        require(level[j] == 1, need[j] * weight[team[j]] >= threshold - 1)
+        with when(need[j] >= threshold):
+            level[j] = 2
+
+    @m.always
+    def only_large_jobs_rise():
+        return all_(implies(level[j] == 2, need[j] >= threshold) for j in Job)
+
+    return m
+
+
+def test_a_use_in_any_set_counts(engine):
+    assert gangproof.check(rare, size=Between(1, 9), home=Between(0, 2)).outcome is Outcome.HOLDS
+    unentered = gangproof.check(rare, size=Between(1, 8), home=Between(0, 2))
+    assert unentered.outcome is unentered["only_large_jobs_rise"].outcome is Outcome.VACUOUS
+    assert (unentered.never_fired, len(unentered.never_entered)) == ((), 1)
+    assert gangproof.check(rare, size=Between(1, 7), home=Between(0, 2)).never_fired == ("promote",)
+
+
+def test_a_known_violation_does_not_hide_another():
+    def known(quota: int = 3, size: int | tuple[int, ...] = 1) -> Machine:
+        return with_property(pool, lambda *_: quota != 9)(quota=quota, size=size, slack=1).known_violation(
+            "within_quota"
+        )
+
+    result = gangproof.check(known, quota=Between(1, 9), size=Between(1, 3))
+    assert result.leading_violation.name == "extra"
+    assert result["within_quota"].is_known
+
+
+def test_only_decides_the_selected_properties():
+    spec = with_property(pool, lambda jobs, size, quota: quota != 7)
+    result = gangproof.check(spec, quota=Between(1, 9), only="within_quota")
+    assert result.outcome is Outcome.HOLDS
+    assert all(each.outcome is not Outcome.HOLDS for each in result.left_out)
+
+
+def test_the_range_of_a_variable_is_that_of_its_own_set(engine):
+    def counter(limit: int = 3, steps: int = 3) -> Machine:
+        m = Machine("counter")
+        count = m.scalar("count", by_size(lambda: range(limit + 1)), 0)
+
+        @m.action
+        def step():
+            count.next = ite(count < steps, count + 1, 0)
+
+        return m
+
+    result = gangproof.check(counter, limit=Between(1, 4), steps=Between(1, 4))
+    assert result.ranges.faulty == {"values_in_range": 6}
+
+
+def test_a_difference_from_plain_builds_is_unknown(monkeypatch):
+    monkeypatch.setattr(OpenProgram, "endings", lambda self, numbers: iter([(*numbers[:-1], 1)]))
+    assert gangproof.check(pool, size=Between(1, 3), quota=Between(1, 4)).outcome is Outcome.UNKNOWN
+
+
+KEEPS_A_VALUE = """
+from tests.gangproof.api.test_ranges import Machine, pool
+FIRST = {}
+def spec(quota: int = 3) -> Machine:
+    return pool(quota=2, size=3, slack=FIRST.setdefault("quota", quota) // 9)
+"""
+
+
+def test_a_value_from_an_earlier_call_hides_no_fault(tmp_path):
+    (tmp_path / "kept.py").write_text(KEEPS_A_VALUE)
+    assert gangproof.check(f"{tmp_path}/kept.py:spec", quota=Between(1, 9)).outcome is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize("limit", [{"time_limit": 0.001}, {"max_states": 3}, {"stop": lambda: True}])
+def test_an_exhausted_budget_is_unknown(limit):
+    result = gangproof.check(pool, jobs=3, size=Between(1, 3), quota=Between(1, 9), **limit)
+    assert result.outcome is Outcome.UNKNOWN
+    assert all(each.outcome is Outcome.UNKNOWN for each in result.properties)
+    assert result.ranges.searched < 243
+
+
+def test_a_cap_on_memory_ends_with_an_answer():
+    words = [BORROW, "cpu_quota=3..9", "gpu_quota=3..9", "limit=9..12", "cpu=1..3", "gpu=1..3", "--time-limit", "3"]
+    ran = subprocess.run(
+        [sys.executable, "-m", "gangproof", "check", *words, "--max-memory", "8M", "--json"],
+        capture_output=True,
+        check=False,
+        preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (3 << 29, 3 << 29)),
+    )
+    assert json.loads(ran.stdout)["verdict"] in ("unknown", "violated")
+
+
+def test_the_command_decides_a_box_that_no_list_could_cover(capsys):
+    ranges = "priority=0..3 node_cpu=1..3 cpu=1..3 queue_cpu=0..3 tenant_cpu=0..3 gpu=0..1,0,0,1"
+    status, found, _ = answer(capsys, "check", LAWS, *ranges.split())
+    assert (status, found["ranges"]["searched"]) == (0, 2 * 63_700_992)
+
+
+def test_the_command_of_a_violation_repeats_its_trace(capsys):
+    _, found, _ = answer(capsys, "check", LAWS, "repaired=false", "queue_cpu=0..1", "tenant_cpu=1..4", "priority=0..1")
+    status, again, _ = answer(capsys, *shlex.split(found["command"])[1:])
+    assert (status, again["trace"]) == (1, found["trace"])
+
+
+def test_a_property_checks_something_if_it_does_in_any_set():
+    assert gangproof.check(pool, quota=Between(2, 40))["within_quota"].outcome is Outcome.VACUOUS
+    assert gangproof.check(pool, quota=Between(1, 40))["within_quota"].outcome is Outcome.HOLDS
+
+
+def test_assert_holds_takes_ranges():
+    assert assert_holds(pool, quota=Between(1, 9)).ranges.searched == 9
+    with pytest.raises(AssertionError, match="within_quota"):
+        assert_holds(pool, quota="1..9", slack=1)
+
+
+def test_pythons_range_is_still_one_table():
+    result = gangproof.check(pool, size=range(1, 3))
+    assert (result.ranges, result.parameters["size"]) == (None, [1, 2])
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "check SPEC node_cpu=3..1",
+        "check SPEC node_cpu=1..",
+        "check SPEC node_cpu=1..2,3",
+        "check SPEC node_cpu=1..999999999",
+        "check SPEC repaired=0..1",
+        "check SPEC cores=1..2",
+        "check SPEC cpu=1..2 cpu=1",
+        "check SPEC cpu=1..2 pods=many",
+        "check SPEC cpu=1..2 --draws 5",
+        "check SPEC cpu=1..2,1",
+        "prove SPEC cpu=1..2",
+    ],
+)
+def test_bad_ranges_are_refused(words):
+    assert run([LAWS if word == "SPEC" else word for word in words.split()]) == 2
