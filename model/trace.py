@@ -104,7 +104,8 @@ class Assumptions:
     @property
     def text(self) -> str:
         """The same in sentences."""
-        sentences = [f"Fairness: {', '.join(self.fairness) or 'none'}."]
+        more = f" and {len(self.fairness) - _MAX_CALLS} more" if len(self.fairness) > _MAX_CALLS else ""
+        sentences = [f"Fairness: {', '.join(self.fairness[:_MAX_CALLS]) or 'none'}{more}."]
         if self.always_enabled:
             sentences.append(f"Never taken, although it stays enabled: {_few_calls(self.always_enabled)}.")
         if self.sometimes_enabled:

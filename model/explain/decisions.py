@@ -7,6 +7,7 @@ elements that get no pass. A slice of the step's writes would drop both.
 from __future__ import annotations
 
 import itertools
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -178,7 +179,9 @@ def _decisions(reasoner: Reasoner, condition: Expr, env: Environment, label: str
 
 
 def _asks_for_nothing(fact: Fact) -> bool:
-    """A request of 0 fits any limit. It comes from a resource that is not used."""
+    """A request of 0 fits any limit, and two zeros tie. They come from a resource or a priority that is not used."""
+    if fact.holds and gap(fact) == math.inf and fact.is_constant:
+        return True
     match fact.expr:
         case Op(op="<=", args=(Lookup() | Op(op="+") as asked, limit)) if not isinstance(limit, Const):
             return fact.holds and fact.reasoner.value(asked, fact.env) == 0

@@ -13,7 +13,7 @@ from model.explain.naming import Naming
 from model.explain.neglected import assumptions
 from model.explain.reasons import Fact, Kind, Reasoner, leaves, reasons
 from model.explain.unreachable import unreachable_parts
-from model.language import Action, After, Expr, Op, Property, PropertyKind, Read
+from model.language import Action, After, Const, Expr, Op, Property, PropertyKind, Read
 from model.language.printing.statements import doc_summary
 from model.language.terms.walking import children, walk
 from model.semantics import Environment, Semantics, State
@@ -92,16 +92,18 @@ class Endings:
         facts = reasoner.facts(claim.condition, {})
         place = f"in step {self._last}" if is_step else _place(self._last)
         evidence = self._evidence(claim, f"{claim.name} is violated {place}", facts, [{}])
-        stuck = [fact for fact in leaves(facts) if fact.kind is Kind.ENABLED and not fact.holds and not is_step]
-        meanings = [fact.expr.stands_for for fact in stuck if fact.expr.stands_for]
+        disabled = [fact for fact in leaves(facts) if fact.kind is Kind.ENABLED and not fact.holds and not is_step]
+        meanings = [fact.expr.stands_for for fact in disabled if fact.expr.stands_for]
         awaited = [action for meaning in meanings for action in meaning.actions]
         waits = self._waits(self._blocked(awaited, self._last, _elements(facts))) if awaited else []
-        told = self._stated(facts, omitted=stuck if waits else []) or evidence.reasons
-        lines = _section(place.capitalize(), told)
-        if waits:
-            but = ", ".join(name for meaning in meanings for name in meaning.but or ())
-            lines += _section(f"No action can help but {but}" if but else "No action can help", waits)
-        return Ending(replace(evidence, place=place.capitalize()), lines, is_stuck=bool(waits))
+        is_stuck = bool(waits) and len(meanings) == 1 and meanings[0].but is not None  # it is ``any_enabled``
+        told = self._stated(facts, omitted=disabled if is_stuck else []) or evidence.reasons
+        if is_stuck:
+            but = f" but {', '.join(meanings[0].but)}" if meanings[0].but else ""
+            lines = (*_section(place.capitalize(), told), *_section(f"No action can help{but}", waits))
+        else:
+            lines = _section(place.capitalize(), [*told, *waits])
+        return Ending(replace(evidence, place=place.capitalize()), lines, is_stuck=is_stuck)
 
     def _of_lost_goal(self, claim: Property, reasoner: Reasoner) -> Ending:
         """Explain only the parts of a goal that are lost. Others may be false now, and still come true."""
@@ -212,16 +214,24 @@ class Endings:
     def _stated(self, facts: list[Fact], omitted: Sequence[Fact] = ()) -> tuple[Reason, ...]:
         """Return the reasons, where a cell has the step that has given it its value."""
         skipped = {id(fact.expr) for fact in omitted}
-        lines = (
-            replace(reason, text=reason.text + self._since(fact))
-            for reason, fact in reasons(facts)
-            if id(fact.expr) not in skipped
-        )
-        return _few(lines, _MAX_LINES)
+        lines: dict[object, Reason] = {}
+        for reason, fact in reasons(facts):
+            if id(fact.expr) not in skipped:
+                cell = self._cell_of(fact)  # of several tests of one cell, the first has its value
+                key = reason if cell is None else self._naming.text(cell, fact.env)
+                lines.setdefault(key, replace(reason, text=reason.text + self._since(fact)))
+        return _few(lines.values(), _MAX_LINES)
+
+    @staticmethod
+    def _cell_of(fact: Fact) -> Read | None:
+        """Return the cell of the state that a fact only tests."""
+        cell = fact.expr.args[0] if isinstance(fact.expr, Op) else fact.expr
+        is_alone = not isinstance(fact.expr, Op) or isinstance(fact.expr.args[-1], Const)
+        is_test = fact.kind is Kind.TURN and is_alone and not fact.reasoner.is_later
+        return cell if is_test and isinstance(cell, Read) else None
 
     def _since(self, fact: Fact) -> str:
-        cell = fact.expr.args[0] if isinstance(fact.expr, Op) and fact.kind is Kind.TURN else fact.expr
-        if fact.kind is not Kind.TURN or fact.reasoner.is_later or not isinstance(cell, Read):
+        if (cell := self._cell_of(fact)) is None:
             return ""
         at = next(i for i in range(self._last, -1, -1) if self._states[i] is fact.reasoner.state)
         values = [self._semantics.evaluate(cell, state, fact.env) for state in self._states[: at + 1]]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ast
 import math
+import operator
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from fractions import Fraction
@@ -152,8 +153,9 @@ def _comparisons(is_no_worse: Expr) -> Iterator[Op]:
 def _unwrapped(key: Expr) -> Expr:
     """Strip the minus, the ``not`` and the encoding from a key, since the text says who goes first."""
     match key:
-        case Let(definition=definition) if definition.is_encoding and definition.name == "key":
-            return _unwrapped(definition.body)  # its parameters stand for themselves
+        case Let(definition=definition, arguments=arguments) if definition.is_encoding and definition.name == "key":
+            is_as_built = all(map(operator.is_, arguments, definition.parameters))
+            return _unwrapped(definition.body) if is_as_built else key
         case Op(op="-", args=(Const(raw=0), operand)) | Op(op="~", args=(operand,)):
             return _unwrapped(operand)
         case Ite(condition=condition, then=Const(raw=1), otherwise=Const(raw=0)) if condition.type == BOOL:

@@ -356,6 +356,8 @@ class Reasoner:
         assert isinstance(expr, Op)
         left, right = map(_cut, self.naming.operands(expr, env))
         a, b = (self.orders.value_text(side, env) for side in expr.args)
+        if right == a == b == "0" and fact.kind is Kind.TURN:
+            return f"{left} = 0"
         if right == b and fact.relation in ("==", "!="):
             return f"{left} = {a}" + (f", not {b}" if fact.relation == "!=" else "")
         return _compared(left, a, fact.relation, b, right)

@@ -20,7 +20,7 @@ from model.trace import Reason
 
 _UNBROKEN: Final = re.compile(r"(?<=\w)[(\[][^()\[\]]{,30}[)\]]| = \S+(?: [<>!=]=? \S+)?")
 """Short brackets, and a name with its value. A line does not end inside them."""
-_MARKUP: Final = re.compile(r"[\\`*\[\]<>|&~$#!]|(?<!\w)_|_(?!\w)")
+_MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,10 +160,8 @@ def _cells(row: Row) -> list[str]:
 
 def _table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
     """A bar ends a cell even in a code span, unless it follows a backslash."""
-    lines = (
-        " | ".join(re.sub(r"(?<!\\)\|", r"\\|", cell) for cell in row) for row in (head, ["---"] * len(head), *rows)
-    )
-    return "\n".join(f"| {line} |" for line in lines)
+    lines = ([cell.replace("|", "\\|") for cell in row] for row in (head, ["---"] * len(head), *rows))
+    return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
 def _filled(text: str, first: str, width: int) -> list[str]:

@@ -23,14 +23,19 @@ from model.semantics import Instance, Semantics, State
 from model.trace import NamedState, Reason, Trace, named_state, show, summary
 
 _MAX_ROWS: Final = 20
-"""With the headline and the ending, so many still fit on a screen or two. Earlier steps are folded into one row."""
+"""With the headline and the ending, so many still fit on a screen or two. In a longer run, some steps are folded."""
+_LAST_ROWS: Final = 14
+"""Of a longer run without a loop, the last ones are kept."""
+_RARE_ROWS: Final = 6
+"""Of a longer loop, those of its rarest actions are kept. The others mostly open and close a cycle of the scheduler."""
 _MAX_NOTES: Final = 30
 """Below all steps together. Later steps of a loop then show only their changes."""
 _MAX_FACTS: Final = 4
 """Of one pass."""
 _MAX_PARTS: Final = 6
 _MAX_DOCS: Final = 3
-_MAX_CALLS: Final = 16
+_MAX_CALLS: Final = 12
+_MAX_CALLS_IN_LOOP: Final = 4
 _MAX_CHANGES: Final = 16
 _BLANK: Final = {"0", "false", "none", "off", "[]", "{}"}
 
@@ -97,36 +102,50 @@ class Teller:
         return [Row(0, 0, "at the start", _few(words))] if words else []
 
     def _folded(self, first: int, last: int) -> Row:
-        """Return one row with the calls of these steps, and the state that they lead to."""
+        """Return one row with the calls of these steps. Outside the loop, it has the state that they lead to."""
+        is_in_loop = self._trace.loop_start is not None and first > self._trace.loop_start
         groups = itertools.groupby(step.call for step in self._trace.steps[first - 1 : last])
         calls = [_repeated(call, len(list(same))) for call, same in groups]
-        if len(calls) > _MAX_CALLS:
-            calls[_MAX_CALLS // 2 : -_MAX_CALLS // 2] = ["..."]
-        changes = self._changes(self._named[first - 1], self._named[last])
+        if len(calls) > (most := _MAX_CALLS_IN_LOOP if is_in_loop else _MAX_CALLS):
+            calls[most // 2 : -most // 2] = ["..."]
+        changes = "" if is_in_loop else self._changes(self._named[first - 1], self._named[last])
         return Row(first, last, ", ".join(calls), "", notes=(Reason(0, f"now {changes}"),) if changes else ())
 
     def _rows(self, steps: range, explained: Collection[int], described: Sequence[int]) -> list[Row]:
-        """Equal calls without decisions, such as ticks, share a row. The first steps of a long run are folded."""
-        calls = [step.call for step in self._trace.steps]
-        starts = [number for number in steps if number == steps[0] or calls[number - 1] != calls[number - 2]]
-        rows = []
-        if len(starts) > _MAX_ROWS:
-            first = starts[len(starts) - _MAX_ROWS * 3 // 4]
-            rows, steps = [self._folded(steps[0], first - 1)], range(first, steps.stop)
+        """Equal calls without decisions, such as ticks, share a row."""
+        calls = {number: self._trace.steps[number - 1].call for number in steps}
+        starts = [number for number in steps if calls[number] != calls.get(number - 1)]
+        kept = self._unfolded(steps, starts)
         docs: dict[Action, int] = {}
-        for number in described:
-            action = self._instances[number - 1].action if number in steps else None
-            if action is not None and action.doc and len(docs) < _MAX_DOCS and not _is_clock(action):
+        for number in (number for number in described if number in kept):
+            action = self._instances[number - 1].action
+            if action.doc and len(docs) < _MAX_DOCS and not _is_clock(action):
                 docs.setdefault(action, number)
-        for number in steps:
-            row = self._row(number, is_explained=number in explained and self._notes_left > 0)
-            if number in docs.values():
-                row = replace(row, doc=self._doc(self._instances[number - 1]))
-            is_repeated = number > steps[0] and number not in starts and self._trace.steps[number - 1].fault is None
-            rows.append(
-                self._merged(rows.pop(), row) if is_repeated and not (row.notes or row.doc or rows[-1].notes) else row
-            )
+        rows: list[Row] = []
+        for is_kept, group in itertools.groupby(steps, kept.__contains__):
+            numbers = list(group)
+            if not is_kept:
+                rows.append(self._folded(numbers[0], numbers[-1]))
+                continue
+            for number in numbers:
+                row = self._row(number, is_explained=number in explained and self._notes_left > 0)
+                if number in docs.values():
+                    row = replace(row, doc=self._doc(self._instances[number - 1]))
+                is_plain = not (row.notes or row.doc or self._trace.steps[number - 1].fault)
+                if is_plain and number > numbers[0] and number not in starts and not rows[-1].notes:
+                    row = self._merged(rows.pop(), row)
+                rows.append(row)
         return rows
+
+    def _unfolded(self, steps: range, starts: list[int]) -> Collection[int]:
+        """Return the steps that are told one by one. Each of ``starts`` begins a series of equal calls."""
+        if len(starts) <= _MAX_ROWS:
+            return steps
+        if self._trace.loop_start in (None, len(self._trace)):
+            return range(starts[-_LAST_ROWS], steps.stop)
+        actions = {number: self._trace.steps[number - 1].action for number in starts}
+        counts, firsts = Counter(actions.values()), {action: number for number, action in reversed(actions.items())}
+        return sorted(firsts.values(), key=lambda number: (counts[actions[number]], number))[:_RARE_ROWS]
 
     def _merged(self, earlier: Row, row: Row) -> Row:
         changes = self._changes(self._named[earlier.first - 1], self._named[row.last], self._instances[row.last - 1])
@@ -190,7 +209,8 @@ class Teller:
         """A parameter of one letter becomes its element, unless it is the word "a"."""
         given = dict(self._semantics.arguments(instance))
         letters = r"(?<![\w'.-])[b-z](?![\w-]|\.\w)"
-        return re.sub(letters, lambda letter: given.get(letter[0], letter[0]), doc_summary(instance.action.doc))
+        text = re.sub(letters, lambda letter: given.get(letter[0], letter[0]), doc_summary(instance.action.doc))
+        return re.sub(r"(?i)\b([a-z]+) (\1\d+)", r"\2", text)  # "node node2"
 
     def _written(self, part: Part) -> str:
         size = len(self._semantics.cells)
