@@ -39,6 +39,8 @@ class Naming(HelperWording):
         self._semantics = semantics
         self._reads: dict[int, tuple[Expr, bool]] = {}
         self._numbers: dict[int, tuple[ast.expr, dict[str, int]]] = {}
+        self._scalars = {variable.label for variable in semantics.machine.variables if not variable.sorts}
+        """A parameter of such a name would read as that variable."""
         self.parameters: Final[dict[str, int]] = {}
 
     def reads_state(self, expr: Expr) -> bool:
@@ -64,7 +66,8 @@ class Naming(HelperWording):
         self._name_numbers(expr)
         sources = [self._numbers.get(id(side), (None,))[0] for side in expr.args]
         if isinstance(expr.args[1], Const) and sources[1] is None:
-            sources[1] = _local_limit(expr)
+            limit = _local_limit(expr)
+            sources[1] = None if limit is None or limit.id in self._scalars else limit
         return [
             source.id if isinstance(source, ast.Name) else self.text(side, env)
             for side, source in zip(expr.args, sources, strict=True)
@@ -191,7 +194,7 @@ class Naming(HelperWording):
             case ast.Name(id=name) | ast.Attribute(attr=name):
                 is_global = isinstance(node, ast.Name) and name in call.code.co_names
                 value = call.globals.get(name) if is_global else self._machine.parameters.get(name)
-                if type(value) is int:
+                if type(value) is int and name not in self._scalars:
                     named[name] = value
                     return value, ast.Name(name)
         return None

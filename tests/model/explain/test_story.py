@@ -211,7 +211,7 @@ def checked_comparisons(machine, **limits):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("spec", ["gang", "reservation", "coscheduling"])
+@pytest.mark.parametrize("spec", ["reservation", "coscheduling", "kueue"])
 def test_each_comparison_of_a_mutant_agrees_with_the_interpreter(spec):
     chosen = random.Random(0).sample(list(mutants(spec)), example_count(3, full=5))
     assert sum(checked_comparisons(mutant.make(), max_states=20_000) for mutant in chosen) >= 2
