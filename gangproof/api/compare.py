@@ -100,6 +100,8 @@ class Compared:
     """By bundled policy, the steps that start a stranded gang."""
     is_of_table: bool = field(default=False, kw_only=True)
     """Whether gangs come from a table of jobs, which the commands about a real cluster do not read."""
+    is_of_slurm: bool = field(default=False, kw_only=True)
+    """Whether that table is Slurm's, for which steps with cordons and evictions mean nothing."""
 
     @property
     def unplaceable(self) -> dict[str, str]:
@@ -144,6 +146,7 @@ def _compare_rows(
     *,
     seed: int,
     witness: bool,
+    seeks_steps: bool = True,
 ) -> Compared:
     deadline = time.monotonic() + time_limit
     inputs = {row.label: row.cluster for row in rows}
@@ -168,7 +171,7 @@ def _compare_rows(
         if not is_external(row.policy) and profile_of(row.policy):
             ties = TieSearch(row.cluster, row.policy, row.options, budget, only_admission=only_admission, seed=seed)
             contender = replace(contender, outcomes=ties)
-        if not is_external(row.policy):
+        if seeks_steps and not is_external(row.policy):
             contender = replace(contender, on_stranding=partial(plan_moves, row))
         contenders[row.label] = contender
     found = compare_with_optimum(
@@ -312,8 +315,9 @@ def compare(
     scarce one.
 
     ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
-    ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a table or a cluster. The default objective of a table is ``amount``,
-    and without a cluster, its default policies are kube-scheduler and a few packers.
+    ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a file, a table or a cluster. Both may be Slurm's output. The default
+    objective of a table is ``amount``. Without a cluster, its default policies are a few packers, after kube-scheduler
+    unless the input is Slurm's.
 
     Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
     """
@@ -363,7 +367,10 @@ def compare(
             most_gangs="nodes" not in named,
         )
         deadline = time.monotonic() + time_limit
-        found = _compare_rows(rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
+        is_slurm = isinstance(cluster, JobTable) and cluster.is_slurm
+        found = _compare_rows(
+            rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness, seeks_steps=not is_slurm
+        )
         found = _with_settings(rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
@@ -371,7 +378,7 @@ def compare(
     found = replace(found, caveats=(*found.caveats, *omissions))
     if isinstance(cluster, JobTable):
         plans = {label: _without_commands_for(cluster, plan) for label, plan in found.plans.items()}
-        found = replace(found, plans=plans, is_of_table=True)
+        found = replace(found, plans=plans, is_of_table=True, is_of_slurm=is_slurm)
     for row, own in zip(rows, inputs, strict=True):
         found = replace(found, caveats=(*found.caveats, *unread_settings(own.cluster, own.other_systems, row.policy)))
     for_gangs = _compaction(found, compaction, same_pods=False)

@@ -25,7 +25,9 @@ _SPEC_FILES: Final = {
 _USES: Final = {
     "Edit a design": ("reservation", *_SPEC_FILES),
     "Review and prove changes": ("notebooks", "gang-conservation", "queue-tree", "async-interface", "volcano-order"),
-    "Compare greedy with optimal": ("job-table", "greedy-loses", "eight-shapes", "stranded-gpus", "openb-sample"),
+    "Compare greedy with optimal": (
+        "busy-cluster", "job-table", "greedy-loses", "eight-shapes", "stranded-gpus", "openb-sample",
+    ),
     "Test a scheduler": (
         "own-scheduler", "own-driver", "scenarios", "gang-log", "logs",
         "real-kubernetes", "real-ray", "real-volcano", "real-yunikorn",

@@ -16,6 +16,8 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.inputs import Input, policy_name
+from gangproof.api.clusters.job_table import Nodes
+from gangproof.api.clusters.node_reading import file_of
 from gangproof.api.clusters.setups import unread_settings, without_config
 from gangproof.api.clusters.simulation_input import SimulationInput, check_outputs, read_input, trace_warnings
 from gangproof.api.options.arguments import StrPath, value_text, with_checked_limits
@@ -128,7 +130,7 @@ def simulate_cluster(
     throughputs: StrPath | None = None,
     gpu_type: str | None = None,
     time_limit: float | None = None,
-    nodes: str | Sequence[str] = (),
+    nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
     jobs_csv: StrPath | None = None,
     gantt: StrPath | None = None,
@@ -147,7 +149,7 @@ def simulate_cluster(
     policy = policy_name(policy, *OVER_TIME)
     if time_limit is not None and policy != OPTIMAL:
         raise UsageError("`time_limit` applies only to the policy optimal")
-    check_outputs((log, jobs_csv, gantt), cluster, trace, settings, throughputs)
+    check_outputs((log, jobs_csv, gantt), cluster, trace, settings, throughputs, file_of(nodes))
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     read = read_input(*files, policy=policy, options=options)
     result = run_policy(read, Choice(policy, options, order, strict, time_limit), seed, progress=progress)

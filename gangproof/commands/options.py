@@ -116,7 +116,7 @@ objective_option = click.option(
 
 def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
     columns: dict[str, str] = {}
-    for text in (part for each in given for part in re.split(r",\s*(?=\w+=)", each)):
+    for text in (part for each in given for part in re.split(r",\s*(?=[\w.]+=)", each)):
         field, _, column = text.partition("=")
         if not column:
             raise click.BadParameter(f"{text!r} is not FIELD=COLUMN[:UNIT], such as duration=runtime:s")
@@ -136,10 +136,15 @@ def table_options(command: Command) -> Command:
     nodes = click.option(
         "--nodes",
         multiple=True,
-        metavar="COUNT:SIZE",
-        help="Nodes for a table of jobs without a cluster, such as 16:gpu=8,cpu=96,memory=768Gi. May be repeated.",
+        metavar="FILE|COUNT:SIZE",
+        help="Nodes for a table of jobs: a table, the output of scontrol or sinfo, or groups such as "
+        "16:gpu=8,cpu=96,memory=768Gi, which may be repeated.",
     )
-    return nodes(column_option("Read any table as the jobs, such as with name=job,members=workers,gpus=n.")(command))
+    return nodes(
+        column_option("Read any table as the jobs, such as with members=workers,gpus=n. nodes.gpus=n maps the nodes.")(
+            command
+        )
+    )
 
 
 class Seconds(click.ParamType):  # type: ignore[type-arg]  # not generic in click 8.2

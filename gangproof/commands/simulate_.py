@@ -56,8 +56,8 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gan
 @click.option(
     "--nodes",
     multiple=True,
-    metavar="COUNT:SIZE",
-    help="Nodes for a trace without a cluster, such as 16:gpu=8,cpu=96,memory=768Gi. May be repeated.  "
+    metavar="FILE|COUNT:SIZE",
+    help="Nodes for a trace: a table, or groups such as 16:gpu=8,cpu=96,memory=768Gi, which may be repeated.  "
     "[default: from an SWF header]",
 )
 @click.option(

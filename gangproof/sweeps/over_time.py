@@ -10,6 +10,8 @@ from pathlib import Path
 
 from gangproof._progress import counting, shows_progress
 from gangproof.api.clusters.inputs import Input, policy_name
+from gangproof.api.clusters.job_table import Nodes
+from gangproof.api.clusters.node_reading import file_of
 from gangproof.api.clusters.setups import CONFIG
 from gangproof.api.clusters.simulation_input import SimulationInput, check_outputs, read_inputs
 from gangproof.api.comparison.over_time import (
@@ -63,7 +65,7 @@ def compare_over_time(
     workers: int | None = None,
     address: str | None = None,
     progress: Callable[[int, int], None] | None = None,
-    nodes: str | Sequence[str] = (),
+    nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
     jobs_csv: StrPath | None = None,
 ) -> ComparedOverTime:
@@ -85,7 +87,7 @@ def compare_over_time(
     grid = [each for number, each in enumerate(grid) if each not in grid[:number]]
     names = [policy_name(policy, *OVER_TIME) for policy, _ in grid]
     choices = list(map(with_own_options, _choices(names, Choice(None, options, order, strict, time_limit)), grid))
-    check_outputs([jobs_csv], cluster, trace, settings, throughputs)
+    check_outputs([jobs_csv], cluster, trace, settings, throughputs, file_of(nodes))
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     reads = read_inputs([(each.policy, each.options) for each in choices], *files)
     read = reads[names.index(OPTIMAL) if OPTIMAL in names else 0]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Final
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,10 @@ class PodOrigin:
     has_empty_dir: bool = False
     succeeded: int = 0
     """How many pods of the owner have succeeded, and still exist."""
+
+
+UNLISTED: Final = PodOrigin("", obstacle="it is known only as the node's total")
+"""The origin of a pod that stands for all that a table of nodes says is in use, beyond the listed jobs."""
 
 
 @dataclass(frozen=True, slots=True)

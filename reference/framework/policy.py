@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Protocol, TypeAlias
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
+from reference.cluster.distinct_nodes import has_only_distinct_nodes
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.framework.causes import causes_of, with_causes
 from reference.framework.findings import Check, Finding, accepting, as_caveats, parse_accepted
@@ -60,6 +61,8 @@ class Policy:
     """Whether ``schedule`` supports this gang as it is, although it does not support every composite group."""
     accepts: Collection[Check | str] = field(default=(), kw_only=True)
     """The violations that are part of its design, such as ``"below_minimum"``. They are counted, but fail nothing."""
+    keeps_distinct_nodes: bool = field(default=False, kw_only=True)
+    """Whether it gives the pods of a Slurm job distinct nodes, although it supports no other rule between pods."""
 
     @property
     def accepted(self) -> frozenset[Check]:
@@ -70,9 +73,15 @@ class Policy:
         """Return the features that the policy supports with these options."""
         return self.features_with(options or {}) if self.features_with else self.features
 
+    def supported_on(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
+        """Like ``supported``, with the features that it supports in the form that this cluster has."""
+        if self.keeps_distinct_nodes and has_only_distinct_nodes(cluster):
+            return self.supported(options) | {Feature.POD_AFFINITY}
+        return self.supported(options)
+
     def run(self, cluster: Cluster, options: Mapping[str, object] | None = None) -> PolicyRun:
         """Schedule any cluster. Unsupported rules are dropped and reported as caveats."""
-        reduced, dropped = reduce_with_caveats(cluster, self.supported(options), self.name)
+        reduced, dropped = reduce_with_caveats(cluster, self.supported_on(cluster, options), self.name)
         if self.keeps_composites:
             kept = {a.name: a for a in cluster.applications if a.composites and self.keeps_composites(cluster, a)}
             if kept:

@@ -12,7 +12,7 @@ from typing import Final
 from reference.parsing.document import Field, ManifestError, row_field
 
 _TOTALS: Final = frozenset({"total", "totals", "grand total"})
-_MAX_TITLE_LINES: Final = 20
+MAX_TITLE_LINES: Final = 20
 _MIN_KNOWN_COLUMNS: Final = 3
 
 
@@ -28,7 +28,7 @@ class Header:
 def header(text: str, known: Collection[str], least: int = _MIN_KNOWN_COLUMNS) -> Header:
     """Find the first row that names ``least`` of the ``known`` columns, in any case and with spaces for underscores."""
     names = {_normalized(name): name for name in known}
-    for number, line in enumerate(_lines(text[: 2**16])[: _MAX_TITLE_LINES + 1], 1):
+    for number, line in enumerate(lines_of(text[: 2**16])[: MAX_TITLE_LINES + 1], 1):
         delimiter = max(",;\t", key=line.count)
         cells = next(csv.reader([line], delimiter=delimiter, skipinitialspace=True), [])
         columns = tuple(names.get(_normalized(cell), cell.strip()) for cell in cells)
@@ -53,7 +53,7 @@ def records(file: str, text: str, head: Header, wanted: Collection[str]) -> Iter
             raise ManifestError(f"the column {column!r} appears twice", "", file, head.line)
     width = _width(head)
     names = [_normalized(column) for column in head.columns]
-    for line, cells in _records(file, text, head):
+    for line, cells in cells_by_line(file, text, head):
         if len(cells) < width or any(cells[len(head.columns) :]):
             yield line, len(cells)
             continue
@@ -83,12 +83,14 @@ def _normalized(name: str) -> str:
     return "_".join(name.lower().split())
 
 
-def _lines(text: str) -> list[str]:
+def lines_of(text: str) -> list[str]:
+    """Split at the line breaks of any system."""
     return text.replace("\r", "\n").removesuffix("\n").split("\n")
 
 
-def _records(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str]]]:
-    lines = (f"{line}\n" for line in _lines(text)[head.line :])  # a quoted cell keeps its line breaks
+def cells_by_line(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str]]]:
+    """Yield each row below the header that is not empty. Raise ManifestError."""
+    lines = (f"{line}\n" for line in lines_of(text)[head.line :])  # a quoted cell keeps its line breaks
     reader = csv.reader(lines, strict=True, delimiter=head.delimiter, skipinitialspace=True)
     try:
         for record in reader:

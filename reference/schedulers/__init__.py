@@ -29,7 +29,7 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
     Raises InputError for an unknown policy, a bad option or an unsupported rule. ``Policy.run`` drops such rules.
     """
     chosen = get_policy(policy)
-    refuse(cluster, chosen.supported(options), policy)
+    refuse(cluster, chosen.supported_on(cluster, options), policy)
     return chosen.schedule(cluster, **options)
 
 

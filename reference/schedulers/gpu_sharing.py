@@ -41,7 +41,9 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.cards import cards_of, device_resources, rounded_up
+from reference.cluster.distinct_nodes import needs_distinct_nodes
 from reference.cluster.features import Feature
+from reference.cluster.neighbours import InterPodConstraints
 from reference.framework.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
@@ -180,9 +182,9 @@ class Fleet:
             constraints = replace(constraints, affinity_terms=((),))  # no node has that resource
         return Ask(tuple(request.amount(t) for t in self.types), request.amount(self.gpu), constraints)
 
-    def place(self, ask: Ask) -> tuple[int, NodeClass] | None:
+    def place(self, ask: Ask, excluded: Sequence[int] = ()) -> tuple[int, NodeClass] | None:
         """Place a pod. Return its node and that node's previous state, or None if no node has room."""
-        if (found := self.choose(ask)) is None:
+        if (found := self.choose(ask, excluded)) is None:
             return None
         node, level = found
         before = self.class_of[node]
@@ -192,10 +194,12 @@ class Fleet:
         self.move(node, NodeClass(before.kind, free, tuple(sorted(devices))))
         return node, before
 
-    def choose(self, ask: Ask) -> tuple[int, int] | None:
+    def choose(self, ask: Ask, excluded: Sequence[int] = ()) -> tuple[int, int] | None:
         """Return the node for a pod and the free amount of the device for its share, or None if no node has room."""
         whole, part = divmod(ask.gpu, DEVICE)
         fits = self._admitted(ask.constraints) & (self._empty >= whole)
+        if excluded:
+            fits[excluded] = False
         if part:
             fits &= (self._empty > whole) | (self._partial[:, 0] >= part)
         for free, want in zip(self._free, ask.others, strict=True):
@@ -339,15 +343,19 @@ def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | Reason:
     """Take a node for each pod, or change nothing and return the reason."""
     places: list[tuple[str, int]] = []
     before: list[tuple[int, NodeClass]] = []
+    nodes_by_rule: dict[InterPodConstraints, list[int]] = {}
     for group in app.task_groups:
         ask = fleet.ask(group.pod_resource, group.constraints)
+        is_distinct = needs_distinct_nodes(group.neighbours)
+        taken = nodes_by_rule.setdefault(group.neighbours, [])
         for _ in range(group.min_member):
-            found = fleet.place(ask)
+            found = fleet.place(ask, taken if is_distinct else ())
             if found is None:
                 for node, node_class in reversed(before):
                     fleet.move(node, node_class)
                 return why_no_room(app, len(places))
             before.append(found)
+            taken.append(found[0])
             places.append((group.name, found[0]))
     return places
 
@@ -367,6 +375,7 @@ def policy(name: str) -> Policy:
         simulator=simulator,
         simulator_flags=frozenset({"strict"}),
         simulator_arguments={"rule": GpuRule(name)},
+        keeps_distinct_nodes=True,
     )
 
 

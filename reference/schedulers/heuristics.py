@@ -86,4 +86,5 @@ def policy(name: str) -> Policy:
         simulator="reference.schedulers.packing.heuristic:HeuristicScheduler",
         simulator_flags=frozenset({"strict"} if order else {"strict", "order"}),
         simulator_arguments={"rule": NodeRule(rule), **({"order": Order(order)} if order else {})},
+        keeps_distinct_nodes=True,
     )

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from reference.cluster import PODS, Application, Cluster, Constraints, Node, Resources, RunningPod, TaskGroup, total
+from reference.cluster.distinct_nodes import needs_distinct_nodes
 from reference.cluster.edits import without_pods
 from reference.cluster.status import required_pods
 from solver_placement.comparison.repacking import Repacking
@@ -106,7 +107,8 @@ class IdleRoom:
         nodes = self.nodes(group.constraints)
         idle = [max(amount_of(resource, free[node.name]), 0) for node in nodes]
         lacking = Counter[str]()
-        if sum(amount // size for amount in idle) >= group.min_member:
+        most_on_node = 1 if needs_distinct_nodes(group.neighbours) else group.min_member
+        if sum(min(amount // size, most_on_node) for amount in idle) >= group.min_member:
             for node in (node for node, amount in zip(nodes, idle, strict=True) if amount >= size):
                 request = node.counted(group.pod_resource)
                 most = {name: free[node.name].amount(name) // amount for name, amount in request.items() if amount}
@@ -116,6 +118,7 @@ class IdleRoom:
 
     def _short_groups(self, gang: Application, started: int) -> Iterator[TaskGroup]:
         groups = joint_groups((group, group.min_member) for group in required_groups(gang))
+        groups += (group for group in required_groups(gang) if needs_distinct_nodes(group.neighbours))
         return (group for group in groups if self._places(group, started) < group.min_member)
 
     def _count_places(self, group: TaskGroup, started: int) -> int:
@@ -157,7 +160,8 @@ def places(group: TaskGroup, node: Node, free: Resources) -> int:
     """Return how many pods of the group fit into ``free``, up to its minimum."""
     request = group.pod_resource if PODS in node.capacity else group.min_resource
     fitting = (free.amount(name) // amount for name, amount in request.items() if amount)
-    return max(min([group.min_member, *fitting]), 0)
+    most = 1 if needs_distinct_nodes(group.neighbours) else group.min_member
+    return max(min([most, *fitting]), 0)
 
 
 def required_groups(gang: Application) -> list[TaskGroup]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Application, Cluster, ReasonCode
+from reference.cluster.distinct_nodes import needs_distinct_nodes
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
@@ -136,9 +137,10 @@ class StrandingSearch:
 
 
 def _is_plain(gang: Application) -> bool:
-    """Return whether counting decides if the gang fits: its pods are equal, and have no rules about other pods."""
+    """Return whether counting decides if the gang fits: its pods are equal, and at most need distinct nodes."""
     group, *others = gang.task_groups
-    return not (others or gang.all_topology or gang.min_members or group.neighbours.has_required_rules)
+    has_rules = group.neighbours.has_required_rules and not needs_distinct_nodes(group.neighbours)
+    return not (others or gang.all_topology or gang.min_members or has_rules)
 
 
 def _solver_places(cluster: Cluster, allowance: Allowance) -> bool:

@@ -10,6 +10,11 @@ from typing import Any
 from gangproof.errors import UsageError
 
 
+def is_given(nodes: object) -> bool:
+    """Return whether the argument has a value. A DataFrame has no truth value."""
+    return not isinstance(nodes, str | list | tuple) or bool(nodes)
+
+
 def rows_of(table: Any) -> list[Mapping[Any, object]] | None:
     """Return the rows of a DataFrame or of a list of dictionaries, and None for anything else."""
     if all(hasattr(table, name) for name in ("to_dict", "columns", "index")):

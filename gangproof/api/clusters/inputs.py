@@ -101,7 +101,8 @@ class JobTable(LoadResult):
     files: tuple[str, ...] = ()
     """The paths that were given, which no output may replace."""
     jobs: frozenset[str] = frozenset()
-    """The names of the rows. Nobody has submitted these gangs."""
+    """The names of the rows that wait. Nobody has submitted these gangs."""
+    is_slurm: bool = False
 
 
 @dataclass(frozen=True, slots=True)

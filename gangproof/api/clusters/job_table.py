@@ -1,6 +1,6 @@
 """Decides whether an input is a table of jobs, and which nodes and defaults go with it.
 
-A table becomes a cluster in which all rows wait at once, in their order. `table_reading` builds that cluster.
+A table becomes a cluster in which the rows that do not run wait at once. `table_reading` builds that cluster.
 """
 
 from __future__ import annotations
@@ -10,8 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final, Protocol, TypeAlias
 
-from gangproof.api.clusters.in_memory import as_csv, rows_of
-from gangproof.api.clusters.inputs import Input, JobTable, Loaded, paths_of, reading
+from gangproof.api.clusters.in_memory import as_csv, is_given, rows_of
+from gangproof.api.clusters.inputs import Input, JobTable, paths_of, reading
+from gangproof.api.options.arguments import StrPath
 from gangproof.errors import UsageError
 from reference.cluster import Cluster
 from reference.manifests import LoadResult
@@ -24,14 +25,15 @@ class DataFrame(Protocol):
 
 
 Table: TypeAlias = DataFrame | Sequence[Mapping[str, object]]
-Nodes: TypeAlias = str | Sequence[str] | Table | Cluster | LoadResult
-"""Groups such as ``8:gpu=8,cpu=96``, a table with a row for each node or group, or a cluster."""
+Nodes: TypeAlias = StrPath | Sequence[str] | Table | Cluster | LoadResult
+"""Groups such as ``8:gpu=8,cpu=96``, a file or table of nodes, or a cluster."""
 
 _IN_MEMORY: Final = "<jobs>"
 """Stands for the file in a message about a table in memory. Its first row is line 2."""
 _MANIFEST_SUFFIXES: Final = frozenset({".json", ".yaml", ".yml"})
 _EXAMPLE: Final = "8:gpu=8,cpu=96"
 _POLICY_WITHOUT_CLUSTER: Final = "kubernetes"
+_POLICY_FOR_SLURM: Final = "first-fit"
 
 
 def with_table(
@@ -44,7 +46,7 @@ def with_table(
     shared_gpus: bool = False,
 ) -> Input:
     """Return the cluster of a table of jobs, or else ``source`` itself. Use it within ``pipes_read_once``."""
-    has_nodes = not isinstance(nodes, str | list | tuple) or bool(nodes)  # a DataFrame has no truth value
+    has_nodes = is_given(nodes)
     if isinstance(source, Cluster | LoadResult):
         if has_nodes or columns:
             raise UsageError("`nodes` and `columns` need a table of jobs, but the input is a cluster")
@@ -54,7 +56,7 @@ def with_table(
     paths = paths_of(given) if rows is None else []
     if rows is None and not (has_nodes or columns) and all(map(_is_manifest, paths)):
         return paths
-    from gangproof.api.clusters import table_reading  # manifests need not load the readers of traces
+    from gangproof.api.clusters import node_reading, table_reading  # manifests need not load the readers of traces
 
     path = None
     if not isinstance(columns, Mapping | None):
@@ -65,7 +67,7 @@ def with_table(
             raise UsageError("`columns` needs names for a table in memory; give its columns names")
         file, text = _IN_MEMORY, as_csv(rows)
     elif (path := _table_among(paths, is_expected=has_nodes or bool(columns))) is not None:
-        file, text = table_reading.read_text(path)
+        file, text = node_reading.read_text(path)
     else:
         return paths
     others = [other for other in paths if other != path]
@@ -79,18 +81,20 @@ def with_table(
         cluster: Any = others or nodes
         # A row may ask for a share of a GPU, so files keep their shares. A loaded cluster refuses the option.
         with reading(cluster, system, shared_gpus=bool(others) or shared_gpus) as loaded:
-            table = table_reading.waiting_on(loaded, file, text, columns, has_own_cluster=True)
+            table = table_reading.on_cluster(loaded, file, text, columns)
     elif system is not None:
         raise UsageError("`system` needs a cluster; for a table of jobs alone, name a policy")
     else:
-        idle = Loaded(table_reading.idle_cluster(nodes), ())
-        table = table_reading.waiting_on(idle, file, text, columns, has_own_cluster=False)
+        table = table_reading.on_nodes(nodes, file, text, columns)
+        paths += filter(None, [node_reading.file_of(nodes)])
     return replace(table, files=tuple(paths))
 
 
 def policy_for(source: Input) -> str | None:
     """Return the default policy of a table whose nodes come without a scheduler."""
-    return _POLICY_WITHOUT_CLUSTER if isinstance(source, JobTable) and not source.cluster.system else None
+    if not isinstance(source, JobTable) or source.cluster.system:
+        return None
+    return _POLICY_FOR_SLURM if source.is_slurm else _POLICY_WITHOUT_CLUSTER
 
 
 def objectives_for(source: Input) -> tuple[str, ...]:

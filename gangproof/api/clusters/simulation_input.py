@@ -8,7 +8,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from gangproof.api.clusters.in_memory import is_given
 from gangproof.api.clusters.inputs import Input, JobTable, Loaded, paths_of, reading
+from gangproof.api.clusters.job_table import Nodes
+from gangproof.api.clusters.node_reading import node_table, refuse_node_columns, split_columns
 from gangproof.api.clusters.setups import Setups
 from gangproof.api.options.arguments import StrPath
 from gangproof.errors import UsageError
@@ -16,6 +19,7 @@ from gangproof.files import check_file
 from reference.cluster import Cluster, Node, Resources
 from reference.cluster.cards import device_resources
 from reference.cluster.node import DEVICE
+from reference.cluster_tables.running import with_occupied
 from reference.errors import InputError, InputWarning, sample
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests import LoadResult, System
@@ -25,7 +29,7 @@ from reference.simulation import Settings, Workload
 from reference.simulation.engine import is_oversized
 from reference.simulation.settings_file import SettingsFile, read_settings
 from reference.simulation.traces import Trace
-from reference.simulation.traces.machine import EXAMPLE, cluster_of, without_other_resources
+from reference.simulation.traces.machine import EXAMPLE, cluster_of, cluster_with, without_other_resources
 from reference.simulation.traces.read import is_trace, parse_trace, text_of
 from reference.simulation.traces.swf import processors_of
 from reference.simulation.traces.throughputs import read_throughputs
@@ -69,7 +73,7 @@ def read_input(
     steps_per_second: int,
     throughputs: StrPath | None,
     gpu_type: str | None,
-    nodes: str | Sequence[str] = (),
+    nodes: Nodes = (),
     columns: Mapping[str, str] | None = None,
     *,
     policy: str | None = None,
@@ -92,7 +96,7 @@ def read_inputs(
     steps_per_second: int,
     throughputs: StrPath | None,
     gpu_type: str | None,
-    nodes: str | Sequence[str],
+    nodes: Nodes,
     columns: Mapping[str, str] | None,
 ) -> list[SimulationInput]:
     """Read all files of a simulation, for each policy with its options. Raises InputError.
@@ -102,8 +106,12 @@ def read_inputs(
     if gpu_type is not None and throughputs is None:
         raise UsageError("`gpu_type` needs `throughputs`")
     given = read_settings(None if settings is None else os.fspath(settings), 0)
-    loaded, trace = _cluster_and_trace(cluster, system, trace, expects_trace=bool(nodes or columns))
-    if loaded and nodes:
+    has_nodes = is_given(nodes)
+    columns, node_columns = split_columns(columns)
+    if not has_nodes:
+        refuse_node_columns(node_columns)
+    loaded, trace = _cluster_and_trace(cluster, system, trace, expects_trace=has_nodes or bool(columns))
+    if loaded and has_nodes:
         raise UsageError("`nodes` takes the place of a cluster; give only a trace with it")
     if not loaded and system is not None:
         raise UsageError("`system` needs a cluster; for a trace alone, name a policy")
@@ -116,7 +124,7 @@ def read_inputs(
         raise UsageError("no input; give a cluster, a trace or both")
     file, text = ("", "") if trace is None or isinstance(trace, Workload) else text_of(os.fspath(trace))
     source = cluster if loaded else None
-    setups = Setups(source, loaded or _machine(nodes, file, text), system, shared_gpus=trace is not None)
+    setups = Setups(source, loaded or _machine(nodes, node_columns, file, text), system, shared_gpus=trace is not None)
 
     def with_jobs(own: Loaded) -> SimulationInput:
         read = SimulationInput(own.cluster, None, given, own.warnings, other_systems=own.other_systems)
@@ -127,7 +135,7 @@ def read_inputs(
         else:
             rates = None if throughputs is None else read_throughputs(os.fspath(throughputs), own.cluster, gpu_type)
             found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns)
-        if nodes and not given.settings.autoscaler:
+        if has_nodes and not given.settings.autoscaler:
             found = without_other_resources(found, own.cluster, file)
         warnings = (*own.warnings, *map(str, found.warnings))
         if not given.settings.autoscaler and not found.workload.node_changes:
@@ -167,10 +175,12 @@ def _is_trace_file(path: str) -> bool:
     return False
 
 
-def _machine(nodes: str | Sequence[str], file: str, text: str) -> Loaded:
+def _machine(nodes: Nodes, columns: Mapping[str, str], file: str, text: str) -> Loaded:
     """Return the cluster of a trace that is given alone."""
-    if nodes:
-        return Loaded(cluster_of([nodes] if isinstance(nodes, str) else nodes), ())
+    if is_given(nodes):
+        table = node_table(nodes, columns)
+        cluster, warnings = with_occupied(cluster_with(table.nodes), table)
+        return Loaded(cluster, tuple(map(str, (*table.warnings, *warnings))))
     if (processors := processors_of(text)) is None:
         raise UsageError(f"{file or 'the trace'} does not state its machine; give a cluster, or `nodes` {EXAMPLE}")
     note = InputWarning(f"using the header's {processors:,} processors as one node", file)

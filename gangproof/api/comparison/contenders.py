@@ -111,7 +111,7 @@ def with_common_rules(
     """Drop the rules that a policy or the solver lacks. Return the rows, the caveats, and who lacks each rule."""
     engines: dict[str, frozenset[Feature]] = {}
     for row in rows:
-        supported = get_policy(row.policy).supported(row.options)
+        supported = get_policy(row.policy).supported_on(row.cluster, row.options)
         engines[row.policy] = supported & engines.get(row.policy, supported)
     clusters = {id(row.cluster): row.cluster for row in rows}
     caveats = [caveat for cluster in clusters.values() for caveat in cluster.caveats]
@@ -136,7 +136,7 @@ def packers_beside(own: Row) -> tuple[list[Row], list[Caveat]]:
     """A packer that nobody asked for must not make the cluster's own scheduler drop a rule."""
     names = (*_PACKERS, "fgd") if gpu_resource(own.cluster.nodes) else _PACKERS
     kept = features(own.cluster) & RULES & get_policy(own.policy).supported(own.options)
-    if lacking := {rule.value for name in names for rule in kept - get_policy(name).features}:
+    if lacking := {rule.value for name in names for rule in kept - get_policy(name).supported_on(own.cluster)}:
         text = f"packers such as best-fit are left out, because they do not support {series(sorted(lacking))}"
         return [], [Caveat("--policy", text, effects=Effect.NONE)]
-    return [Row(name, name, None, own.cluster) for name in names], []
+    return [Row(name, name, None, own.cluster) for name in names if name != own.policy], []

@@ -26,6 +26,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.edits import own_foreign_pods, without_pods
+from reference.cluster.owners import UNLISTED
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from solver_placement.disruption import was_placed
@@ -118,7 +119,7 @@ def _own_pods(snapshot: Cluster) -> Iterator[RunningPod]:
     for pod in (*snapshot.running, *own_foreign_pods(snapshot)):
         may_return = pod.node in nodes and nodes[pod.node].admits(pod.constraints)
         has_request = not pod.resources.without_pods().is_zero()
-        is_own = pod.name not in of_others and pod.application not in assigned
+        is_own = pod.name not in of_others and pod.application not in assigned and pod.origin != UNLISTED
         if is_own and was_placed(pod) and may_return and has_request:
             yield pod
 

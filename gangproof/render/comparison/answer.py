@@ -33,11 +33,26 @@ _AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/t
 
 def explained_policies(compared: Compared) -> list[PolicyResult]:
     """Return the policies that get an answer of their own. Of many, these are the first that lose anything."""
+    return _worth_an_answer(compared)[:MAX_EXPLAINED_POLICIES]
+
+
+def distinct_answers(compared: Compared, *, brief: bool, lists_moves: bool) -> list[tuple[list[PolicyResult], Finding]]:
+    """Like ``explained_policies``, with each answer once. Running pods cost most policies the same."""
+    answers: list[tuple[list[PolicyResult], Finding]] = []
+    for result in _worth_an_answer(compared):
+        finding = answer(Subject(compared, result, brief, lists_moves))
+        if alike := next((results for results, known in answers if known == finding), None):
+            alike.append(result)
+        else:
+            answers.append(([result], finding))
+    return answers[:MAX_EXPLAINED_POLICIES]
+
+
+def _worth_an_answer(compared: Compared) -> list[PolicyResult]:
     results = list(compared.comparison.policies)
     if len(results) <= MAX_EXPLAINED_POLICIES:
         return results
-    losing = [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
-    return losing[:MAX_EXPLAINED_POLICIES]
+    return [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
 
 
 def answer(subject: Subject) -> Finding:

@@ -6,15 +6,16 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.api.compare import ComparisonReport
-from gangproof.render.comparison.answer import answer, explained_policies
+from gangproof.render.comparison.answer import distinct_answers
 from gangproof.render.comparison.details import details, placements_text
-from gangproof.render.comparison.finding import Finding, Subject
+from gangproof.render.comparison.finding import Finding
 from gangproof.render.comparison.notes import caveat_paragraphs, notes, shown_caveats
 from gangproof.render.comparison.table import loss_table, optimum_remark, placement_table, row_name
 from gangproof.render.metrics import compaction_text
 from gangproof.render.notices import other_warnings, slips_of
 from gangproof.render.owners import showing_owners
 from gangproof.render.text import counted, paragraph, table
+from reference.errors import series
 
 MAX_LINES: Final = 25
 _MAX_WARNING_LINES: Final = 3
@@ -91,10 +92,10 @@ def _screen(
     has_several = len(report.comparison.policies) > 1
     parts = []
     said = []
-    for result in explained_policies(report):
-        finding = answer(Subject(report, result, brief_answer, lists_moves=caveats is None))
+    for results, finding in distinct_answers(report, brief=brief_answer, lists_moves=caveats is None):
         said += finding.lost + finding.why
-        parts.append(f"{row_name(report, result)}\n" * has_several + finding_text(finding))
+        heading = paragraph(series([row_name(report, result) for result in results], 4), indent=_INDENT)
+        parts.append(f"{heading}\n" * has_several + finding_text(finding))
     if has_several:
         parts.append(table(*loss_table(report)))
     parts.append(table(*placement_table(report)))

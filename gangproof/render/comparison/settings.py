@@ -12,6 +12,7 @@ from gangproof.render.comparison.finding import Change, Subject, verb
 from gangproof.render.text import counted
 from reference.cluster import MEMORY
 from reference.cluster.edits import own_foreign_pods
+from reference.cluster.owners import UNLISTED
 from reference.errors import series
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from solver_placement.comparison.scarce_resource import CPU, amount_of
@@ -26,7 +27,8 @@ def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
         opening = "With ties broken by name, that" if _rests_on_names(setting) else "That"
         effect = f"{opening} starts {subject.names(setting.started)} in {_REPLAY}"
         sentences = [f"For new pods, {setting.text}.", f"{effect}, but moves none of them."]
-        if any(pod.is_pinned and was_placed(pod) for pod in (*subject.cluster.running, *subject.cluster.foreign)):
+        pods = (*subject.cluster.running, *subject.cluster.foreign)
+        if any(pod.is_pinned and was_placed(pod) and pod.origin != UNLISTED for pod in pods):
             sentences.append("The replay assumes that their volumes allow other nodes.")
         sentences += _tie_sentences(subject, setting)
         return Change(

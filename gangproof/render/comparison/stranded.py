@@ -8,6 +8,8 @@ from gangproof.render.comparison.settings import replay_change
 from gangproof.render.moves import plan_text
 from gangproof.render.text import counted
 from reference.cluster.amounts import resource_name
+from reference.cluster.distinct_nodes import needs_distinct_nodes
+from reference.errors import series
 from solver_placement.comparison.moves import MovePlan
 from solver_placement.comparison.stranding import Stranding
 
@@ -39,6 +41,9 @@ def _shortage_text(subject: Subject, stranding: Stranding) -> str:
     if (shortage := stranding.shortage) is None:
         return subject.reason(gang)
     pods = f"{counted(shortage.pods, 'pod')} of {amount_text(stranding.resource, shortage.size)}"
+    groups = (group for app in subject.cluster.applications if app.name == gang for group in app.task_groups)
+    if any(needs_distinct_nodes(group.neighbours) for group in groups):
+        pods += " on distinct nodes"
     nodes = f"The {counted(shortage.nodes, 'node')} with idle {resource_noun(stranding.resource)}"
     room = f"only {shortage.places:,}" if shortage.places else "none"
     if shortage.lacking:
@@ -58,6 +63,9 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
         return plan_text(advised)
     if plan.gangs:
         text = f"{counted(len(plan.moves), 'move')} would make room for {subject.names(plan.gangs)}"
+        if subject.compared.is_of_slurm:
+            moves = series([f"{move.pod} from {move.source} to {move.target}" for move in plan.moves], 3)
+            return f"{text}: {moves}. Slurm moves a job only by requeueing it."
         if advised is None:
             return f"{text}. Steps are sought only for a bundled policy."
         first = stranding.later_gangs or plan.relocated

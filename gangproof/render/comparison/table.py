@@ -62,7 +62,8 @@ def placement_table(report: ComparisonReport) -> Rows:
         phases = best.phases if report.has_several_objectives else result.standing.best or best.phases[:1]
         cluster = report.clusters.get(result.name, report.cluster)
         rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result, admitted)))
-    if (plan := report.plans.get(first.name)) and (moved := plan.placement):
+    plan = first.stranding.plan if report.is_of_slurm and first.stranding else report.plans.get(first.name)
+    if plan and (moved := plan.placement):
         name = f"with {counted(len(moved.moves), 'move')}"
         rows.append(row(name, report.clusters.get(first.name, report.cluster), moved, moved.nodes_used(), "-"))
     return Rows(["policy", *["weight"] * has_weights(report), "starts", "gangs", "nodes", "gap"], rows)

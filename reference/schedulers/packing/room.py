@@ -29,6 +29,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.cards import Cards, cards_of
+from reference.cluster.distinct_nodes import needs_distinct_nodes
 from reference.framework.reasons import pod_of
 
 Mask = npt.NDArray[np.bool_]
@@ -78,6 +79,8 @@ class Ask:
     amounts: tuple[tuple[int, int], ...]
     constraints: Constraints
     topology: tuple[TopologyConstraint, ...]
+    apart_from: int | None = None
+    """If its pods need distinct nodes, the number of the gang's first task group that shares this rule."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -203,16 +206,19 @@ class Room:
         known = self._last_shapes.get(id(app.task_groups))
         if known and known[0].task_groups is app.task_groups and known[0].topology == app.topology:
             return known[1]
-        key = app.topology, *[(g.min_member, g.min_resource, g.constraints, g.topology) for g in app.task_groups]
+        rules = [group.neighbours for group in app.task_groups]
+        apart = tuple([rules.index(rule) if needs_distinct_nodes(rule) else None for rule in rules])
+        key = app.topology, apart, *[(g.min_member, g.min_resource, g.constraints, g.topology) for g in app.task_groups]
         shape = self._shapes.get(key)
         if shape is None:
-            asks = tuple(map(self._ask, app.task_groups))
+            asks = tuple(map(self._ask, app.task_groups, apart))
             shape = self._shapes[key] = Shape(asks, self._required(app.topology), self._rows(app.placeholder_ask))
         self._last_shapes[id(app.task_groups)] = app, shape
         return shape
 
-    def _ask(self, group: TaskGroup) -> Ask:
-        return Ask(group.min_member, self._rows(group.pod_resource), group.constraints, self._required(group.topology))
+    def _ask(self, group: TaskGroup, apart_from: int | None = None) -> Ask:
+        amounts = self._rows(group.pod_resource)
+        return Ask(group.min_member, amounts, group.constraints, self._required(group.topology), apart_from)
 
     def _rows(self, request: Resources) -> tuple[tuple[int, int], ...]:
         return tuple((self._row(name), amount) for name, amount in request.items() if amount > 0)
@@ -236,6 +242,7 @@ class Room:
         """Return whether ``may_fit`` is exact, because there is one node and only its amounts matter."""
         if (known := self._pools.get(shape)) is None:
             is_plain = len(self.nodes) == 1 and not self._cards and not shape.topology
+            is_plain = is_plain and all(ask.apart_from is None for ask in shape.asks)
             known = is_plain and all(not a.topology and self._admits(a.constraints) is None for a in shape.asks)
             self._pools[shape] = known
         return known
@@ -294,6 +301,9 @@ class Room:
     def _place_group(self, rule: Rule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
         """Append the group's cells. After a failure they are those of the last domain that was tried."""
         before = len(cells)
+        if ask.apart_from is not None:
+            outer = np.ones_like(self._there) if outer is None else outer.copy()
+            outer[[cell.node for cell in cells if cell.ask.apart_from == ask.apart_from]] = False
         for domain in self._within(ask.topology, (ask,), outer):
             if len(cells) > before:
                 self.release_all(cells[before:])
@@ -346,6 +356,8 @@ class Room:
                 each = self._free[row] // amount
                 counts = each if counts is None else np.minimum(counts, each)
         assert counts is not None  # every pod asks for one of ``pods``
+        if ask.apart_from is not None:
+            counts = np.minimum(counts, 1)
         if (allowed := self._admits(ask.constraints)) is not None:
             counts *= allowed
         return counts if domain is None else np.where(domain, counts, 0)

@@ -66,7 +66,8 @@ def by_score(score: Callable[..., Any]) -> Policy:
         return place(cluster, ScoreRule(rule), strict=strict, scheduler=_ScoredScheduler)
 
     scheduler: Any = schedule  # the guard of a user's policy also accepts a Placement
-    return Policy(getattr(score, "__name__", type(score).__name__), scheduler, _ScoredScheduler.knows)
+    name = getattr(score, "__name__", type(score).__name__)
+    return Policy(name, scheduler, _ScoredScheduler.knows, keeps_distinct_nodes=True)
 
 
 def _takes_node(score: Callable[..., Any]) -> bool:

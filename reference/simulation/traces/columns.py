@@ -117,7 +117,12 @@ def read_mapped(
 
 
 def _layout_of_waiting_jobs(columns: Mapping[str, Column]) -> Layout:
-    requests = [column.name for field, column in columns.items() if field in _AMOUNTS]
+    resources = {"cpus": VCORE, "gpus": GPU, "memory": MEMORY}
+    requests = {
+        column.name: (resources[field.removeprefix("total_")], _AMOUNTS[field].get(column.unit, 1))
+        for field, column in columns.items()
+        if field in _AMOUNTS
+    }
     members = columns["members"].name if "members" in columns else ""
     return Layout(columns, partial(prepare_waiting_job, requests=requests, members=members))
 

@@ -7,7 +7,7 @@ unknown, so the readers refuse such a column, and say which name to give it.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from reference.cluster import MEMORY, VCORE
@@ -45,3 +45,31 @@ def resource_columns(resources: Collection[str]) -> set[str]:
     """Return the usual columns of these resources."""
     found = {"gpus": any(map(is_gpu, resources)), "cpus": VCORE in resources, "memory_gib": MEMORY in resources}
     return {column for column, is_there in found.items() if is_there}
+
+
+def likely_mapping(columns: Sequence[str]) -> dict[str, str]:
+    """Return the ``--column`` that probably reads a table of jobs, for its user to check."""
+    mapping: dict[str, str] = {}
+    for column in sorted(columns, key=lambda column: column not in ("name", "members", *_RESOURCE_WORDS)):
+        plain = re.sub(r"[^a-z]", "", column.lower())
+        usual = (
+            None
+            if re.search("type|model|name|util|hours|time|(gpu|v)(mem|ram)", plain)
+            else resource_column_like(column)
+        )
+        if usual:
+            field = "total_" * ("total" in plain) + usual.removesuffix("_gib")
+            unit = _likely_unit(plain) if usual == "memory_gib" else ":milli" * ("milli" in plain)
+            if mapping.keys().isdisjoint({field.removeprefix("total_"), f"total_{field}"}):
+                mapping.setdefault(field, column + unit)
+        elif is_like_count(column):
+            mapping.setdefault("members", column)
+        elif re.fullmatch("(job)?(name|id)|job", plain):
+            mapping.setdefault("name", column)
+        elif column in ("queue", "priority_value"):
+            mapping[column.removesuffix("_value")] = column
+    return mapping
+
+
+def _likely_unit(column: str) -> str:
+    return ":MiB" if re.search("mi?b", column) else ":B" if "bytes" in column else ":GiB"

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from reference.cluster import Cluster
 from reference.errors import InputError, InputWarning, sample
+from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.parsing.archives import is_archive, members
 from reference.parsing.document import Field, ManifestError, json_field
 from reference.parsing.files import decode, read_bytes
@@ -18,7 +19,7 @@ from reference.simulation.traces.gavel import is_gavel, read_gavel_with
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
 from reference.simulation.traces.queues import leaves_by_name
-from reference.simulation.traces.rows import Converted, Skipped
+from reference.simulation.traces.rows import Converted, Skipped, has_queue_rules
 from reference.simulation.traces.slurm import is_sacct, is_sacct_without_header, missing_header, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
 from reference.simulation.traces.tables import is_table, read_table
@@ -40,6 +41,8 @@ class Trace:
     """The number of rows that cannot be jobs."""
     has_cards: bool = False
     """Whether the format says that a fraction of a GPU is a share of one card."""
+    lines: tuple[int, ...] = field(default=(), kw_only=True)
+    """The line of each job, if the format is a table."""
 
     def error(self, problem: Problem, file: str) -> InputError:
         """Return the error for ``problem``, with its position in the file."""
@@ -91,7 +94,7 @@ def parse_trace(
             trace = _read(file, text, cluster, steps_per_second, reads_times=reads_times)
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
-    trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster))
+    trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster, is_csv=bool(trace.rows)))
     for problem in trace.workload.problems(cluster):
         raise trace.error(problem, file)
     gangs = trace.workload.gangs() if any(node.taints for node in cluster.nodes) else ()
@@ -104,16 +107,23 @@ def parse_trace(
     return trace
 
 
-def _in_leaf_queues(workload: Workload, cluster: Cluster) -> Workload:
+def _in_leaf_queues(workload: Workload, cluster: Cluster, *, is_csv: bool) -> Workload:
     """Replace short names and LocalQueues, which gangproof's own formats may have, by leaf queues."""
     named = leaves_by_name(cluster)
     leaves = {queue.name for queue in cluster.queues.leaves()}
+    # Nodes without a cluster cannot declare a queue.
+    has_no_queues = is_csv and leaves == {DEFAULT_QUEUE} and not (cluster.system or has_queue_rules(cluster))
 
     def resolved(job: Job) -> Job:
         queue = job.application.queue
         if queue in leaves:
             return job
-        return replace(job, application=replace(job.application, queue=named.get(queue.lower(), queue)))
+        return replace(
+            job,
+            application=replace(
+                job.application, queue=named.get(queue.lower(), DEFAULT_QUEUE if has_no_queues else queue)
+            ),
+        )
 
     return replace(workload, jobs=tuple(map(resolved, workload.jobs)))
 
@@ -142,7 +152,7 @@ def is_trace(text: str) -> bool:
 
 
 def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
-    return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards)
+    return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards, lines=found.lines)
 
 
 def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, reads_times: bool) -> Trace:
@@ -154,7 +164,8 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, read
     if is_table(text) or not (reads_times or is_trace(text)):
         skipped = Skipped(file)
         workload, warnings, rows = read_table(file, text, cluster, skipped, reads_times=reads_times)
-        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total())
+        lines = tuple(at.line for row in rows if (at := row.document.nearest(())))
+        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total(), lines=lines)
     if is_helios(text):
         return _converted(read_helios(file, text, cluster))
     if is_spot(text):

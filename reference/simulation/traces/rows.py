@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, TypeVar
 
 from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
-from reference.simulation.traces.values import Ambiguous, NoJob, refuse_grouped_digits, refuse_unit
+from reference.simulation.traces.values import Ambiguous, NoJob, Unit, refuse_grouped_digits, refuse_unit, without_unit
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
@@ -38,10 +38,12 @@ class Converted:
     workload: Workload
     warnings: tuple[InputWarning, ...]
     skipped: int
+    lines: tuple[int, ...] = ()
+    """The line of each job."""
 
     def with_warning(self, text: str, file: str) -> Converted:
         """Return the same with one more warning."""
-        return Converted(self.workload, (*self.warnings, InputWarning(text, file)), self.skipped)
+        return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
 
 
 class Skipped:
@@ -82,10 +84,14 @@ def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
     return record
 
 
-def prepare_waiting_job(row: Row, requests: Collection[str], members: str) -> None:
-    """Fill the empty cells of a job that only waits. Unlike a log, its table should lose no row to a unit."""
-    for column in (*requests, members):
-        refuse_unit(row.get(column, ""), column)
+def prepare_waiting_job(row: Row, requests: Mapping[str, tuple[str, Unit]], members: str) -> None:
+    """Fill the empty cells of a job that only waits. Unlike a log, its table should lose no row to a unit.
+
+    ``requests`` has the resource and the unit of each column.
+    """
+    refuse_unit(row.get(members, ""), members)
+    for column, (resource, unit) in requests.items():
+        row[column] = without_unit(row[column], column, resource, unit)
     if any(row[column] for column in requests):
         row.update((column, "0") for column in requests if not row[column])
     if row.get(members) == "":
@@ -103,6 +109,7 @@ def convert(
 ) -> Converted:
     """Return the jobs of the numbered ``rows``. With dates, time starts at the first. Raises InputError for no job."""
     found: dict[str, Submission] = {}
+    lines: dict[str, int] = {}
     skipped, repeats = Skipped(file), []
     for line, row in rows:
         try:
@@ -112,7 +119,8 @@ def convert(
             continue
         if job.name in found:  # a requeued job has several rows
             repeats.append(line)
-        found[job.name if job.name and job.name not in found else f"{job.name}@line-{line}"] = job
+        name = job.name if job.name and job.name not in found else f"{job.name}@line-{line}"
+        found[name], lines[name] = job, line
     warnings = skipped.warnings(len(found))
     if not found:
         raise InputError("no row can be a job: the trace is empty", "", file, 1)
@@ -126,7 +134,7 @@ def convert(
     others = round_robin_queues(cluster)
     tenants = {job.tenant for job in found.values() if job.tenant}
     unknown = {tenant for tenant in tenants if tenant.lower() not in named}
-    if unknown and (len(tenants) > 1 or _has_queue_rules(cluster)):
+    if unknown and (len(tenants) > 1 or has_queue_rules(cluster)):
         warnings += (InputWarning(unknown_queues_text(unknown, cluster), file),)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
@@ -134,10 +142,10 @@ def convert(
         application = Application(name, queue, job.task_groups, number, priority=job.priority)
         durations = (job.duration,) * len(job.task_groups)
         jobs.append(Job(application, job.arrival - start, durations, requested_ms=job.requested))
-    return Converted(Workload(tuple(jobs)), warnings, skipped.causes.total())
+    return Converted(Workload(tuple(jobs)), warnings, skipped.causes.total(), tuple(map(lines.__getitem__, found)))
 
 
-def _has_queue_rules(cluster: Cluster) -> bool:
+def has_queue_rules(cluster: Cluster) -> bool:
     """Return whether it can matter to which queue a single tenant's jobs go."""
     return len(cluster.queues.leaves()) > 1 or any(queue.maximum or queue.max_applications for queue in cluster.queues)
 

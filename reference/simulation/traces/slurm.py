@@ -20,7 +20,10 @@ from reference.simulation.traces.sacct_rows import sacct_records
 from reference.simulation.traces.values import NoJob, amount, count, is_unknown
 from reference.simulation.workload import Job, Workload
 
-_COMMAND: Final = "sacct -a -X -S DATE --parsable2 -o JobID,Partition,Submit,Start,End,Elapsed,Timelimit,AllocTRES"
+SACCT: Final = (
+    "sacct -a -X -S DATE --parsable2 "
+    "-o JobID,Partition,State,Submit,Eligible,Start,End,Elapsed,Timelimit,NodeList,ReqTRES,AllocTRES"
+)
 _CHOICES: Final = {
     "name": (Column("JobID"), Column("JobIDRaw")),
     "arrival": (Column("Submit"),),
@@ -53,7 +56,7 @@ _IGNORED: Final = {
 _RANKS: Final = ("Priority", "QOS")
 _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
-    *(*_TRES, "AllocGRES", "State", *_IGNORED, *_RANKS),
+    *(*_TRES, "AllocGRES", "State", "NodeList", *_IGNORED, *_RANKS),
 )
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")
@@ -82,12 +85,20 @@ def is_sacct_without_header(text: str) -> bool:
 def missing_header(file: str) -> InputError:
     """Return the error for such a text. Its columns depend on the options of sacct, so we do not guess them."""
     return InputError(
-        f"this looks like the output of sacct without its header; run `{_COMMAND}` without -n or --noheader, "
+        f"this looks like the output of sacct without its header; run `{SACCT}` without -n or --noheader, "
         "or add the names of the columns as a first line, such as JobID|Submit|Elapsed|AllocTRES",
         "",
         file,
         1,
     )
+
+
+def sacct_rows(file: str, text: str) -> Iterable[tuple[int, Row | int]]:
+    """Return the line and the known cells of each row, or its length if that is wrong."""
+    if not (head := find_header(text, _NAMES)).columns:
+        return ()
+    is_unquoted = head.delimiter == "|" and '"JobID' not in text[:4096]
+    return sacct_records(text, head, _NAMES) if is_unquoted else tables.records(file, text, head, _NAMES)
 
 
 def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
@@ -102,11 +113,9 @@ def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
         ("no column AllocTRES", has_tres or "total_cpus" in columns),
     ):
         if not is_given:
-            raise InputError(lack, f"the output of {_COMMAND}", file, head.line)
-    is_unquoted = head.delimiter == "|" and '"JobID' not in text[:4096]
-    records = sacct_records(text, head, _NAMES) if is_unquoted else tables.records(file, text, head, _NAMES)
+            raise InputError(lack, f"the output of {SACCT}", file, head.line)
     rows = _Rows(_IN_TRES | columns, cluster)
-    found = read_layout(file, records, Layout(rows.columns, rows.prepare), cluster, head.delimiter)
+    found = read_layout(file, sacct_rows(file, text), Layout(rows.columns, rows.prepare), cluster, head.delimiter)
     lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
     if not has_tres:
         found = found.with_warning(f"without the column AllocTRES, jobs ask for no {lacking}", file)
@@ -151,13 +160,13 @@ class _Rows:
 
     def _request(self, row: Row) -> dict[str, str]:
         if column := next((column for column in _TRES if row.get(column)), ""):
-            request = dict(_tres(row[column], column))
+            request = dict(tres_fields(row[column], column))
         else:
             request = self._counts(row)
         if request.get("total_gpus", "0") == "0" and row.get("AllocGRES"):
             request |= _gres(row["AllocGRES"])
         if row.get("ReqTRES"):  # AllocTRES has the type that a job got, even if any would do
-            request["gpu_model"] = _tres(row["ReqTRES"], "ReqTRES")["gpu_model"]
+            request["gpu_model"] = tres_fields(row["ReqTRES"], "ReqTRES")["gpu_model"]
         types = request.get("gpu_model", "").split("|")
         return request | {"gpu_model": "|".join(self._models.get(name, name) for name in types)}
 
@@ -206,7 +215,7 @@ def _whole(text: str, what: str) -> str:
 
 
 @functools.lru_cache(maxsize=4096)
-def _tres(text: str, column: str) -> Mapping[str, str]:
+def tres_fields(text: str, column: str) -> Mapping[str, str]:
     """Return the fields in a list such as ``cpu=8,gres/gpu:a100=2,mem=32G,node=1``."""
     given = {
         name.strip(): value.strip() for name, _, value in (each.partition("=") for each in text.lower().split(","))

@@ -10,6 +10,7 @@ file gets here, so a column that would give a wrong answer is refused with the n
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
@@ -22,7 +23,13 @@ from reference.manifests.openb import GPU
 from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
-from reference.simulation.traces.lookalikes import is_amount, is_like_count, resource_column_like, resource_columns
+from reference.simulation.traces.lookalikes import (
+    is_amount,
+    is_like_count,
+    likely_mapping,
+    resource_column_like,
+    resource_columns,
+)
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.traces.rows import Row, Skipped, prepare_waiting_job, whole_row
 from reference.simulation.traces.values import (
@@ -71,6 +78,7 @@ def read_table(
     numbers = ["members", *(column for column, _ in sources.values())]
     shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
     limit, limit_unit = sources.get("requested_ms", ("", 1))
+    units = {column: (name, unit) for name, (column, unit) in sources.items()}
     jobs, rows = list[Job](), list[Field]()
     names, repeats = set[str](), list[str]()
     gangs: dict[object, Application] = {}  # most rows differ only in their names and times
@@ -83,7 +91,7 @@ def read_table(
             if reads_times:
                 arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
             else:
-                prepare_waiting_job(row, [column for column, _ in sources.values()], "members")
+                prepare_waiting_job(row, units, "members")
             requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
             key = tuple(map(row.get, shared))
             like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources))
@@ -135,18 +143,29 @@ def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tu
         return head, sources, notes + [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
     sources = {name: source for name, source in sources.items() if name not in _TIMES}
     if not sources:
-        raise _no_request(file, ", ".join(head.columns), head.line)
+        raise _no_request(file, head.columns, head.line)
+    sources |= _with_kubernetes_units(file, text, head, sources)
     _refuse_lookalikes(file, text, head, known, lacking=resource_columns(offered) - resource_columns(sources))
     if ignored:
         notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
     return head, sources, notes
 
 
+def _with_kubernetes_units(file: str, text: str, head: tables.Header, sources: _Sources) -> _Sources:
+    """Beside ``500m``, a plain 2 in the column ``cpu`` is two CPUs, and not two thousandths."""
+    columns = {
+        column: name for name, (column, unit) in sources.items() if unit == 1 and (name == VCORE or is_gpu(name))
+    }
+    rows = (row for _, row in tables.records(file, text, head, columns) if not isinstance(row, int))
+    return {columns[column]: (column, 1000) for row in rows for column in columns if row[column].endswith("m")}
+
+
 def _header_without_times(file: str, text: str, known: Sequence[str]) -> tables.Header:
     """Prefer a row with several known names, because a title above the table may have one."""
     heads = (tables.header(text, known, least) for least in (3, 2, 1))
     if (head := next((head for head in heads if head.columns), None)) is None:
-        raise _no_request(file, text.partition("\n")[0].strip(), 1)
+        first = text.lstrip().partition("\n")[0]
+        raise _no_request(file, [cell.strip(' "') for cell in re.split("[,;\t]", first)], 1)
     return head
 
 
@@ -159,17 +178,29 @@ def _refuse_lookalikes(file: str, text: str, head: tables.Header, known: Sequenc
         if is_like_count(column) and "members" not in head.columns:
             advice[column] = "if it counts the pods of a job, name it members"
         elif (usual := resource_column_like(column)) in lacking:
-            advice[column] = f"if it is what a pod asks for, name it {usual} or map it with --column"
+            advice[column] = f"if it is what a pod asks for, name it {usual}"
     for _, row in tables.records(file, text, head, advice) if advice else ():
         for column, what_to_do in advice.items():
             if not isinstance(row, int) and is_amount(row[column]):
-                problem = f"the column {column!r} is not read; {what_to_do}, or else remove it"
+                problem = (
+                    f"the column {column!r} is not read; {what_to_do}{_mapping_advice(head.columns)}. If not, remove it"
+                )
                 raise InputError(problem, "", file, head.line)
 
 
-def _no_request(file: str, columns: str, line: int) -> InputError:
-    advice = "name one gpus, cpus or memory_gib, or map yours, as in --column gpus=COLUMN,members=COLUMN"
-    return InputError(f"none of the columns {shorten(columns)!r} says what a pod asks for; {advice}", "", file, line)
+def _mapping_advice(columns: Sequence[str]) -> str:
+    """A mapping reads only the columns that it names, so it is no advice for a table with rules that it lacks."""
+    mapping = likely_mapping(columns)
+    if mapping.keys() <= {"name", "members", "queue"} or set(columns) & set(OPTIONAL) - {*mapping.values()}:
+        return ""
+    option = shlex.quote(",".join(f"{field}={column}" for field, column in mapping.items()))
+    return f", or add --column {option}"
+
+
+def _no_request(file: str, columns: Sequence[str], line: int) -> InputError:
+    mapping = _mapping_advice(columns) or ", or map yours, as in --column gpus=COLUMN,members=COLUMN"
+    problem = f"none of the columns {shorten(', '.join(columns))!r} says what a pod asks for"
+    return InputError(f"{problem}; name one gpus, cpus or memory_gib{mapping}", "", file, line)
 
 
 def _refuse_wrong_units(

@@ -8,6 +8,9 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final
 
+from reference.cluster import MEMORY, VCORE
+from reference.manifests.quantity import is_gpu
+
 Unit = int | Decimal
 """The size of a unit in base units: milliseconds, bytes, or thousandths of a CPU or GPU."""
 
@@ -83,10 +86,29 @@ def refuse_grouped_digits(text: str, what: str) -> None:
         raise Ambiguous(f"{what} may have a thousands separator; save plain numbers, with commas between columns", text)
 
 
-def refuse_unit(text: str, what: str) -> None:
+def refuse_unit(text: str, what: str, alternative: str = "") -> None:
     """Raise Ambiguous for a number with other text, such as ``64Gi`` or ``50%``."""
     if re.search("[0-9]", text) and re.search("[a-zA-Z%]", text) and not _NUMBER.fullmatch(text):
-        raise Ambiguous(f"{what} needs plain numbers, without a unit in the cell", text)
+        raise Ambiguous(f"{what} needs plain numbers{alternative}", text)
+
+
+def without_unit(text: str, what: str, resource: str, unit: Unit) -> str:
+    """Return ``64Gi`` or ``500m`` as a number of ``unit``. Raises Ambiguous for a unit without one meaning.
+
+    ``64G`` is decimal in Kubernetes and binary in Slurm, and so may be ``64GB`` in a column of GiB.
+    """
+    found = re.fullmatch(r"([0-9]{1,15}(?:\.[0-9]{1,2})?) ?([a-zA-Z]+)", text)
+    size: Unit | None = None
+    if found and resource == MEMORY:
+        size = MEMORY_UNITS.get(found[2] + "B" * found[2].endswith("i"))
+        if size and unit != 1 and not found[2].endswith(("i", "iB")) and unit % 1000:
+            size = None
+    elif found and (resource == VCORE or is_gpu(resource)):
+        size = {"m": 1}.get(found[2])
+    if found is None or size is None:
+        refuse_unit(text, what, ", or a unit such as Gi" if resource == MEMORY else "")
+        return text
+    return f"{Decimal(found[1]) * size / unit:.{0 if unit == 1 else 15}f}"  # float: these are decimals
 
 
 def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:

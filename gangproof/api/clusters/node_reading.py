@@ -1,0 +1,75 @@
+"""Reads the argument ``nodes``: groups such as ``8:gpu=8``, a file, or a table in memory."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, Final
+
+from gangproof.api.clusters.in_memory import as_csv, rows_of
+from gangproof.errors import UsageError
+from reference.cluster_tables.node_columns import PREFIX
+from reference.cluster_tables.nodes import NodeTable, read_nodes
+from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_nodes
+from reference.errors import InputError
+from reference.simulation.traces.machine import EXAMPLE, cluster_of
+from reference.simulation.traces.read import text_of
+
+_IN_MEMORY: Final = "<nodes>"
+"""Stands for the file in a message. The first row is line 2."""
+_WORKBOOK_SUFFIXES: Final = (".xlsx", ".xls", ".ods")
+
+
+def read_text(path: str) -> tuple[str, str]:
+    """Return the name and the text of a table. Raises InputError."""
+    if path.lower().endswith(_WORKBOOK_SUFFIXES):
+        raise InputError("a workbook cannot be read; save its sheet as CSV", "", path)
+    return text_of(path)
+
+
+def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the mapping of the jobs, and that of the nodes."""
+    given = dict(columns or {})
+    of_nodes = [field for field in given if str(field).startswith(PREFIX)]
+    return given, {field.removeprefix(PREFIX): given.pop(field) for field in of_nodes}
+
+
+def file_of(nodes: Any) -> str | None:
+    """Return the file that ``nodes`` names, if it names one. Raises UsageError."""
+    given = nodes if isinstance(nodes, list | tuple) else [nodes]
+    files = [os.fspath(each) for each in given if isinstance(each, os.PathLike) or _is_path(each)]
+    if files and len(given) > 1:
+        raise UsageError(f"`nodes` takes one file, or groups such as {EXAMPLE}")
+    return files[0] if files else None
+
+
+def _is_path(given: object) -> bool:
+    """A slip in a group must not be reported as a missing file."""
+    if not isinstance(given, str) or re.match(r"\s*[0-9]+\s*:", given):
+        return False
+    return os.path.exists(given) or given == "-" or ("=" not in given and bool(Path(given).suffix or "/" in given))  # noqa: PTH110
+
+
+def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = False) -> NodeTable:
+    """``needs_names`` is set if jobs name their nodes. Raises InputError."""
+    if (rows := rows_of(nodes)) is not None:
+        return read_nodes(_IN_MEMORY, as_csv(rows), columns, is_lenient=True, needs_names=needs_names)
+    if (path := file_of(nodes)) is not None:
+        if Path(path).is_dir() or Path(path).suffix.lower() in (".json", ".yaml", ".yml"):
+            raise UsageError(f"`nodes` takes a table; give a cluster such as {path} as an input beside the jobs")
+        file, text = read_text(path)
+        return read_slurm_nodes(file, text) if is_slurm_nodes(text) and not columns else read_nodes(file, text, columns)
+    groups = [nodes] if isinstance(nodes, str) else nodes
+    if not (isinstance(groups, list | tuple) and all(isinstance(group, str) for group in groups)):
+        kinds = "a file, a list of dictionaries, a DataFrame or a Cluster"
+        raise UsageError(f"`nodes` must be like {EXAMPLE!r}, {kinds}")
+    refuse_node_columns(columns)
+    return NodeTable(nodes=cluster_of(groups).nodes)
+
+
+def refuse_node_columns(columns: Mapping[str, str]) -> None:
+    """Raise UsageError if there are any."""
+    if columns:
+        raise UsageError(f"the field {PREFIX}{min(columns)} needs a table as `nodes`")

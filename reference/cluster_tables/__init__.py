@@ -1,0 +1,8 @@
+"""Reads a cluster as it is now from a table of nodes and a table of jobs, or from Slurm's commands.
+
+    nodes, slurm_nodes    what each node has, and what the table says is in use
+    jobs, slurm_jobs      the waiting jobs, and the running ones with their nodes
+    running               binds the running jobs, and keeps the rest of each node's use as a total
+
+Both tables may describe the same use, which must count once. Use that neither states is unknown, and not idle.
+"""

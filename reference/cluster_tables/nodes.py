@@ -1,0 +1,314 @@
+"""Reads a table of nodes: what each has, what is in use, and whether it takes new pods.
+
+Any other column is a label, such as ``rack``. A label limits nothing, so a column that looks like an amount or a state
+is refused. Earlier releases took it as a label in a DataFrame, where it therefore only gets a warning.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping, Set
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from reference.cluster import MEMORY, VCORE, Node
+from reference.cluster.node import DEVICE
+from reference.cluster_tables.hostlists import hosts_of
+from reference.cluster_tables.node_columns import (
+    AMOUNTS,
+    PREFIX,
+    Meaning,
+    Role,
+    is_like_state,
+    is_of_a_part,
+    is_usual,
+    likely_field,
+    mapped_meanings,
+    meaning_of,
+    meanings_of,
+)
+from reference.cluster_tables.states import NodeState, node_state
+from reference.cluster_tables.totals import without_totals
+from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.manifests.openb import MODEL_LABEL
+from reference.manifests.quantity import is_gpu
+from reference.parsing import tables
+from reference.parsing.sheets import Sheet, read_sheet
+from reference.simulation.traces.lookalikes import is_amount, resource_column_like, resource_columns
+from reference.simulation.traces.machine import amount_in, named_nodes, node_with
+from reference.simulation.traces.values import is_unknown, without_spaces
+
+_PLACES: Final = re.compile(
+    r"(?i)|#|unnamed.*|.*(rack|zone|block|switch|row|room|pool|group|id|index|number|ip|address|version)"
+)
+"""Columns whose numbers are plainly names."""
+_SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)")
+_FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
+_MOST_GPUS: Final = 16 * DEVICE
+"""A last row with more than this may be the total."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeUse:
+    """``used`` has only the resources whose use the table states."""
+
+    line: int
+    used: Mapping[str, int] = field(default_factory=dict)
+    state: NodeState = NodeState.OPEN
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeTable:
+    """The nodes as if they were empty, and their ``use`` by name."""
+
+    nodes: tuple[Node, ...]
+    use: Mapping[str, NodeUse] = field(default_factory=dict)
+    file: str = ""
+    warnings: tuple[InputWarning, ...] = ()
+    has_names: bool = False
+    """Whether the user has named the nodes."""
+    has_capacities: bool = True
+    """False if the table gives only what is free."""
+    is_lenient: bool = False
+    """Whether earlier releases read it, so that unknown use is a warning and not an error."""
+    slurm_command: str = ""
+    """For Slurm's output, the command that has every field."""
+    tres_has_gpus: bool = False
+    """Whether Slurm is known to count GPUs in its TRES."""
+
+    @property
+    def states_use(self) -> bool:
+        """Whether the table has a figure for what is in use."""
+        return not self.has_capacities or any(use.used for use in self.use.values())
+
+
+def read_nodes(
+    file: str, text: str, columns: Mapping[str, str], *, is_lenient: bool = False, needs_names: bool = False
+) -> NodeTable:
+    """``needs_names`` is set if jobs name their nodes. Raises InputError."""
+    mapped = mapped_meanings(columns)
+    sheet = read_sheet(file, text, lambda name: name in mapped or bool(meaning_of(name) or resource_column_like(name)))
+    if sheet is None:
+        found = f"a first line {shorten(text.lstrip().partition(chr(10))[0], 60)!r}"
+        raise InputError(found, "a table of nodes with gpus, cpus or memory_gib", file, 1)
+    if missing := sorted(mapped.keys() - set(sheet.head.columns)):
+        found = f"the columns {shorten(', '.join(sheet.head.columns))!r}"
+        raise InputError(found, f"a table with {', '.join(map(repr, missing))}", file, sheet.head.line)
+    try:
+        meanings = meanings_of(sheet.head.columns, mapped)
+    except InputError as error:
+        raise InputError(error.found, "", file, sheet.head.line) from None
+    is_busy = any(meaning.role in (Role.STATE, Role.USED, Role.FREE) for meaning in meanings.values())
+    if is_lenient and not (needs_names or is_busy):  # a column such as host has always left these nodes numbered
+        labels = {column for column, own in meanings.items() if own.role is Role.NAME and not is_usual(column)}
+        meanings = {column: own for column, own in meanings.items() if column in mapped or column not in labels}
+    return _Reader(sheet, meanings, mapped.keys(), is_lenient=is_lenient).table()
+
+
+class _Reader:
+    def __init__(self, sheet: Sheet, meanings: Mapping[str, Meaning], mapped: Set[str], *, is_lenient: bool) -> None:
+        self._sheet = sheet
+        self._meanings = meanings
+        self._mapped = mapped
+        self._is_lenient = is_lenient
+        self._warnings: dict[str, InputWarning] = {}
+
+    def _is_certain(self, column: str) -> bool:
+        """Return whether the column cannot be meant as a label."""
+        return column in self._mapped or is_usual(column)
+
+    def table(self) -> NodeTable:
+        name = self._column(Role.NAME)
+        amounts = [column for column, meaning in self._meanings.items() if meaning.role in (*AMOUNTS, Role.COUNT)]
+        sheet, skipped = without_totals(self._sheet, name, amounts, self._is_odd)
+        self._sheet = sheet
+        self._check_labels()
+        groups: list[tuple[int, Node, NodeUse]] = []
+        for line, row in tables.records(sheet.file, sheet.as_csv(), sheet.head, set(sheet.head.columns) - {""}):
+            if isinstance(row, int):
+                raise self._error(f"the row has {row} values, but the header has {len(sheet.head.columns)}", line)
+            try:
+                groups += self._groups({column: text for column, text in row.items() if text}, line)
+            except InputError as error:
+                raise InputError(error.found, error.expected, sheet.file, line) from None
+        if not groups:
+            raise self._error("the table has no nodes")
+        nodes = named_nodes([(count, node) for count, node, _ in groups], sheet.file, [use.line for *_, use in groups])
+        uses = (use for count, _, use in groups for _ in range(count))
+        stated = {(meaning.role, meaning.key) for meaning in self._meanings.values()}
+        return NodeTable(
+            nodes=nodes,
+            use={node.name: use for node, use in zip(nodes, uses, strict=True)},
+            file=sheet.file,
+            warnings=(*self._warnings.values(), *skipped),
+            has_names=bool(name),
+            has_capacities=all(stated & {(Role.TOTAL, key), (Role.USED, key)} for r, key in stated if r is Role.FREE),
+            is_lenient=self._is_lenient,
+        )
+
+    def _column(self, role: Role) -> str:
+        return next((column for column, meaning in self._meanings.items() if meaning.role is role), "")
+
+    def _is_odd(self, row: Mapping[str, str]) -> bool:
+        """Return whether a row is huge, or the only one without a number in its name."""
+        name = self._column(Role.NAME)
+        names = self._sheet.column(name).values() if name else ()
+        if name and [cell for cell in names if not re.search("[0-9]", cell)] == [row.get(name)]:
+            return True
+        gpus = (row.get(column, "") for column, meaning in self._meanings.items() if is_gpu(meaning.key))
+        return any((tables.whole_number(cell) or 0) * DEVICE > _MOST_GPUS for cell in gpus)
+
+    def _check_labels(self) -> None:
+        stated = resource_columns([m.key for m in self._meanings.values() if m.role in (Role.TOTAL, Role.FREE)])
+        stated |= {"count"} if self._column(Role.COUNT) else set()
+        numeric = []
+        for column in filter(None, self._sheet.head.columns):
+            if column in self._meanings:
+                continue
+            cells = [cell for cell in self._sheet.column(column).values() if not is_unknown(cell)]
+            number = next((cell for cell in cells if is_amount(cell) or _SHARE.match(cell)), None)
+            likely = likely_field(column, stated) if number else None
+            if likely in ("count", "gpus", "cpus", "memory_gib") and is_amount(number or ""):
+                what = "a number of nodes" if likely == "count" else "a resource"
+                raise self._error(_advice(f"{column}={number} looks like {what}", column, likely))
+            if number and re.search("/|of ", number) and not _PLACES.fullmatch(column):
+                advice = f"write a column for each, such as used_gpus and gpus, or add {_option('label.KEY', column)}"
+                self._doubt(column, f"{column}={number} has two amounts; {advice}")
+            elif likely or (number and "%" in number):
+                self._doubt(column, _advice(f"{column}={number} looks like an amount", column, likely or "used_gpus"))
+            elif cells and (is_like_state(column) or _has_closed_state(cells)):
+                self._doubt(column, _advice(f"{column}={cells[0]} looks like a state", column, "state"))
+            elif number and not (_PLACES.fullmatch(column) or is_of_a_part(column)):
+                numeric.append(column)
+        if numeric:
+            text = f"the numbers in {sample(numeric, 8)} are labels, and limit nothing"
+            self._warnings[""] = InputWarning(text, self._sheet.file, self._sheet.head.line)
+
+    def _doubt(self, column: str, text: str, line: int | None = None) -> None:
+        if not self._is_lenient:
+            raise self._error(text, line)
+        warning = InputWarning(f"{column} is only a label: {text}", self._sheet.file, line or self._sheet.head.line)
+        self._warnings.setdefault(column, warning)
+
+    def _error(self, text: str, line: int | None = None) -> InputError:
+        return InputError(text, "", self._sheet.file, line or self._sheet.head.line)
+
+    def _groups(self, row: Mapping[str, str], line: int) -> Iterator[tuple[int, Node, NodeUse]]:
+        """Yield the count, a node with the name of the row, and its use."""
+        name, stated_count = (row.get(self._column(role), "") for role in (Role.NAME, Role.COUNT))
+        if not (count := tables.whole_number(stated_count or "1")):
+            raise InputError(f"count={stated_count}", "a whole number, 1 or more")
+        names = hosts_of(name, "", line) if "[" in name else [name]
+        if len(names) > 1 and stated_count and count != len(names):
+            raise InputError(f"{name} names {len(names):,} nodes, but count={count}", "")
+        totals = [c for c in row if "total" in c.lower() and c not in self._mapped and c in self._meanings]
+        if totals and count * len(names) > 1:
+            raise InputError(f"{totals[0]} may be for one node or for all of the row; give the amount of one", "")
+        capacity, used = _room(self._amounts(row, line))
+        if not capacity:
+            raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib")
+        state = max([NodeState.OPEN, *self._states(row, line)])
+        columns_of_use = [m.key for m in self._meanings.values() if m.role in (Role.USED, Role.FREE)]
+        if state is NodeState.OPEN and any(capacity.get(key) and key not in used for key in columns_of_use):
+            state = NodeState.BUSY  # an empty cell is unknown
+        node = node_with(capacity, dict(self._labels(row)))
+        for each in names:
+            own = replace(node, name=each, schedulable=state is not NodeState.CLOSED)
+            yield count if len(names) == 1 else 1, own, NodeUse(line, used, state)
+
+    def _labels(self, row: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+        for column, text in row.items():
+            role, key, _ = self._meanings.get(column, Meaning(Role.LABEL, column))
+            if role in (Role.LABEL, Role.MODEL):
+                yield key or MODEL_LABEL, text
+            if role is not Role.LABEL and not self._is_certain(column) and (self._is_lenient or role is Role.MODEL):
+                yield column, text  # selectors and scores may read it
+
+    def _amounts(self, row: Mapping[str, str], line: int) -> dict[tuple[Role, str], int]:
+        amounts: dict[tuple[Role, str], int] = {}
+        for column, text in row.items():
+            role, resource, unit = self._meanings.get(column, Meaning(Role.LABEL))
+            if role not in AMOUNTS or is_unknown(text) or text == "<none>":
+                continue
+            try:
+                amounts[role, self._resource(resource)] = self._amount(column, text, resource, unit)
+            except InputError as error:
+                remedy = _option(f"{role.value}_memory_gib" if resource == MEMORY else "label.KEY", column)
+                problem = f"{column}: {error.cause}" + ("" if column in self._mapped else f"; or add {remedy}")
+                if self._is_certain(column):
+                    raise InputError(problem, "") from None
+                self._doubt(column, problem, line)
+        return amounts
+
+    def _amount(self, column: str, text: str, resource: str, unit: str) -> int:
+        if column.lower() in ("cpu", "gpu", VCORE) and not unit and (tables.whole_number(text) or 0) >= DEVICE:
+            plural = "gpus" if is_gpu(resource) else "cpus"
+            raise InputError(f"{text} looks like thousandths; write whole units, and name the column {plural}", "")
+        if self._sheet.head.delimiter == ";" and re.fullmatch(r"[1-9][0-9]{0,2}(\.[0-9]{3})+", text):
+            raise InputError(f"{text} may have a thousands separator; save plain numbers", "")
+        return amount_in(_quantity(text, resource, unit), resource)
+
+    def _resource(self, name: str) -> str:
+        """``used_gpus`` refers to the GPUs of the table, which may be ``nvidia.com/gpu``."""
+        totals = (meaning.key for meaning in self._meanings.values() if meaning.role is Role.TOTAL)
+        vendors = [key for key in totals if is_gpu(key)]
+        return vendors[0] if name == "gpu" and len(vendors) == 1 else name
+
+    def _states(self, row: Mapping[str, str], line: int) -> Iterator[NodeState]:
+        for column, text in row.items():
+            role = self._meanings[column].role if column in self._meanings else Role.LABEL
+            if role is Role.STATE and (state := node_state(text)) is not None:
+                yield state
+            elif role in (Role.IS_OPEN, Role.IS_CLOSED) and text.lower() in _FLAGS:
+                yield NodeState.OPEN if _FLAGS[text.lower()] == (role is Role.IS_OPEN) else NodeState.CLOSED
+            elif role in (Role.STATE, Role.IS_OPEN, Role.IS_CLOSED) and text != "<none>":
+                words = "ready, idle, mixed, down, drained or cordoned" if role is Role.STATE else "true or false"
+                self._doubt(column, f"{column}={text} is not understood; write {words}", line)
+
+
+def _room(amounts: Mapping[tuple[Role, str], int]) -> tuple[dict[str, int], dict[str, int]]:
+    """Return the capacity without what is unhealthy, and the use where it is stated."""
+    capacity, in_use = {}, {}
+    for resource in dict.fromkeys(resource for _, resource in amounts):
+        total, used, free, unhealthy = (amounts.get((role, resource)) for role in AMOUNTS)
+        taken = (used or 0) + (free or 0)
+        if total is None and free is None:
+            if used:
+                raise InputError("a row has the use of a resource, but not its total; add gpus, cpus or memory_gib", "")
+            continue
+        if total is None:
+            total = taken + (unhealthy or 0)
+        if max(taken, unhealthy or 0) > total:
+            raise InputError("the node has more in use, free or unhealthy than its total", "")
+        capacity[resource] = max(total - (unhealthy or 0), used or 0)  # a pod may hold an unhealthy card
+        if used is not None or free is not None:
+            in_use[resource] = max(used or 0, 0 if free is None else capacity[resource] - free)
+    return capacity, in_use
+
+
+def _quantity(text: str, resource: str, unit: str) -> str:
+    """Return a cell as a quantity of Kubernetes. A unit in the cell must have one meaning."""
+    found = re.fullmatch(r"([0-9]+(?:[.,][0-9]{1,2})?) ?(?:([KMGT]i|[MGT](?=B))B?|(m))?", without_spaces(text))
+    if found is None:
+        return text + unit
+    own = found[2] or found[3] or ""
+    is_decimal_for_binary = own in ("M", "G", "T") and unit
+    if own and (is_decimal_for_binary or (own == "m") == (resource == MEMORY)):
+        raise InputError(f"the unit of {text} does not suit the column", "")
+    return found[1].replace(",", ".") + (own or unit)
+
+
+def _has_closed_state(cells: list[str]) -> bool:
+    states = [node_state(cell) if cell[0].isalpha() else None for cell in cells]
+    return NodeState.CLOSED in states and None not in states
+
+
+def _advice(problem: str, column: str, likely: str) -> str:
+    mapping = f"name the column {likely}, or add {_option(likely, column)}"
+    return f"{problem}; if it is that, {mapping}. To keep it as a label, add {_option('label.KEY', column)}"
+
+
+def _option(field: str, column: str) -> str:
+    field = field.replace("KEY", re.sub(r"\W+", "_", column).strip("_")).removeprefix("total_")
+    return f"--column {shlex.quote(f'{PREFIX}{field}={column}')}"

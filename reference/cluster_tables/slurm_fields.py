@@ -1,0 +1,66 @@
+"""What Slurm's outputs of nodes and of jobs share: lists of GRES, and the commands that print every field we need."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection
+from typing import Final
+
+from reference.errors import InputError
+from reference.parsing.sheets import Sheet, read_sheet
+from reference.simulation.traces.values import NoJob
+
+SCONTROL: Final = "scontrol -d show nodes"
+SQUEUE: Final = (
+    "squeue -a -O 'JobArrayID:|,Partition:|,State:|,Reason:|,PriorityLong:|,NumNodes:|,NumTasks:|,tres-alloc:|,"
+    "tres-per-node:|,tres-per-job:|,tres-per-task:|,OverSubscribe:|,Reservation:|,ReqNodes:|,NodeList:|,Feature:'"
+)
+"""A field with a suffix and no width is never cut. A feature may contain a bar, so it comes last."""
+PARTITION_LABEL: Final = "partition"
+FEATURES_LABEL: Final = "features"
+GPU_SHARES: Final = ("shard", "mps")
+"""These take parts of GPUs, without being counted as GPUs."""
+
+_GRES: Final = re.compile(
+    r"(?:gres[:/])?(?P<name>[a-z][\w.-]*)(?::(?P<type>[\w.+-]*?))??(?::no_consume)?(?:[:=](?P<count>[0-9]{1,18})[kmgt]?)?"
+)
+
+
+def is_empty(cell: str) -> bool:
+    """Return whether Slurm has printed its mark for no value."""
+    return cell.lower() in ("", "n/a", "(null)", "none", "none assigned")
+
+
+def gres_of(text: str) -> Counter[tuple[str, str]]:
+    """Return the counts by name and type of a list such as ``gpu:a100:4(S:0-1),shard:16``. Raises NoJob."""
+    counts = Counter[tuple[str, str]]()
+    for entry in [] if is_empty(text) else re.sub(r"\([^()]*\)", "", text.lower()).split(","):
+        if (found := _GRES.fullmatch(entry)) is None:
+            raise NoJob("a list of GRES is cut off or not understood", text)
+        counts[found["name"], found["type"] or ""] += int(found["count"] or 1)
+    return counts
+
+
+def gpus_in(gres: Counter[tuple[str, str]]) -> int:
+    """Return the GPUs of all types."""
+    return sum(count for (name, _), count in gres.items() if name == "gpu")
+
+
+def slurm_sheet(file: str, text: str, names: Collection[str], command: str) -> Sheet:
+    """Return a table whose header has one of ``names``. Raises InputError."""
+    try:
+        sheet = read_sheet(file, text, names.__contains__, may_cut=True)
+    except InputError as error:
+        raise lacking(error.found, command, file, error.line) from None
+    if sheet is None:
+        raise lacking("the names of the columns are missing or run together", command, file, 1)
+    for line, cells in sheet.rows.items():
+        if len(cells) != len(sheet.head.columns):
+            raise lacking("the row has another number of values than the header", command, file, line)
+    return sheet
+
+
+def lacking(problem: str, command: str, file: str, line: int | None) -> InputError:
+    """Return the error for an output that does not say enough."""
+    return InputError(f"{problem}; use the output of `{command}`", "", file, line)

@@ -1,0 +1,247 @@
+"""Reads the jobs that wait or run now, from ``squeue`` or ``sacct``.
+
+A job that waits for a dependency, a hold or a limit would not start on any nodes, so it takes no part.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Application, Cluster, TaskGroup
+from reference.cluster_tables.hostlists import hosts_of
+from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
+from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.running import Whereabouts
+from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
+from reference.cluster_tables.slurm_requests import NotModelled, Requests, Row
+from reference.cluster_tables.states import JobState, job_state
+from reference.errors import InputError, InputWarning, sample, series, shorten
+from reference.simulation.traces.queues import leaves_by_name, leaves_for
+from reference.simulation.traces.read import Trace
+from reference.simulation.traces.slurm import SACCT, is_sacct, sacct_rows
+from reference.simulation.traces.values import NoJob, is_unknown
+from reference.simulation.workload import Job, Workload
+
+_SQUEUE_HEADER: Final = re.compile(
+    r"^(?!.*\bGPUS\b)(.*(TRES_ALLOC|NODELIST\(REASON\))|(?=.*\bJOBID\b).*\b(ST|PARTITION|NODELIST|TRES_PER_\w+)\b)|^JobId=",
+    re.MULTILINE,
+)
+_SACCT: Final = {
+    "JobIDRaw": "JOBID",
+    "JobID": "JOBID",
+    "State": "STATE",
+    "Partition": "PARTITION",
+    "Priority": "PRIORITY",
+    "Constraints": "FEATURES",
+    "Reservation": "RESERVATION",
+    "NodeList": "NODELIST",
+    "ReqTRES": "TRES_ALLOC",
+}
+_FOR_NODES: Final = re.compile("|Resources|Priority|SchedDefer|Nodes required for job.*")
+"""The reasons of a job that would start if it got nodes."""
+_ARRAY: Final = re.compile(r"([0-9]+)_\[([0-9]{1,9}(?:[-:,][0-9]{1,9})*)(?:%([0-9]{1,9}))?\]")
+_JOB_ID: Final = re.compile(r"[0-9]+([_+][0-9]+)?")
+_DEFAULT_WIDTH: Final = 20
+_MAX_TASKS: Final = 100_000
+
+
+def is_squeue(text: str) -> bool:
+    """Return whether the text has a header of squeue."""
+    return bool(_SQUEUE_HEADER.search(text[:4096]))
+
+
+def read_slurm_jobs(file: str, text: str, cluster: Cluster, table: NodeTable) -> CurrentJobs | None:
+    """Return None for another format, and for an accounting that has only ended jobs. Raises InputError."""
+    if is_squeue(text):
+        return _Queue(file, dict(_squeue(file, text)), cluster, table, SQUEUE).jobs()
+    rows = _sacct(file, text) if is_sacct(text) else {}
+    return _Queue(file, rows, cluster, table, SACCT).jobs() if rows else None
+
+
+def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:
+    sheet = slurm_sheet(file, text, ("JOBID", "TRES_ALLOC", "NODELIST(REASON)"), SQUEUE)
+    columns = sheet.head.columns
+    if "JOBID" not in columns or not {"ST", "STATE"} & set(columns):
+        raise lacking("the jobs have no JOBID or no STATE", SQUEUE, file, sheet.head.line)
+    if "TRES_ALLOC" in columns and max(map(len, sheet.column("TRES_ALLOC").values()), default=0) == _DEFAULT_WIDTH:
+        raise lacking(f"TRES_ALLOC is cut off at {_DEFAULT_WIDTH} characters", SQUEUE, file, sheet.head.line)
+    for line, cells in sheet.rows.items():
+        # Of two columns JOBID, the first has the tasks of an array.
+        row = {name: "" if is_empty(cell) else cell for name, cell in reversed(list(zip(columns, cells, strict=True)))}
+        row.setdefault("STATE", row.get("ST", ""))
+        if "GRES" in row:  # before Slurm 18.08
+            row.setdefault("TRES_PER_NODE", row["GRES"])
+        if (both := row.get("NODELIST(REASON)")) is not None:
+            reason = both[1:].removesuffix(")") if both.startswith("(") else ""
+            row.setdefault("REASON", "" if is_empty(reason) else reason)
+            row.setdefault("NODELIST", "" if reason else both)
+        yield line, row
+
+
+def _sacct(file: str, text: str) -> dict[int, Row]:
+    """Return the rows as squeue would print them, or none if they are a history.
+
+    Without State, and without what waiting and running jobs need, the file was exported for its ended jobs.
+    """
+    rows: dict[int, Row] = {}
+    broken = []
+    for line, cells in sacct_rows(file, text):
+        if isinstance(cells, int):
+            broken.append(line)
+            continue
+        row = {own: "" if is_empty(cells[name]) else cells[name] for name, own in _SACCT.items() if name in cells}
+        if "State" not in cells and {"Start", "End", "NodeList", "ReqTRES"} <= cells.keys():
+            row["STATE"] = "CD" if not is_unknown(cells["End"]) else "PD" if is_unknown(cells["Start"]) else "R"
+        if cells.get("AllocTRES"):
+            row["TRES_ALLOC"] = cells["AllocTRES"]
+        if "Eligible" in cells:  # sacct's own Reason is not the current one
+            row["REASON"] = "a hold or a dependency" if is_unknown(cells["Eligible"]) else ""
+        if "." not in row["JOBID"]:
+            rows[line] = row
+    if all(
+        job_state(row.get("STATE", "")) not in (JobState.WAITING, JobState.RUNNING) or row["STATE"] == "REQUEUED"
+        for row in rows.values()
+    ):
+        return {}
+    if broken:
+        raise lacking("the row has another number of values than the header", SACCT, file, broken[0])
+    # A requeued job has a row for each attempt, and exports may overlap.
+    return {line: rows[line] for line in sorted({row["JOBID"]: line for line, row in rows.items()}.values())}
+
+
+class _Queue:
+    def __init__(self, file: str, rows: dict[int, Row], cluster: Cluster, table: NodeTable, command: str) -> None:
+        self._file = file
+        self._rows = rows
+        self._cluster = cluster
+        self._table = table
+        self._command = command
+        has_gpus = table.tres_has_gpus or any("gres/gpu" in row.get("TRES_ALLOC", "") for row in rows.values())
+        self._requests = Requests(cluster.nodes, tres_has_gpus=has_gpus)
+        self._groups: dict[str, list[TaskGroup]] = {}
+        self._partitions: dict[str, str] = {}
+        self._running: dict[str, Whereabouts] = {}
+        self._left_out = defaultdict[str, list[str]](list)
+        """The jobs that take no part, by what they wait for."""
+        self._without_nodes: list[str] = []
+        self._shares_nodes = any(row.get("OVER_SUBSCRIBE") == "OK" for row in rows.values())
+        self._holds_whole_nodes: set[bool] = set()
+        """Of the running jobs with OVER_SUBSCRIBE=NO."""
+        started = (row["JOBID"] for row in rows.values() if job_state(row["STATE"]) is JobState.RUNNING)
+        self._running_tasks = Counter(name.partition("_")[0] for name in started)
+
+    def jobs(self) -> CurrentJobs:
+        self._check_partitions()
+        rows = sorted(self._rows.items(), key=lambda item: _by_priority(item[1]))
+        for line, row in sorted(rows, key=lambda item: job_state(item[1]["STATE"]) is not JobState.RUNNING):
+            try:
+                self._add(line, row)
+            except NoJob as error:
+                problem = error.cause + (f" (found {shorten(error.example)!r})" if error.example else "")
+                raise lacking(problem, SQUEUE if "GPUs" in problem else self._command, self._file, line) from None
+            except InputError as error:
+                raise InputError(error.found, error.expected, self._file, line) from None
+        # The components of a heterogeneous job start together.
+        absent = {name.partition("+")[0] for names in self._left_out.values() for name in names if "+" in name}
+        queues = leaves_by_name(self._cluster)
+        other = leaves_for(self._cluster)[0]
+        jobs = [
+            Job(Application(name, queues.get(self._partitions[name], other), tuple(groups)), 0, (1,) * len(groups))
+            for name, groups in self._groups.items()
+            if name not in absent
+        ]
+        trace = Trace(Workload(tuple(jobs)), tuple(InputWarning(text, self._file) for text in self._notes()))
+        return CurrentJobs(trace, self._running, is_slurm=True)
+
+    def _check_partitions(self) -> None:
+        of_jobs = {row.get("PARTITION") for row in self._rows.values()}
+        of_nodes = {node.labels.get(PARTITION_LABEL) for node in self._cluster.nodes}
+        if of_jobs == {None} and len(of_nodes) > 1:
+            raise lacking(
+                "the nodes are in several partitions, but the jobs name none", self._command, self._file, None
+            )
+        if of_nodes == {None} and len(of_jobs) > 1 and (command := self._table.slurm_command):
+            raise lacking(
+                "the jobs are in several partitions, but the nodes name none", command, self._table.file, None
+            )
+
+    def _add(self, line: int, row: Row) -> None:
+        name = row["JOBID"]
+        if (state := job_state(row["STATE"])) is None:
+            raise NoJob("the state is not understood", row["STATE"])
+        if state is JobState.ENDED:
+            return
+        if not (_JOB_ID.fullmatch(name) or _ARRAY.fullmatch(name)):
+            raise NoJob("the job's ID is cut off", name)
+        if state is JobState.RUNNING:
+            self._add_running(line, row)
+        elif state is JobState.HELD or not _FOR_NODES.fullmatch(row.get("REASON", "")):
+            self._left_out[row.get("REASON", "").partition(",")[0] or row["STATE"]].append(name)
+        else:
+            try:
+                self._add_waiting(row)
+            except NotModelled as error:
+                self._left_out[str(error)].append(name)
+
+    def _add_running(self, line: int, row: Row) -> None:
+        name = row["JOBID"]
+        if not row.get("NODELIST"):
+            if not self._table.states_use:
+                raise NoJob(f"{name} runs, but its nodes are not shown")
+            self._without_nodes.append(name)
+            return
+        hosts = tuple(hosts_of(row["NODELIST"], self._file, line))
+        self._groups[name] = [self._requests.running(row, name, hosts)]
+        self._partitions[name] = row.get("PARTITION", "").lower()
+        self._running[name] = Whereabouts(line, hosts, has_totals=True)
+        if row.get("OVER_SUBSCRIBE") == "NO":
+            self._holds_whole_nodes.add(self._requests.holds_whole_nodes(row, hosts))
+
+    def _add_waiting(self, row: Row) -> None:
+        # NO means --exclusive, except in the newest releases, which print it for ordinary jobs too.
+        if row.get("OVER_SUBSCRIBE") == "NO" and all(self._holds_whole_nodes or [self._shares_nodes]):
+            row = {"EXCLUSIVE": "NODE", **row}
+        for name in self._tasks(row["JOBID"]):
+            gang, plus, component = name.partition("+")
+            groups = [replace(group, name=group.name + plus + component) for group in self._requests.waiting(row, name)]
+            self._groups[gang] = [*self._groups.get(gang, []), *groups] if plus else groups
+            self._partitions[gang] = row.get("PARTITION", "").lower()
+
+    def _tasks(self, name: str) -> list[str]:
+        """Return the tasks of an array such as ``7_[12-47%8]`` that may start now, or else the job itself."""
+        if (array := _ARRAY.fullmatch(name)) is None:
+            return [name]
+        ranges = []
+        for part in array[2].split(","):
+            first, last, step, *_ = *map(int, re.split("[-:]", part)), 0, 0
+            ranges.append(range(first, max(first, last) + 1, step or 1))
+        waiting = sum(map(len, ranges))
+        allowed = min(waiting, max(int(array[3]) - self._running_tasks[array[1]], 0)) if array[3] else waiting
+        if allowed + len(self._groups) > _MAX_TASKS:
+            raise InputError(f"more than {_MAX_TASKS:,} jobs and tasks wait; leave out {name}", "")
+        if allowed < waiting:
+            self._left_out["JobArrayTaskLimit"].append(f"{waiting - allowed:,} tasks of {array[1]}")
+        return [f"{array[1]}_{number}" for numbers in ranges for number in numbers[:allowed]][:allowed]
+
+    def _notes(self) -> Iterator[str]:
+        if self._left_out:
+            causes = [f"{cause} ({sample(names, 2)})" for cause, names in self._left_out.items()]
+            yield f"left out the jobs that wait for {series(causes, 6)}"
+        if self._without_nodes:
+            yield without_nodes_warning(self._without_nodes)
+        has_waiting = len(self._groups) > len(self._running)
+        if has_waiting and not any("REASON" in row for row in self._rows.values()):
+            yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
+        if has_waiting and self._requests.ignored:
+            yield f"ignoring what only one of the tables states: {series(sorted(self._requests.ignored), 6)}"
+
+
+def _by_priority(row: Row) -> int:
+    """The highest comes first. A priority is a whole number, or a fraction below 1."""
+    whole, _, fraction = row.get("PRIORITY", "").partition(".")
+    digits = whole + fraction.ljust(20, "0")
+    return -int(digits) if digits.isdecimal() and len(digits) < 50 else 0

@@ -1,0 +1,189 @@
+"""Reads the nodes of ``scontrol show nodes`` and ``sinfo -N -O``.
+
+The room for memory is RealMemory less AllocMem, because Slurm does not schedule by FreeMem. Its TRES count GPUs only
+if AccountingStorageTRES lists them, so without GresUsed the GPUs in use may be unknown.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import MEMORY, VCORE, Node, Resources
+from reference.cluster.node import DEVICE
+from reference.cluster_tables.hostlists import hosts_of
+from reference.cluster_tables.nodes import NodeTable, NodeUse
+from reference.cluster_tables.slurm_fields import (
+    FEATURES_LABEL,
+    GPU_SHARES,
+    PARTITION_LABEL,
+    SCONTROL,
+    gpus_in,
+    gres_of,
+    is_empty,
+    lacking,
+    slurm_sheet,
+)
+from reference.cluster_tables.states import NodeState, node_state
+from reference.errors import InputError, series, shorten
+from reference.manifests.openb import MODEL_LABEL
+from reference.parsing import tables
+from reference.simulation.traces.machine import node_with
+from reference.simulation.traces.slurm import tres_fields
+from reference.simulation.traces.values import NoJob
+
+_Record = Mapping[str, str]
+"""The fields of a node, under the names of scontrol."""
+_SINFO: Final = {
+    "HOSTNAMES": "NodeName",
+    "NODELIST": "NodeName",
+    "PARTITION": "Partitions",
+    "STATE": "State",
+    "STATECOMPLETE": "State",
+    "CPUS": "CPUTot",
+    "MEMORY": "RealMemory",
+    "ALLOCMEM": "AllocMem",
+    "GRES": "Gres",
+    "GRES_USED": "GresUsed",
+    "AVAIL_FEATURES": "AvailableFeatures",
+}
+"""Of two columns for one field, the later one is better."""
+_CPU_STATES: Final = "CPUS(A/I/O/T)"
+_NODE_NAME: Final = re.compile(r"^\s*NodeName=", re.MULTILINE)
+_SINFO_HEADER: Final = re.compile(
+    r"^(?=.*\b(NODELIST|HOSTNAMES)\b)(?!.*\b(GPUS?|JOBID)\b).*(GRES|STATE|PARTITION|CPUS)", re.MULTILINE
+)
+_MIB: Final = 2**20
+
+
+def is_slurm_nodes(text: str) -> bool:
+    """Return whether the text comes from scontrol or sinfo."""
+    return bool(_NODE_NAME.search(text[:4096]) or _SINFO_HEADER.search(text[:4096]))
+
+
+def read_slurm_nodes(file: str, text: str) -> NodeTable:
+    """Raises InputError, with the command to use if the output lacks something."""
+    nodes: dict[str, Node] = {}
+    uses: dict[str, NodeUse] = {}
+    tres_has_gpus = False
+    for line, record in _scontrol(text) if _NODE_NAME.search(text[:4096]) else _sinfo(file, text):
+        if missing := [field for field in ("State", "Gres") if field not in record]:
+            raise lacking(f"the nodes have no {series(missing)}", SCONTROL, file, line)
+        try:
+            node, use = _node(record, line)
+        except NoJob as error:
+            raise lacking(f"{error.cause} (found {shorten(error.example or '')!r})", SCONTROL, file, line) from None
+        except InputError as error:
+            raise InputError(error.found, error.expected, file, line) from None
+        tres_has_gpus = tres_has_gpus or "gres/gpu" in record.get("CfgTRES", "")
+        for name in hosts_of(record["NodeName"], file, line):
+            if name in nodes and nodes[name].schedulable == node.schedulable:
+                nodes[name] = _in_both_partitions(nodes[name], node)
+            elif name not in nodes or node.schedulable:
+                nodes[name], uses[name] = replace(node, name=name), use
+    if not nodes:
+        raise InputError("the table has no nodes", "", file)
+    busy = [use for use in uses.values() if use.used.get(VCORE)]
+    if busy and all(use.used.get(MEMORY) == 0 for use in busy):  # this cluster does not allocate memory
+        nodes = {
+            name: replace(node, capacity=Resources(_without_memory(node.capacity))) for name, node in nodes.items()
+        }
+        uses = {name: replace(use, used=_without_memory(use.used)) for name, use in uses.items()}
+    return NodeTable(
+        nodes=tuple(nodes.values()),
+        use=uses,
+        file=file,
+        has_names=True,
+        slurm_command=SCONTROL,
+        tres_has_gpus=tres_has_gpus,
+    )
+
+
+def _scontrol(text: str) -> Iterator[tuple[int, _Record]]:
+    """The first value of a field counts, because free text such as a Reason comes last."""
+    start, record = 0, dict[str, str]()
+    for number, line in enumerate(tables.lines_of(text), 1):
+        if _NODE_NAME.match(line):
+            if start:
+                yield start, record
+            start, record = number, {}
+        for field, value in re.findall(r"(?<!\S)(\w+)=(\S*)", line):
+            record.setdefault(field, value)
+    yield start, record
+
+
+def _sinfo(file: str, text: str) -> Iterator[tuple[int, _Record]]:
+    sheet = slurm_sheet(file, text, _SINFO, SCONTROL)
+    for line, cells in sheet.rows.items():
+        row = dict(zip(sheet.head.columns, cells, strict=True))
+        record = {field: row[column] for column, field in _SINFO.items() if column in row}
+        if not record.get("NodeName"):
+            continue  # a partition without nodes
+        if row.get("AVAIL", "up") != "up" and "State" in record:  # the partition is closed
+            record |= {"State": "down", "Partitions": ""}
+        if _CPU_STATES in row:
+            if len(hosts_of(record["NodeName"], file, line)) > 1:
+                raise lacking("the row adds up several nodes", SCONTROL, file, line)
+            record["CPUAlloc"], record["CPUTot"] = (
+                row[_CPU_STATES].partition("/")[0],
+                row[_CPU_STATES].rpartition("/")[2],
+            )
+        yield line, record
+
+
+def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
+    """Raises NoJob for a value that is not understood."""
+    if (state := node_state(record["State"])) is None or not record["State"]:
+        raise NoJob("the state is not understood", record["State"])
+    gres = gres_of(record["Gres"])
+    capacity = {"gpu": gpus_in(gres) * DEVICE} if gpus_in(gres) else {}
+    used = {}
+    if field := next((field for field in ("CPUEfctv", "CPUTot") if field in record), ""):
+        capacity[VCORE] = _number(record, field) * DEVICE
+        if "CPUAlloc" in record:
+            used[VCORE] = min(_number(record, "CPUAlloc") * DEVICE, capacity[VCORE])
+    if "RealMemory" in record:
+        capacity[MEMORY] = max(_number(record, "RealMemory") - _number(record, "MemSpecLimit"), 0) * _MIB
+        if "AllocMem" in record:
+            used[MEMORY] = min(_number(record, "AllocMem") * _MIB, capacity[MEMORY])
+    if "gpu" in capacity and (gpus := _gpus_in_use(record, state)) is not None:
+        used["gpu"] = min(gpus * DEVICE, capacity["gpu"])
+    labels = {
+        PARTITION_LABEL: record.get("Partitions", "").replace("*", ""),
+        FEATURES_LABEL: record.get("AvailableFeatures", record.get("Features", "")),
+        MODEL_LABEL: ",".join(sorted(kind for name, kind in gres if name == "gpu" and kind)),
+    }
+    node = node_with(capacity, {key: value for key, value in labels.items() if not is_empty(value)})
+    return replace(node, schedulable=state is not NodeState.CLOSED), NodeUse(line, used, state)
+
+
+def _gpus_in_use(record: _Record, state: NodeState) -> int | None:
+    allocated = record.get("AllocTRES", "")
+    in_use = gres_of(record.get("GresUsed", ""))
+    for name in GPU_SHARES if state is not NodeState.CLOSED else []:
+        if any(count for (own, _), count in in_use.items() if own == name) or f"gres/{name}" in allocated:
+            raise InputError(f"{record['NodeName']} has GPUs in use as {name}, which is not modelled; leave it out", "")
+    counts = [] if is_empty(record.get("GresUsed", "")) else [gpus_in(in_use)]
+    if "gres/gpu" in record.get("CfgTRES", "") and "AllocTRES" in record:
+        counts.append(int(tres_fields(allocated, "AllocTRES")["total_gpus"]) if allocated else 0)
+    return max(counts, default=0 if record.get("CPUAlloc") == "0" else None)
+
+
+def _number(record: _Record, field: str) -> int:
+    """For a group of unequal nodes, sinfo prints a number such as ``64+``."""
+    if (number := tables.whole_number(record.get(field, "0"))) is None:
+        raise NoJob(f"{field} is not the number of one node", record[field])
+    return number
+
+
+def _in_both_partitions(known: Node, again: Node) -> Node:
+    """``sinfo -N`` has a row for each partition of a node."""
+    partitions = (name for node in (known, again) for name in node.labels.get(PARTITION_LABEL, "").split(",") if name)
+    label = ",".join(dict.fromkeys(partitions))
+    return replace(known, labels={**known.labels, PARTITION_LABEL: label}) if label else known
+
+
+def _without_memory(amounts: Mapping[str, int]) -> dict[str, int]:
+    return {name: amount for name, amount in amounts.items() if name != MEMORY}

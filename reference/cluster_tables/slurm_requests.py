@@ -1,0 +1,207 @@
+"""Turns a row of Slurm's queue into task groups: what the job asks for, and on which nodes.
+
+A job has a pod on each of its nodes, which are distinct. While it waits, its count of nodes is only a minimum:
+``--gpus=12`` shows one node. A job that is too large for its count therefore gets a pod for each GPU, on any nodes.
+"""
+
+from __future__ import annotations
+
+import functools
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Node, Operator, Requirement, Resources, TaskGroup
+from reference.cluster.distinct_nodes import HOSTNAME, on_distinct_nodes
+from reference.cluster.node import DEVICE
+from reference.cluster_tables.hostlists import hosts_of
+from reference.cluster_tables.slurm_fields import (
+    FEATURES_LABEL,
+    GPU_SHARES,
+    PARTITION_LABEL,
+    gpus_in,
+    gres_of,
+    is_empty,
+)
+from reference.errors import InputError, series
+from reference.framework.fragmentation import gpu_resource
+from reference.manifests.openb import GPU, MODEL_LABEL
+from reference.simulation.traces.slurm import tres_fields
+from reference.simulation.traces.values import NoJob, count
+
+Row = Mapping[str, str]
+"""The cells of a job under the names of squeue. An empty one is the empty string."""
+_PER_UNIT: Final = ("TRES_PER_NODE", "TRES_PER_JOB", "TRES_PER_TASK")
+
+
+class NotModelled(Exception):
+    """The job has a rule that we cannot state. The text says which."""
+
+
+class Requests:
+    """``tres_has_gpus`` says whether a job whose TRES have no GPUs really has none. The methods raise NoJob."""
+
+    def __init__(self, nodes: Sequence[Node], *, tres_has_gpus: bool) -> None:
+        self._tres_has_gpus = tres_has_gpus
+        self._gpu = gpu_resource(nodes) or GPU
+        self._nodes = {node.name: node for node in nodes}
+        kinds = {
+            (node.capacity, *map(node.labels.get, (PARTITION_LABEL, FEATURES_LABEL, MODEL_LABEL))): node
+            for node in nodes
+        }
+        self._kinds = list(kinds.values())
+        self._sizes = functools.cache(self._find_sizes)
+        self._rules = functools.cache(self._find_rules)
+        self.ignored: set[str] = set()
+        """What jobs ask for, and the nodes do not state."""
+
+    def running(self, row: Row, name: str, hosts: Sequence[str]) -> TaskGroup:
+        """Return one pod with the totals of the job. Its rules matter only if it moves."""
+        if len(set(hosts)) != len(hosts) or row.get("NODES", "") not in ("", str(len(hosts))):
+            raise NoJob("the list of nodes is cut off", row["NODELIST"])
+        capacities = {self._nodes[host].capacity for host in hosts if host in self._nodes}
+        asked = self._totals(row, len(hosts), has_gpus=any(own.amount(self._gpu) for own in capacities))
+        stays = _on_hosts(hosts)
+        try:
+            rules = stays if row.get("REQ_NODES") else self._rules_of(row)
+        except (NotModelled, InputError):
+            rules = stays
+        if not all(self._nodes[host].why_not_selected(rules) is None for host in hosts if host in self._nodes):
+            rules = stays
+        return TaskGroup("workers", 1, asked, rules, neighbours=on_distinct_nodes(name) if hosts[1:] else ALONE)
+
+    def holds_whole_nodes(self, row: Row, hosts: Sequence[str]) -> bool:
+        """Return whether a running job has all CPUs of its nodes."""
+        cpus = sum(self._nodes[host].capacity.amount(VCORE) for host in hosts if host in self._nodes)
+        return count(self._tres(row).get("total_cpus") or row.get("CPUS") or "0", "CPUS") * DEVICE >= cpus
+
+    def waiting(self, row: Row, name: str) -> tuple[TaskGroup, ...]:
+        """Raises NotModelled too."""
+        if row.get("RESERVATION"):
+            raise NotModelled("a reservation")
+        if shares := [kind for kind in GPU_SHARES if kind in self._other_gres(row)]:
+            raise InputError(f"{name} asks for GPUs as {shares[0]}, which is not modelled; leave it out", "")
+        self.ignored.update(self._other_gres(row))
+        rules = self._rules_of(row)
+        sizes = self._sizes(rules)
+        nodes = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
+        asked = self._totals(row, nodes, has_gpus=any(size.amount(self._gpu) for size in sizes))
+        sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in asked]
+        largest = {name: max((size.amount(name) for size in sizes), default=0) for name in asked}
+        needed = max([nodes, *(-(-asked[name] // most) for name, most in largest.items() if most)])
+        per_node = gpus_in(gres_of(row.get("TRES_PER_NODE", "")))
+        if per_node:
+            asked = Resources({**asked, self._gpu: per_node * needed * DEVICE})
+        if row.get("REQ_NODES"):
+            hosts = hosts_of(row["REQ_NODES"], "", 0)
+            if len(hosts) < needed:
+                raise NotModelled("certain nodes and others")
+            rules = _on_hosts(hosts)
+        if row.get("EXCLUSIVE") == "NODE" and any(size.amount(VCORE) for size in sizes):
+            if len(cpus := {size.amount(VCORE) for size in sizes}) > 1:
+                raise NotModelled("whole nodes, which differ in size")
+            asked = Resources({**asked, VCORE: cpus.pop() * needed})
+        elif needed > nodes and not per_node:
+            per_task = gpus_in(gres_of(row.get("TRES_PER_TASK", ""))) or 1
+            return self._groups(
+                asked, max((asked.amount(self._gpu) or asked.amount(VCORE)) // DEVICE // per_task, 1), rules
+            )
+        groups = self._groups(asked, needed, rules)
+        # The rule slows the solver down, and pods that are too large to share a node do not need it.
+        may_share = needed > 1 and all(
+            2 * groups[-1].min_resource.amount(name) <= most for name, most in largest.items() if most
+        )
+        return tuple(replace(group, neighbours=on_distinct_nodes(name)) for group in groups) if may_share else groups
+
+    def _groups(self, asked: Resources, pods: int, rules: Constraints) -> tuple[TaskGroup, ...]:
+        """Whole GPUs stay whole, so some pods may get one more."""
+        gpus, larger = divmod(asked.amount(self._gpu) // DEVICE, pods)
+        groups = []
+        for name, members, own in (("larger-workers", larger, gpus + 1), ("workers", pods - larger, gpus)):
+            request = {**{key: amount // pods for key, amount in asked.items()}, self._gpu: own * DEVICE}
+            if members:
+                groups.append(TaskGroup(name, members, Resources({k: a for k, a in request.items() if a}), rules))
+        return tuple(groups)
+
+    def _tres(self, row: Row) -> Mapping[str, str]:
+        if not (text := row.get("TRES_ALLOC", "")):
+            return {}
+        if "members" not in (fields := tres_fields(text, "TRES_ALLOC")):
+            raise NoJob("TRES_ALLOC is cut off", text)
+        return fields
+
+    def _totals(self, row: Row, nodes: int, *, has_gpus: bool) -> Resources:
+        tres = self._tres(row)
+        per_node, per_job, per_task = (gpus_in(gres_of(row.get(column, ""))) for column in _PER_UNIT)
+        tasks = count(row.get("TASKS", ""), "TASKS", 1) if per_task and not (tres and self._tres_has_gpus) else 0
+        gpus = count(tres.get("total_gpus", "0"), "gres/gpu") or per_job or max(per_node * nodes, per_task * tasks)
+        is_known = gpus or (tres and self._tres_has_gpus) or all(column in row for column in _PER_UNIT)
+        if has_gpus and not is_known:
+            raise NoJob(
+                "the job's GPUs are not shown, because Slurm's TRES need not count them"
+                if tres
+                else "the job's GPUs are not shown"
+            )
+        cpus = count(tres.get("total_cpus") or row.get("CPUS") or "0", "CPUS")
+        if not (cpus or gpus):
+            raise NoJob("the job's request is not shown")
+        if not tres:
+            self.ignored.update(["memory"] if cpus else ["CPUs", "memory"])
+        amounts = {self._gpu: gpus * DEVICE, VCORE: cpus * DEVICE, MEMORY: int(tres.get("total_memory", 0))}
+        return Resources({name: amount for name, amount in amounts.items() if amount})
+
+    def _other_gres(self, row: Row) -> set[str]:
+        names = {name for column in _PER_UNIT for name, _ in gres_of(row.get(column, ""))}
+        return {*names, *re.findall(r"gres/(\w+)", row.get("TRES_ALLOC", ""))} - {"gpu", "cpu", "gpumem", "gpuutil"}
+
+    def _rules_of(self, row: Row) -> Constraints:
+        types = {kind for column in _PER_UNIT for name, kind in gres_of(row.get(column, "")) if name == "gpu"}
+        types.update(self._tres(row).get("gpu_model", "").split("|"))
+        return self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), frozenset(types - {""}))
+
+    def _find_rules(self, partitions: str, features: str, types: frozenset[str]) -> Constraints:
+        if re.search(r"[\[\]()*]", features) or ("|" in features and re.search("[&,]", features)):
+            raise NotModelled(f"the features {features}")
+        if len(types) > 1:
+            raise NotModelled("several types of GPUs")
+        for node in self._kinds:
+            if len(models := node.labels.get(MODEL_LABEL, "").split(",")) > 1 and types & set(models):
+                problem = f"the job asks for {min(types)}, but {node.name} mixes the types {series(models)}"
+                raise InputError(f"{problem}, which is not modelled; leave out that node or the job", "")
+        wanted = set(re.split("[|&,]", features.lower()))
+        terms = [
+            self._on_label(PARTITION_LABEL, partitions, lambda own: not own.isdisjoint(partitions.lower().split(","))),
+            self._on_label(
+                FEATURES_LABEL, features, lambda own: bool(wanted & own) if "|" in features else wanted <= own
+            ),
+            self._on_label(MODEL_LABEL, min(types, default=""), lambda own: types <= own),
+        ]
+        required = tuple(filter(None, terms))
+        return Constraints(affinity_terms=(required,) if required else ())
+
+    def _on_label(self, key: str, asked: str, suits: Callable[[set[str]], bool]) -> Requirement | None:
+        """A label has a list, such as the partitions of a node."""
+        values = {node.labels.get(key) for node in self._kinds}
+        if is_empty(asked):
+            return None
+        if values == {None}:
+            self.ignored.add(f"{key} {asked}")
+            return None
+        allowed = sorted(value for value in values if value and suits(set(value.lower().split(","))))
+        if not allowed:
+            raise NotModelled(f"{key} {asked}, which no node has")
+        return (
+            None
+            if len(allowed) == len(values)
+            else Requirement(key, Operator.IN, tuple(allowed), origin=f"{key} {asked}")
+        )
+
+    def _find_sizes(self, rules: Constraints) -> list[Resources]:
+        return list({node.capacity for node in self._kinds if node.why_not_selected(rules) is None})
+
+
+def _on_hosts(hosts: Sequence[str]) -> Constraints:
+    return Constraints(
+        affinity_terms=((Requirement(HOSTNAME, Operator.IN, tuple(hosts), origin="its list of nodes"),),)
+    )

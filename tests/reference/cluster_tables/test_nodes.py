@@ -1,0 +1,96 @@
+"""A table of nodes says what is in use, and a column that we do not understand is never idle room."""
+
+import re
+import shlex
+
+import pytest
+
+import gangproof
+from gangproof.cli import run
+from gangproof.errors import UserError
+from tests.helpers.busy_tables import free_gpus
+
+JOB = "name,gpus\na,1\n"
+
+
+@pytest.mark.parametrize(
+    "nodes",
+    [
+        "name,gpus,used_gpus,state\nn1,8,3,mixed\nn2,8,0,idle\nn3,8,0,drained\n",
+        "Node;GPUs;Free GPUs;Cordoned\nn1;8;5;no\nn2;8;8;no\nn3;8;8;yes\n",
+        "hostname\tgpu\tgpusInUse\tschedulable\nn1\t8\t3\tTrue\nn2\t8\t0\tTrue\nn3\t8\t0\tFalse\n",
+        "$ top node\n"
+        "NAME  ADDRESS   STATUS                    GPU(Total)  GPU(Allocated)  GPU(Unhealthy)\n"
+        "n1    10.0.0.1  Ready                     8           2               1\n"
+        "n2    10.0.0.2  Ready                     8           0               0\n"
+        "n3    10.0.0.3  Ready,SchedulingDisabled  8           0               0\n"
+        "--------\nIn all:\n2/24 (8%)\n",
+        "NODE_NAME  NOTE             TOTAL_GPUS  FREE_GPUS\nn1         new fans fitted  8           5\n"
+        "n2                          8           8\n",
+        "| name | gpus | used gpus |\n|---|--:|--:|\n| n1 | 8 | 3 |\n| n2 | 8 | 0 |\n| Sum | 16 | 3 |\n",
+        "  name  gpus  used_gpus\n0   n1     8          3\n1   n2     8          0\n",
+        "name,free_gpus\nn1,5\nn2,8\n",
+        "name,gpu_capacity,gpu_allocatable\nn1,8,5\nn2,8,8\n",
+    ],
+    ids=["used", "free", "camel", "tool", "empty cell", "markdown", "pandas", "only free", "allocatable"],
+)
+def test_the_room_is_what_is_free_on_open_nodes(scheduled, nodes):
+    assert free_gpus(scheduled(JOB, nodes)) == {"n1": 5, "n2": 8}
+
+
+def test_a_list_of_names_is_several_nodes(scheduled):
+    result = scheduled(JOB, 'name,gpus,memory\n"d-[08-09,11]",4,512 GiB\n')
+    assert free_gpus(result) == {"d-08": 4, "d-09": 4, "d-11": 4}
+    assert result.snapshot.nodes[0].capacity["memory"] == 512 << 30
+
+
+@pytest.mark.parametrize(
+    ("nodes", "cause"),
+    [
+        ("name,gpus,gpu_util\nn1,8,40%\n", ":1: gpu_util=40% looks like an amount"),
+        ("name,gpus,used\nn1,8,3\n", "nodes.used_gpus=used"),
+        ("name,gpus,gpus_in_use\nn1,8,3/8\n", ":2: gpus_in_use"),
+        ("name,gpus,slots\nn1,8,2 of 8 free\n", "two amounts"),
+        ("name,gpus,mode\nn1,8,up\nn2,8,down\n", "nodes.state=mode"),
+        ("name,gpus,state\nn1,8,idle\nn2,8,sleepy\n", ":3: state=sleepy"),
+        ("name,gpus,state\nn1,8,idle\nn2,8,mixed\n", ":3: it is unknown how many GPUs"),
+        ("name,gpus,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
+        ("name,gpus,cpus,used_cpus\nn1,8,64,8\n", "unknown how many GPUs"),
+        ("name,gpus,used_gpus\nn1,8,9\n", ":2: the node has more in use"),
+        ("count,total_gpus\n4,32\n", "for one node or for all"),
+        ("name,gpus,memory_gib\nn1,8,512GB\n", "unit of 512GB"),
+        ("name,gpus\nn1,8\nn1,8\n", ":3: two nodes"),
+        ("name,gpus\nn[1-999999],8\n", "100,000 nodes"),
+        ("name,gpus\n", "no nodes"),
+    ],
+)
+def test_what_is_not_understood_is_refused(scheduled, nodes, cause):
+    with pytest.raises(UserError, match=re.escape(cause)):
+        scheduled(JOB, nodes)
+
+
+def test_the_advised_options_read_the_tables(tmp_path, capsys):
+    (tmp_path / "jobs.csv").write_text("job,replicas,num_gpus\ntrain,2,5\n")
+    (tmp_path / "nodes.csv").write_text("name,num_gpus,used\nn1,8,3\nn2,8,4\n")
+    command = ["schedule", str(tmp_path / "jobs.csv"), "--nodes", str(tmp_path / "nodes.csv"), "--json"]
+    for _ in range(3):
+        assert run(command) == 2
+        command += shlex.split(re.search(r"--column \S*\w", " ".join(capsys.readouterr().err.split()))[0])
+    run(command)
+    assert '"admitted": []' in capsys.readouterr().out.replace('":[', '": [')
+
+
+def test_in_python_a_doubtful_column_stays_a_label_with_a_warning():
+    nodes = [{"host": "a", "gpus": 8, "load": 0.5, "status": "sleepy", "rack": 1}]
+    result = gangproof.schedule([{"gpus": 1, "node_selector": "status=sleepy"}], "first-fit", nodes=nodes)
+    assert result.placement.admitted
+    assert [re.search(r"(\w+) is only a label", warning)[1] for warning in result.warnings] == ["load", "status"]
+
+
+def test_a_simulation_keeps_the_use_throughout(tmp_path):
+    (tmp_path / "jobs.csv").write_text("name,arrival_s,duration_s,gpus,queue\na,0,10,4,x\nb,0,10,4,y\n")
+    (tmp_path / "nodes.csv").write_text("name,gpus,used_gpus,state\nn1,8,3,mixed\nn2,8,0,down\n")
+    result = gangproof.simulate_cluster(tmp_path / "jobs.csv", "first-fit", nodes=tmp_path / "nodes.csv")
+    assert gangproof.to_json(result)["makespan_ms"] == 20_000
+    with pytest.raises(UserError):
+        gangproof.simulate_cluster(tmp_path / "jobs.csv", nodes=tmp_path / "nodes.csv", log=tmp_path / "nodes.csv")

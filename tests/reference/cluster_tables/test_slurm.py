@@ -1,0 +1,150 @@
+"""Slurm's outputs describe the cluster now, or the error names the command that does."""
+
+import re
+
+import pytest
+
+import gangproof
+from gangproof.errors import UserError
+from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE
+from reference.framework import policy_names
+from reference.simulation.traces.slurm import SACCT
+from tests.helpers.busy_tables import free_gpus
+from tests.helpers.paths import ROOT
+
+RECORDED = {path.stem: path.read_text() for path in (ROOT / "tests/data/slurm").glob("*.txt")}
+HEADER = "JOBID|PARTITION|STATE|NODES|TRES_ALLOC|NODELIST(REASON)\n"
+
+
+def node(name, used=0, state="MIXED", partitions="gpu", gres="gpu:a100:8(S:0-1)", cpus=None):
+    cpus = used if cpus is None else cpus
+    return (
+        f"NodeName={name} CoresPerSocket=32\n   CPUAlloc={cpus} CPUEfctv=64 CPUTot=66\n   Gres={gres}\n"
+        f"   RealMemory=1000 AllocMem={cpus} FreeMem=1\n   State={state}\n   Partitions={partitions}\n"
+        f"   CfgTRES=cpu=64,mem=1000M,gres/gpu=8\n   AllocTRES={f'cpu={cpus},gres/gpu={used}' if cpus else ''}\n\n"
+    )
+
+
+def job(name, gpus, where="(Resources)", nodes=1, partition="gpu", tres=""):
+    state = "PENDING" if where.startswith("(") else "RUNNING"
+    return f"{name}|{partition}|{state}|{nodes}|cpu={gpus},mem={gpus}M,node={nodes},gres/gpu={gpus}{tres}|{where}\n"
+
+
+@pytest.mark.parametrize("nodes", ["scontrol", "sinfo"])
+def test_the_outputs_of_a_real_slurm(scheduled, nodes):
+    result = scheduled(RECORDED["squeue"], RECORDED[nodes])
+    free = free_gpus(result)
+    assert free.pop("gpu04") + free.pop("gpu07") == 16 - 11 - 1
+    assert free == {"cpu1": 0, "cpu2": 0, "gpu01": 4, "gpu02": 4, "gpu03": 6, "t4-1": 3}
+    asked = {gang.name: gang.placeholder_ask["gpu"] // 1000 for gang in result.snapshot.applications}
+    tasks = {f"12_{number}": 8 for number in range(12, 20)}
+    assert asked == {"7": 8, "8": 16, "9": 36, **tasks, "15": 16, "17": 24, "18": 16}
+    assert list(asked)[:3] == ["7", "8", "9"]
+    assert result.placement.admitted == ()  # as in Slurm
+
+
+@pytest.mark.parametrize(
+    ("jobs", "nodes", "command"),
+    [
+        (RECORDED["squeue-plain"], RECORDED["scontrol"], SQUEUE),
+        (RECORDED["squeue-cut"], RECORDED["scontrol"], SQUEUE),
+        (RECORDED["squeue-tres"], RECORDED["scontrol"], SQUEUE),
+        ("JOBID ST NODES TRES_PER_NODE PARTITION\n1 PD 1 N/A gpu\n", node("a"), SQUEUE),
+        ("JOBID STATE TRES_ALLOC\n1 PENDING cpu=8,mem=64G,node=1\n", node("a"), SQUEUE),
+        (HEADER + job(1, 2, "a[1-2]", nodes=3), node("a1", 1) + node("a2", 1), SQUEUE),
+        ("JobId=1 JobName=train\n   JobState=PENDING\n", node("a"), SQUEUE),
+        (RECORDED["squeue"], RECORDED["sinfo-plain"], SCONTROL),
+        (HEADER + job(1, 1), re.sub(",gres/gpu=[0-9]", "", node("a", 2)), SCONTROL),
+        (HEADER + job(1, 1), "NODELIST STATE GRES\na mix gpu:8\n", SCONTROL),
+        (HEADER + job(1, 1), "NODELIST  GRES                STATE\na         gpu:nvidia_a100-sxm4idle\n", SCONTROL),
+        ("JobID|State|AllocTRES\n1|RUNNING|cpu=1,node=1,gres/gpu=1\n", "name,gpus\na,8\n", SACCT),
+        ("JobID|State|AllocTRES\n1|PENDING|\n2|FAILED|cpu=1,node=1,gres/gpu=1\n", "name,cpus\na,8\n", SACCT),
+    ],
+    ids=[
+        *("plain", "cut", "no GPUs in TRES", "no GPUs per node", "cut at the end", "cut list", "scontrol of jobs"),
+        *("plain sinfo", "use not in TRES", "no GresUsed", "cut GRES", "no NodeList", "no ReqTRES"),
+    ],
+)
+def test_an_output_that_lacks_something_gets_the_command(scheduled, jobs, nodes, command):
+    with pytest.raises(UserError, match=re.escape(command)):
+        scheduled(jobs, nodes)
+
+
+def test_the_manual_has_the_commands():
+    manual = (ROOT / "docs/reference/tables.md").read_text()
+    assert all(command in manual for command in (SQUEUE, SCONTROL))
+
+
+def test_the_jobs_explain_a_node_whose_tres_have_no_gpus(scheduled):
+    jobs = "JOBID|ST|NODES|TRES_ALLOC|TRES_PER_NODE|NODELIST\n1|R|1|cpu=2,mem=2M,node=1,billing=2|gres/gpu:3|a\n"
+    assert free_gpus(scheduled(jobs, re.sub(",gres/gpu=[0-9]", "", node("a", 2)))) == {"a": 5}
+
+
+def test_the_nodes_figures_decide_the_split_of_a_job(scheduled):
+    jobs = HEADER + job(1, 10, "a[1-2]", nodes=2) + job(2, 5, "a2")
+    result = scheduled(jobs, node("a1", 8) + node("a2", 7))
+    assert free_gpus(result) == {"a1": 0, "a2": 1}
+    assert not [warning for warning in result.warnings if "hold more" in warning]
+
+
+@pytest.mark.parametrize(
+    "state", ["IDLE+DRAIN", "IDLE*", "resv", "maint", "inval", "DOWN+NOT_RESPONDING", "IDLE+RESERVED"]
+)
+def test_a_closed_node_takes_no_job(scheduled, state):
+    assert free_gpus(scheduled(HEADER + job(1, 1), node("a", state=state) + node("b", state="IDLE~"))) == {"b": 8}
+
+
+@pytest.mark.parametrize("policy", [*policy_names(), gangproof.by_score(lambda request, free: -free["gpu"])])
+def test_a_job_gets_distinct_nodes_of_its_partition(scheduled, policy):
+    nodes = node("a", partitions="other") + node("b", partitions="other,gpu") + node("c", 6)
+    jobs = HEADER + job(2, 3, nodes=2) + job(1, 6, nodes=2)
+    result = scheduled(jobs, nodes, policy)
+    assert {row["name"]: sorted(row["nodes"]) for row in result.rows if row["starts"]} == {"2": ["b", "c"]}
+
+
+def test_distinct_nodes_reveal_fragmentation(tmp_path):
+    (tmp_path / "squeue").write_text(HEADER + job(1, 7, "b") + job(2, 1, "b") + job(3, 2, nodes=2))
+    (tmp_path / "nodes").write_text(node("a") + node("b", 8))
+    report = gangproof.compare(tmp_path / "squeue", nodes=tmp_path / "nodes")
+    assert report.policy_names == ["first-fit", "best-fit", "best-fit-by-size", "fgd"]
+    assert not report.dropped_rules
+    assert {len(policy.stranding.plan.moves) for policy in report.comparison.policies} == {1}
+    assert "ordon" not in str(report)
+
+
+def test_a_count_of_nodes_is_a_minimum(scheduled):
+    assert scheduled(HEADER + job(1, 12), node("a") + node("b", 4)).rows[0]["nodes"] == {"a": 8, "b": 4}
+
+
+def test_only_jobs_that_wait_for_nodes_take_part(scheduled):
+    jobs = [job(1, 1, "(Dependency)"), job(2, 1, "(QOSMaxGRESPerUser)"), job("3_1", 1, "a"), job("3_[2-9:2%3]", 1)]
+    result = scheduled(HEADER + "".join(jobs), node("a", 1))
+    assert [gang.name for gang in result.snapshot.applications] == ["3_2", "3_4"]
+
+
+@pytest.mark.parametrize(("others", "starts"), [("OK", False), ("NO", True)])
+def test_an_exclusive_job_needs_a_whole_node(scheduled, others, starts):
+    rows = (HEADER, "OVER_SUBSCRIBE"), (job(1, 1, "a"), others), (job(2, 1), "NO")
+    result = scheduled("".join(f"{row.strip()}|{cell}\n" for row, cell in rows), node("a", 1))
+    assert result.rows[0]["starts"] is starts
+
+
+@pytest.mark.parametrize(
+    ("tres", "gres", "name"),
+    [(",gres/gpu:1g.10gb=1", "gpu:a100:1,gpu:1g.10gb:7", "1g.10gb"), (",gres/shard=2", "gpu:8,shard:64", "shard")],
+)
+def test_parts_of_gpus_are_refused_by_name(scheduled, tres, gres, name):
+    with pytest.raises(UserError, match=name):
+        scheduled(HEADER + job(1, 1, tres=tres), node("a", gres=gres))
+
+
+def test_ended_jobs_of_sacct_take_part_only_alone(scheduled):
+    header = "JobID|State|Submit|Elapsed|Reason|NodeList|ReqTRES|AllocTRES\n"
+    tres = "cpu=1,gres/gpu=2,node=1"
+    ended = f"1|COMPLETED|2026-10-03T10:10:00|00:30:00|None|a|{tres}|{tres}\n"
+    now = f"2|RUNNING|2026-10-03T10:10:00|00:01:00|None|a|{tres}|{tres}\n"
+    now += f"2.0|RUNNING|2026-10-03T10:10:00|00:01:00||a||{tres}\n"
+    now += f"3|PENDING|2026-10-03T10:10:00|00:00:00|Dependency|None assigned|{tres}|\n"
+    current = scheduled(header + ended + now, "name,gpus\na,8\n")
+    assert (current.placement.admitted, free_gpus(current)) == (("3",), {"a": 6})
+    assert scheduled(header + ended, "name,gpus\na,8\n").placement.admitted == ("1",)
