@@ -68,6 +68,7 @@ def borrow_repaired(
     request = m.constant("request", (Workload, Resource), list(zip(cpu, gpu)))
     prio = m.constant("prio", Workload, priority)
     phase = m.variable("phase", Workload, Phase, init=Phase.NEW)
+    sticky = m.variable("sticky", Workload, bool, init=False)
     by_age = m.queue("by_age", Workload)
     by_admission = m.queue("by_admission", Workload)
 
@@ -90,7 +91,7 @@ def borrow_repaired(
         return all_(used(home[w], r, present) + request[w, r] <= nominal[home[w], r] for r in Resource)
 
     def queue_order(w):
-        return -prio[w], by_age.position(w)
+        return ~sticky[w], -prio[w], by_age.position(w)
 
     def is_head(w):
         return is_argmin(w, queue_order, where=lambda v: (phase[v] == Phase.PENDING) & (home[v] == home[w]))
@@ -160,6 +161,7 @@ def borrow_repaired(
             fit = let(all_(has_room(w, r, held) for r in Resource))
             with when(fit & all_(claimed[r] + request[w, r] <= unused(r, held) for r in Resource)):
                 phase[w] = Phase.ADMITTED
+                sticky[w] = False
                 by_admission.append(w)
                 acted.next = True
                 for r in Resource:
@@ -171,6 +173,8 @@ def borrow_repaired(
                     acted.next = True
                     for r in Resource:
                         claimed[r] += request[w, r]
+                    for v in Workload:  # a preemptor stays the head of its queue, since Kueue 0.14.1 (kueue#7157)
+                        sticky[v] = ite(home[v] == home[w], v == w, sticky[v])
                     for c in in_order(Workload, where=lambda c: victim[c]):
                         evict(c, (home[c] != home[w]) & is_low(c))
                 with when(~found):
