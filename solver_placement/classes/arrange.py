@@ -46,6 +46,12 @@ def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
     return assign(shares, [size] * devices)
 
 
+@functools.lru_cache(1 << 16)
+def have_room(shares: tuple[int, ...], devices: int, size: int) -> bool:
+    """Return whether the sorted ``shares`` fit. A comparison solves many parts of one input. Raises GaveUp."""
+    return arrange(shares, devices, size) is not None
+
+
 @functools.lru_cache(1 << 14)
 def loads(shares: tuple[int, ...], devices: int, size: int) -> tuple[int, ...] | None:
     """Return each device's load in an arrangement of ``shares``, or None if they do not fit.

@@ -14,7 +14,7 @@ from gangproof.errors import UserError
 from reference.cluster import Application, Assignment, Placement, TaskGroup
 from reference.cluster.flavor_quota import FlavorResource
 from reference.cluster.placement import FlavorAssignment
-from solver_placement.classes.arrange import Devices, arrange, loads
+from solver_placement.classes.arrange import Devices, have_room, loads
 
 Pattern = tuple[tuple[int, int], ...]
 """The contents of one node, as sorted pairs of pod class and positive count."""
@@ -231,7 +231,9 @@ class Problem:
             if devices is not None:
                 shares, whole = self.split(pattern, r, devices.size)
                 amounts = (*devices.held, *(a for _, a in shares))
-                if (loads if patient else arrange)(amounts, devices.count - whole, devices.size) is None:
+                if patient and loads(amounts, devices.count - whole, devices.size) is None:
+                    return False
+                if not (patient or have_room(tuple(sorted(amounts)), devices.count - whole, devices.size)):
                     return False
         return True
 

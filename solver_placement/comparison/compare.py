@@ -20,6 +20,7 @@ from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.fewest_nodes import with_same_pods
 from solver_placement.comparison.losses import Losses, LossSearch
+from solver_placement.comparison.most_gangs import breaks_ties_by_gangs
 from solver_placement.comparison.optima import Optima, distinct_questions
 from solver_placement.comparison.preferences import (
     Moves,
@@ -367,8 +368,8 @@ def _with_same_pods(
     result: PolicyResult, yardstick: Yardstick, best: Solution, studies: Studies, deadline: float
 ) -> PolicyResult:
     """Make the nodes of a valid placement comparable with those of the optimum."""
-    counts_amount = counted_resource(yardstick.objectives[0]) is not None
-    if studies.most_gangs and counts_amount and len(best.placement.admitted) > result.admitted_gangs:
+    counts_gangs = studies.most_gangs and breaks_ties_by_gangs(yardstick.objectives)
+    if counts_gangs and len(best.placement.admitted) > result.admitted_gangs:
         # The optimum's nodes hold more gangs, so their number is no bound for the policy.
         gaps = (replace(own, gap=None) if own.name == "nodes" else own for own in result.objective_gaps)
         return replace(result, objective_gaps=tuple(gaps))

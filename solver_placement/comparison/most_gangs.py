@@ -10,38 +10,43 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 from dataclasses import replace
+from typing import Any
 
 from reference.cluster import Cluster
 from solver_placement.answer import Objective, Solution, Status, is_left_out, left_out
-from solver_placement.classes.problem import LARGEST_WEIGHT, ProblemTooLarge
+from solver_placement.classes.problem import LARGEST_WEIGHT
 from solver_placement.comparison.scarce_resource import started_by
 from solver_placement.comparison.yardstick import Yardstick, decisive
 from solver_placement.objectives.amount import counted_resource, weighed_by
 
 
-def with_most_gangs(yardstick: Yardstick, best: Solution, starts: Sequence[Yardstick], seconds: float) -> Solution:
-    """Return ``best``, or a placement with at least its amount and more gangs."""
-    amount, *others = decisive(yardstick.objectives)
-    resource = counted_resource(amount)
-    if resource is None or others or not any(map(is_left_out, best.placement.pending.values())):
+def breaks_ties_by_gangs(objectives: Sequence[str]) -> bool:
+    """Return whether the amount is the only objective that measures a policy."""
+    amount, *others = decisive(objectives)
+    return counted_resource(amount) is not None and not others
+
+
+def with_most_gangs(
+    yardstick: Yardstick,
+    starts: Sequence[Yardstick],
+    *,
+    time_limit: float,
+    tie_break_limit: float | None,
+    **options: Any,
+) -> Solution:
+    """Like ``Yardstick.solve``. The amount is solved alone first, because its proof matters most."""
+    deadline = time.monotonic() + time_limit
+    amount, *nodes = yardstick.objectives
+    best = Yardstick(yardstick.snapshot, yardstick.placement, (amount,)).solve(starts, time_limit=time_limit, **options)
+    if best.refusals or not (nodes or any(map(is_left_out, best.placement.pending.values()))):
         return best
-    deadline = time.monotonic() + seconds
+    resource = counted_resource(amount) or ""
     cluster, objectives = _gangs_after_amount(yardstick.snapshot, amount, resource)
-
-    def solve(start: Solution, names: Sequence[str]) -> Solution:
-        known = [Yardstick(cluster, start.placement, names), *starts]
-        left = max(deadline - time.monotonic(), 0)
-        return Yardstick(cluster, yardstick.placement, names).solve(known, time_limit=left).accepted()
-
-    with suppress(ProblemTooLarge):
-        found = solve(best, objectives)
-        if len(found.placement.admitted) > len(best.placement.admitted):
-            if best.phases[1:]:
-                found = solve(found, (*objectives, "nodes"))
-            return _as_answer_to(best, found, resource)
-    return best
+    known = [Yardstick(cluster, best.placement, objectives), *starts]
+    left = min(max(deadline - time.monotonic(), 0), tie_break_limit or time_limit)
+    found = Yardstick(cluster, yardstick.placement, (*objectives, *nodes)).solve(known, time_limit=left, **options)
+    return _as_answer_to(best, found, resource, counts_nodes=bool(nodes))
 
 
 def _gangs_after_amount(cluster: Cluster, amount: str, resource: str) -> tuple[Cluster, tuple[str, ...]]:
@@ -55,11 +60,11 @@ def _gangs_after_amount(cluster: Cluster, amount: str, resource: str) -> tuple[C
     return cluster, (amount, "admission")
 
 
-def _as_answer_to(best: Solution, found: Solution, resource: str) -> Solution:
+def _as_answer_to(best: Solution, found: Solution, resource: str, *, counts_nodes: bool) -> Solution:
     """Return the placement of ``found`` with the phases and the weights of ``best``."""
     cluster, placement = best.cluster, found.placement
     amount = replace(best.phases[0], value=started_by(cluster, placement, resource))
-    phases = (amount, found.phases[-1]) if best.phases[1:] else (amount,)
+    phases = (amount, found.phases[-1]) if counts_nodes else (amount,)
     admitted = set(placement.admitted)
     weight = sum(max(gang.weight, 0) for gang in cluster.applications if gang.name in admitted)
     pending = {gang: best.placement.pending.get(gang, left_out(proven=False)) for gang in placement.pending}
@@ -69,5 +74,7 @@ def _as_answer_to(best: Solution, found: Solution, resource: str) -> Solution:
         objective=Objective(weight, found.objective.nodes),
         nodes_bound=found.nodes_bound,
         phases=phases,
+        seconds=best.seconds + found.seconds,
+        refusals=found.refusals,
         status=Status.OPTIMAL if all(phase.proven for phase in phases) else Status.FEASIBLE,
     )

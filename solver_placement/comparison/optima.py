@@ -3,11 +3,10 @@
 # float: seconds only
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Sequence
 
 from solver_placement.answer import Solution
-from solver_placement.comparison.most_gangs import with_most_gangs
+from solver_placement.comparison.most_gangs import breaks_ties_by_gangs, with_most_gangs
 from solver_placement.comparison.same_question import is_same_question
 from solver_placement.comparison.yardstick import Yardstick
 
@@ -45,13 +44,15 @@ class Optima:
     def of(self, yardstick: Yardstick, seconds: float, *, most_gangs: bool = False) -> Solution:
         """Return the solution of the question. Raises what ``solve`` raises."""
         if (best := self.known(yardstick)) is None:
-            deadline = time.monotonic() + seconds
             starts = [other for other in self._starts if ask_the_same(yardstick, other)]
-            best = yardstick.solve(
-                starts, tie_break_limit=self._tie_break_limit, time_limit=seconds, method=self._method, seed=self._seed
+            solve = with_most_gangs if most_gangs and breaks_ties_by_gangs(yardstick.objectives) else Yardstick.solve
+            best = solve(
+                yardstick,
+                starts,
+                method=self._method,
+                seed=self._seed,
+                time_limit=seconds,
+                tie_break_limit=self._tie_break_limit,
             )
-            if most_gangs:
-                left = min(deadline - time.monotonic(), self._tie_break_limit or seconds)
-                best = with_most_gangs(yardstick, best, starts, left)
             self.solved.append((yardstick, best))
         return best

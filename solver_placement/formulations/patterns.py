@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import numpy as np
+import numpy.typing as npt
 from ortools.sat.python import cp_model
 
 from reference.cluster.cards import GaveUp
@@ -27,7 +28,8 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
         return None
     # Large pods first narrow the tree early.
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))
-    by_device = any(node.devices)
+    on_devices = _use_of_devices(problem, node, classes)
+    known: dict[tuple[int, ...], bool] = {}
     counts, free = np.zeros((1, len(classes)), np.int64), np.array([node.free], np.int64)
 
     def room(i: int, limit: int) -> Numbers:
@@ -35,14 +37,25 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
         request = np.array(problem.pods[classes[i]].request, np.int64)
         found: Numbers = (free[:, request > 0] // request[request > 0]).min(axis=1, initial=limit)
         found = np.minimum(found, node.fits[classes[i]] - counts[:, i])
-        for row in np.flatnonzero(found) if by_device else ():
-            held = dict(zip(classes, counts[row].tolist(), strict=True))
-            while found[row] and not fit(held | {classes[i]: int(counts[row, i] + found[row])}):
-                found[row] -= 1
+        if not on_devices[i].any():
+            return found
+        rows = np.flatnonzero(found)
+        while len(rows):
+            trials = counts[rows]
+            trials[:, i] += found[rows]
+            rows = rows[~fit(trials)]
+            found[rows] -= 1
+            rows = rows[found[rows] > 0]
         return found
 
-    def fit(held: dict[int, int]) -> bool:
-        return bool(problem.arranged(node, list(held.items())))
+    def fit(trials: Numbers) -> npt.NDArray[np.bool_]:
+        """Return which patterns fit the devices. Most differ only in what the devices do not see."""
+        answers = []
+        for row, use in enumerate(map(tuple, (trials @ on_devices).tolist())):
+            if use not in known:
+                known[use] = problem.arranged(node, list(zip(classes, trials[row].tolist(), strict=True)))
+            answers.append(known[use])
+        return np.array(answers)
 
     try:
         for i, t in enumerate(classes):
@@ -60,6 +73,17 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
     except GaveUp:
         return None
     return [tuple(sorted((t, k) for t, k in zip(classes, row, strict=True) if k)) for row in counts.tolist()]
+
+
+def _use_of_devices(problem: Problem, node: NodeClass, classes: Sequence[int]) -> Numbers:
+    """Return a row for each pod class: its whole devices of each resource, and whether it takes each size of share."""
+    columns: list[list[int]] = []
+    for r, devices in enumerate(node.devices):
+        if devices is not None:
+            asked = [problem.pods[t].request[r] for t in classes]
+            columns.append([amount // devices.size for amount in asked])
+            columns += ([amount == share for amount in asked] for share in set(asked) if 0 < share < devices.size)
+    return np.array(columns, np.int64).reshape(len(columns), len(classes)).T
 
 
 def all_patterns(problem: Problem, most: int = 20_000) -> list[list[Pattern]] | None:
