@@ -1,1 +1,7 @@
-"""Explains why a state is reachable, or why an action is enabled or not."""
+"""Explains a counterexample, why a state is reachable, and why an action is enabled or not.
+
+`evidence` replays a counterexample in the interpreter, and gives it a `story`: the constants (`cast`), the steps
+(`telling`) with what they have decided (`decisions`), and what is wrong at the end (`endings`, `blocked`). Each of them
+asks `reasons` why a condition has its value, and `naming` prints the answer in the author's names. So a printed number
+is always a value of the interpreter, and choosing the facts can only make an answer less helpful, never wrong.
+"""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
@@ -11,7 +10,7 @@ from typing import Final
 from model.explain.blocked import Blocked, blocked
 from model.explain.naming import Naming
 from model.explain.neglected import assumptions
-from model.explain.reasons import Fact, Kind, Reasoner, leaves, reasons
+from model.explain.reasons import Fact, Kind, Reasoner, elements_in, leaves, reasons
 from model.explain.unreachable import unreachable_parts
 from model.language import Action, After, Const, Expr, Op, Property, PropertyKind, Read
 from model.language.printing.statements import doc_summary
@@ -198,18 +197,24 @@ class Endings:
         )
         quantities = (self._quantity(fact, is_step) for fact in itertools.islice(compared, _MAX_QUANTITIES))
         drawn = {(quantity.text, quantity.bound): quantity for quantity in quantities}
-        texts = [heading, *(reason.text for reason in found)]
+        involved = self._involved(facts)
         if self._semantics.machine.picture_function is not None:
             reasoner = self._reasoner(self._last - is_step, is_thorough=True)
-            others = (reason for env in cases for reason, _ in reasons(reasoner.facts(claim.condition, env)))
-            texts += (reason.text for reason in itertools.islice(others, _MAX_MARKED))
+            involved |= self._involved([fact for env in cases for fact in reasoner.facts(claim.condition, env)])
         return Evidence(
-            doc_summary(claim.doc),
-            heading,
-            _few(found, _MAX_REASONS),
-            tuple(drawn.values()),
-            involved=_indices(" ".join(texts)),
+            doc_summary(claim.doc), heading, _few(found, _MAX_REASONS), tuple(drawn.values()), involved=involved
         )
+
+    def _involved(self, facts: list[Fact]) -> frozenset[frozenset[str]]:
+        """Return the names of the elements of each fact, and of each term in one."""
+        sorts = self._semantics.machine.sorts.items()
+        names: dict[object, tuple[str, ...]] = {sort: declared.names for sort, declared in sorts}
+        found = set()
+        for fact in itertools.islice((fact for fact in _all_of(facts) if not fact.is_constant), _MAX_MARKED):
+            terms = (term for side in fact.reasoner.terms(fact) for term in side)
+            for elements in (fact.elements, *itertools.starmap(elements_in, terms)):
+                found.add(frozenset(names[sort][raw] for sort, raw in elements if sort in names))
+        return frozenset(filter(None, found))
 
     def _stated(self, facts: list[Fact], omitted: Sequence[Fact] = ()) -> tuple[Reason, ...]:
         """Return the reasons, where a cell has the step that has given it its value."""
@@ -262,7 +267,7 @@ class Endings:
                 continue
             lines.append(Reason(0, f"{subject} is blocked{' throughout, at best' if is_loop else ''} by"))
             for fact in call.obstacles[:_MAX_OBSTACLES]:
-                lines += [Reason(1, str(fact)), *(Reason(2, terms) for terms in fact.reasoner.terms(fact))]
+                lines += [Reason(1, str(fact)), *(Reason(2, terms) for terms in fact.reasoner.terms_text(fact))]
         return lines
 
     def _quantity(self, fact: Fact, is_step: bool) -> Quantity:
@@ -304,9 +309,10 @@ def _reads_after(expr: Expr) -> bool:
     return any(isinstance(part, After) for part in walk(expr))
 
 
-def _indices(text: str) -> frozenset[frozenset[str]]:
-    """Return each list of indices or arguments in ``text``. The name of an element has no bracket or comma."""
-    return frozenset(frozenset(each.split(", ")) for each in re.findall(r"[(\[]([^()\[\]]+)[)\]]", text))
+def _all_of(facts: Iterable[Fact]) -> Iterator[Fact]:
+    for fact in facts:
+        yield fact
+        yield from _all_of(fact.below)
 
 
 def _place(step: int) -> str:

@@ -96,7 +96,7 @@ class Fact:
     @property
     def elements(self) -> set[tuple[object, int]]:
         """The sort and the raw value of each element that it is about."""
-        return {(symbol.domain, self.env[symbol.uid]) for symbol in free_symbols(self.expr) if symbol.uid in self.env}
+        return elements_in(self.expr, self.env)
 
     @property
     def place(self) -> object:
@@ -118,6 +118,11 @@ class Fact:
 
     def __str__(self) -> str:
         return f"{self.label}: {self.text}" if self.label else self.text
+
+
+def elements_in(expr: Expr, env: Environment) -> set[tuple[object, int]]:
+    """Return the sort and the raw value of each element that ``expr`` depends on."""
+    return {(symbol.domain, env[symbol.uid]) for symbol in free_symbols(expr) if symbol.uid in env}
 
 
 def leaves(facts: Iterable[Fact], label: str = "") -> list[Fact]:
@@ -362,26 +367,33 @@ class Reasoner:
             return f"{left} = {a}" + (f", not {b}" if fact.relation == "!=" else "")
         return _compared(left, a, fact.relation, b, right)
 
-    def terms(self, fact: Fact) -> list[str]:
-        """Return a line for each side of a comparison, with the cells and helpers that make it up."""
+    def terms(self, fact: Fact) -> list[list[Case]]:
+        """Return for each side of a comparison the cells and helpers that make it up."""
+        sides = fact.expr.args if fact.compares_integers and isinstance(fact.expr, Op) else ()
+        return [list(self._terms(side, fact.env)) for side in sides]
+
+    def terms_text(self, fact: Fact) -> list[str]:
+        """Return a line for each side of a comparison that has terms."""
         lines = []
-        for side in fact.expr.args if fact.compares_integers and isinstance(fact.expr, Op) else ():
-            if terms := list(dict.fromkeys(self._terms(side, fact.env))):
-                more = f", and {len(terms) - _MAX_TERMS} more" if len(terms) > _MAX_TERMS else ""
-                lines.append(", ".join(terms[:_MAX_TERMS]) + more)
+        for terms in filter(None, self.terms(fact)):
+            texts = list(dict.fromkeys(self._term_text(fact, *term) for term in terms[: 2 * _MAX_TERMS]))[:_MAX_TERMS]
+            lines.append(", ".join(texts) + (", and more" if len(terms) > len(texts) == _MAX_TERMS else ""))
         return lines
 
-    def _terms(self, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[str]:
+    def _term_text(self, fact: Fact, term: Expr, env: Environment) -> str:
+        """A whole side is a helper of constants. Its value stands in the comparison, so show its formula."""
+        is_side = isinstance(fact.expr, Op) and any(term is side for side in fact.expr.args)
+        value = _cut(self.naming.expanded(term, env)) if is_side else self.orders.value_text(term, env)
+        return f"{self._short(term, env)} {'is' if term.type == BOOL else '='} {value}"
+
+    def _terms(self, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[Case]:
         """Terms of a sum that are 0 are left out. So is a constant that is always added."""
-        is_helper = bool(self.naming.helper_name(expr))
         if not self.naming.reads_state(expr):
-            if is_helper and not is_top:
-                yield f"{self._short(expr, env)} = {self.orders.value_text(expr, env)}"
-            elif is_helper and not isinstance(expr, Let):
-                yield f"{self._short(expr, env)} = {_cut(self.naming.expanded(expr, env))}"
+            if self.naming.helper_name(expr) and not (is_top and isinstance(expr, Let)):
+                yield expr, env
             return
         if not is_top and (self.naming.is_named(expr) or expr.type == BOOL or isinstance(expr, Read | After)):
-            yield f"{self._short(expr, env)} {'is' if expr.type == BOOL else '='} {self.orders.value_text(expr, env)}"
+            yield expr, env
             return
         below: list[Case] = []
         match expr:
@@ -397,7 +409,7 @@ class Reasoner:
             case Ite(condition=condition, then=then, otherwise=otherwise):
                 taken = then if self.value(condition, env) else otherwise
                 if isinstance(taken, Lookup):
-                    yield f"{self._short(taken, env)} = {self.value(taken, env)}"
+                    yield taken, env
                 else:
                     below = [(taken if self.naming.reads_state(taken) else condition, env)]
             case Quantified(kind=kind, body=body):
@@ -439,7 +451,7 @@ def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) ->
             text = text if fact.text == text else f"{text}: {fact.text}"
         yield Reason(depth, f"afterwards, {text}" if is_after and not is_later else text), fact
         yield from reasons(fact.below, depth + 1, is_later=is_after)
-        for line in fact.reasoner.terms(fact) if depth < _MAX_DEPTH else ():
+        for line in fact.reasoner.terms_text(fact) if depth < _MAX_DEPTH else ():
             yield Reason(depth + 1, line), replace(fact, kind=Kind.MORE)
 
 

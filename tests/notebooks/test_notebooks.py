@@ -38,7 +38,7 @@ PROMISED = {
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "volcano_gang_eviction": [
-        "breaks no_partial_gang_runs.*breaks evictions_are_needed",
+        "breaks no_partial_gang_runs.*broke: evictions_are_needed",
         "healed: no_partial_gang_runs.*healed: evictions_are_needed",
         "proposal: VIOLATED.*HOLDS",
     ],

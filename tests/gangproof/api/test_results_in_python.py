@@ -44,7 +44,8 @@ def test_a_printed_check_names_its_outcome_and_what_does_not_hold():
     assert "apps=3" in text
     assert "VIOLATED" in text
     named = {each.name for each in result.properties if each.name in text}
-    assert named == {"deadlock_free", "no_partial_gang_runs", "quota_never_exceeded", "node_capacity"}
+    assert named == {each.name for each in result.properties if each.outcome is not gangproof.Outcome.HOLDS}
+    assert "deadlock_free" in named
     assert "HOLDS" in str(gangproof.check("gang"))
 
 

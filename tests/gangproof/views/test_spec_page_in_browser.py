@@ -86,7 +86,7 @@ def test_the_reader_steps_through_each_counterexample(visit, tmp_path):
         states = [
             {cell: show(v) for cell, v in each.items()} for each in (trace.initial, *(s.state for s in trace.steps))
         ]
-        assert trace.evidence.reasons[0].text in player.locator(".evidence").text_content()
+        assert trace.story.ending[-1].text in player.locator(".evidence").text_content()
         for state in reversed(states):
             assert state_of(player) == state
             player.get_by_label("Previous step").click()
