@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Final, Literal
 
-from model.json_types import DrawsJson, UndeclaredViolationJson
+from model.extent import listed
+from model.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
 from model.verdict import assignment
+
+MAX_NAMES: Final = 3
+
+
+def listed_briefly(names: Sequence[str]) -> str:
+    """Some properties, for a headline."""
+    rest = len(names) - MAX_NAMES
+    return listed(names if rest <= 1 else [*names[:MAX_NAMES], f"{rest} more"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,6 +28,20 @@ class UndeclaredViolation:
     """Those that differ from the given ones."""
     command: str
     """The command, or the call in Python, that shows the run."""
+    needs: tuple[str, ...] = ()
+    """Those of the ``parameters`` whose values the spec does not declare."""
+
+    @property
+    def cause(self) -> str:
+        """The undeclared values, as on a command line."""
+        return " ".join(assignment(name, value) for name, value in self.parameters.items() if name in self.needs)
+
+    @property
+    def effect(self) -> str:
+        """What happens with them. It only "can" if other values must change too."""
+        if self.parameters.keys() - self.needs:
+            return f"{listed_briefly(self.properties)} can be violated"
+        return f"{listed_briefly(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated"
 
     @property
     def finding(self) -> str:
@@ -29,10 +52,48 @@ class UndeclaredViolation:
     @property
     def warning(self) -> str:
         """The finding for a caller that does not read the headline."""
-        return f"Not counted, because no scope has such a value: {self.finding}. To repeat it: {self.command}"
+        return f"{self.finding}, but your spec does not declare such a value. To repeat it: {self.command}"
 
     def to_json(self) -> UndeclaredViolationJson:
         return {"properties": list(self.properties), "parameters": dict(self.parameters), "command": self.command}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SmallValues:
+    """Every set of the ``ranges`` was searched at the given sizes. Each of those includes ``least`` to ``top``."""
+
+    ranges: Mapping[str, str]
+    least: int
+    top: int
+    sets: int
+    rejected: int
+    """Further sets, which the spec does not accept."""
+    fixed: Mapping[str, object]
+    """The numbers other than sizes that have kept their values."""
+    violated: tuple[str, ...]
+    """The properties that do not hold in all sets. Such a violation may be a known one, or no fault."""
+
+    def extends(self, other: SmallValues) -> bool:
+        """Whether it says all that ``other`` says."""
+        is_wider = self.least <= other.least and self.top >= other.top and self.fixed.keys() <= other.fixed.keys()
+        return is_wider and set(self.violated) <= set(other.violated)
+
+    @property
+    def extent(self) -> str:
+        """The sets, for a sentence such as "It holds for ..."."""
+        accepted = " that the spec accepts" if self.rejected else ""
+        fixed = " ".join(assignment(name, value) for name, value in self.fixed.items())
+        kept = f", but with {fixed} unchanged" if fixed else ""
+        return f"all values from {self.least} to {self.top}{accepted} at your sizes{kept}"
+
+    def to_json(self) -> SmallValuesJson:
+        return {
+            "ranges": dict(self.ranges),
+            "sets": self.sets,
+            "rejected": self.rejected,
+            "fixed": list(self.fixed),
+            "violated": list(self.violated),
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +112,15 @@ class Draws:
     ran_out_of: Literal["work", "sets"] | None = None
     """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
     undeclared: tuple[UndeclaredViolation, ...] = ()
+    small_values: SmallValues | None = None
+    """The largest box of small values in which every set was searched."""
+    small_ranges: Mapping[str, str] = field(default_factory=dict)
+    """The ranges of the whole box, for a user who would give it more time."""
+
+    @property
+    def sampled(self) -> int:
+        """The sets that were searched in full, apart from `small_values`."""
+        return self.explored - self.cut_short + self.screened
 
     def to_json(self) -> DrawsJson:
         return {
@@ -62,4 +132,5 @@ class Draws:
             "screened": self.screened,
             "ran_out_of": self.ran_out_of,
             "undeclared": [violation.to_json() for violation in self.undeclared],
+            "small_values": None if self.small_values is None else self.small_values.to_json(),
         }

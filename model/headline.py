@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from model.drawn import Draws
-from model.language.terms.properties import DEADLOCK_FREE
+from model.drawn import Draws, UndeclaredViolation, listed_briefly
+from model.extent import listed
+from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.main_properties import why_unprovable
 from model.ranges.covered import Covered
 from model.trace import in_steps
@@ -22,6 +23,8 @@ from model.verdict import (
     with_subject,
 )
 
+_FEW_SETS = 50
+"""Fewer would often miss a fault that one set in twenty has."""
 _MORE_DRAWS = 4
 """The factor to suggest if the draws ran out of work."""
 
@@ -73,38 +76,77 @@ def _ranges_text(verdict: Verdict, covered: Covered, told: PropertyVerdict | Non
     return f". No fault in {covered.extent}" if verdict.outcome is Outcome.UNKNOWN else f", for {covered.extent}"
 
 
-def _draws_text(verdict: Verdict, draws: Draws, first: PropertyVerdict | None) -> str:
-    """Say where the fault is, or else how much was explored."""
-    where = ""
-    if first is not None and (part := verdict.scope_of(first)) is not None:
+def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) -> str:
+    """Say where the fault is, or else how much was covered. A violation that does not count comes last."""
+    text = ""
+    if told is not None and (part := verdict.scope_of(told)) is not None:
         sizes = " ".join(assignment(name, value) for name, value in part.verdict.changed_parameters.items())
-        where = f" at {sizes}" if sizes else ""
-        if any(p.name == first.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
-            where += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
-    elif verdict.outcome is Outcome.HOLDS:
-        where = f", in {_sets(len(verdict.scopes), 'declared')} of sizes"
-    if first is not None:
-        where += f". {what_happens(first)}"
-    if draws.undeclared:
-        findings = "; ".join(violation.finding for violation in draws.undeclared)
-        opening = "But" if first is None else "Also,"
-        where += f". {opening} {findings}. That is not counted, because no scope has such a value"
-    if first is not None and not first.is_known:
-        return where
-    if not (draws.explored or draws.screened):
-        return f"{where}. No other set was explored, so this is no proof"
-    fault = "other fault" if first or draws.undeclared else "fault"
-    extent = _sets(draws.explored, "drawn")
-    if draws.cut_short:
-        extent += f" ({draws.cut_short:,} cut short)"
-    if draws.screened:
-        extent += f" and {_sets(draws.screened, 'screened')}"
-    stuck = ", but see below for a stuck run that is not counted" if draws.remark else ""
-    return f"{where}. No {fault} in {extent}{stuck}. This is no proof"
+        text = f" at {sizes}" if sizes else ""
+        if any(p.name == told.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
+            text += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
+    if told is not None:
+        text += f". {what_happens(told)}{_others_text(verdict, told)}"
+    if verdict.outcome is Outcome.HOLDS:
+        text += _holding_in_draws(verdict, draws)
+    elif told is None or told.is_known:
+        text += f". No {'other fault' if told else 'fault'} {_searched_by_draws(verdict, draws)}"
+    return f"{text}. {_undeclared_text(draws.undeclared)}" if draws.undeclared else text
 
 
-def _sets(count: int, kind: str) -> str:
-    return f"{count:,} {kind} {'set' if count == 1 else 'sets'}"
+def _others_text(verdict: Verdict, told: PropertyVerdict) -> str:
+    names = named_beside(verdict, told)
+    return f". Also violated: {listed_briefly(names)}" if names else ""
+
+
+def named_beside(verdict: Verdict, told: PropertyVerdict) -> list[str]:
+    """Return the further violations in the headline of draws. The last come first, as a variation adds those."""
+    violated = (result for result in traced_violations(verdict.properties) if verdict.draws and not result.is_known)
+    return [result.name for result in violated if result.name not in (told.name, *BUILT_IN)][::-1]
+
+
+def _holding_in_draws(verdict: Verdict, draws: Draws) -> str:
+    small, sampled = draws.small_values, _sampled(verdict, draws)
+    if small is not None and not small.violated:
+        return f", for {small.extent}"
+    if sampled < _FEW_SETS:
+        text = f", but only in {_sets(sampled)} of sizes and values"
+    else:
+        text = f", in a sample of {_sets(sampled)} of sizes and values"
+    if small is not None:
+        return f"{text}. All but {listed(small.violated)} hold for {small.extent}"
+    return f"{text}. {_advice_on_ranges(draws)}" if sampled < _FEW_SETS and draws.small_ranges else text
+
+
+def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
+    small, sampled = draws.small_values, _sampled(verdict, draws)
+    already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
+    if small is not None and already_violated.issuperset(small.violated):
+        return f"for {small.extent}"
+    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {_sets(sampled)} of sizes and values"
+
+
+def _sampled(verdict: Verdict, draws: Draws) -> int:
+    return sum(part.verdict.coverage.complete for part in verdict.scopes) + draws.sampled
+
+
+def _advice_on_ranges(draws: Draws) -> str:
+    ranges = " ".join(f"{name}={values}" for name, values in draws.small_ranges.items())
+    return f"To cover every small value, give {ranges} in place of the draws"
+
+
+def _undeclared_text(violations: Sequence[UndeclaredViolation]) -> str:
+    """One sentence, which names only the values that the spec does not declare."""
+    causes: dict[str, list[str]] = {}
+    for violation in violations:
+        causes.setdefault(violation.effect, []).append(violation.cause)
+    findings = "; with ".join(f"{' or '.join(dict.fromkeys(values))}, {effect}" for effect, values in causes.items())
+    is_one = len(violations) == 1 and len(violations[0].needs) == 1
+    values = "that value, so the verdict ignores it" if is_one else "those values, so the verdict ignores them"
+    return f"With {findings}; your spec does not declare {values}"
+
+
+def _sets(count: int) -> str:
+    return f"{count:,} {'set' if count == 1 else 'sets'}"
 
 
 def holding_text(verdict: Verdict) -> str:
@@ -160,24 +202,40 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
     if verdict.see_also:
         yield verdict.see_also
     if verdict.draws is not None:
-        yield from _remarks_on_draws(verdict.draws, in_python)
+        yield from _remarks_on_draws(verdict, verdict.draws, in_python)
     if verdict.ranges is not None:
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
     elif verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
 
 
-def _remarks_on_draws(draws: Draws, in_python: bool) -> Iterator[str]:
+def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterator[str]:
     if draws.remark:
         yield draws.remark
     if draws.undeclared:
-        yield "To make such a violation count, declare its values with `m.scope`. To exclude them, raise ValueError."
-    searched = f"Only {draws.explored:,} of {draws.asked:,} drawn sets were searched"
+        yield "To make a value count, declare it with `m.scope`. To exclude it, raise ValueError."
+    if verdict.outcome is Outcome.VIOLATED:
+        return
+    if draws.small_values is not None and not draws.small_values.violated:
+        yield f"Other sizes and values were only sampled, in {_sets(_sampled(verdict, draws))}."
+    elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
+        yield f"{_advice_on_ranges(draws)}."
     if draws.ran_out_of == "work":
         more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
-        yield f"{searched}, because this spec is costly to build or to search. {more} allows more work."
+        yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} draws were made. {more} allows more."
     elif draws.ran_out_of == "sets":
-        yield f"{searched}, because the draws found no others that the spec accepts. More need further parameters."
+        yield f"Only {draws.explored:,} of {draws.asked:,} draws were made, because the spec accepts no others."
+
+
+def draws_statistics(draws: Draws) -> str:
+    """Return what each way of searching has covered, for ``--verbose``."""
+    text = (
+        f"Drawn and built: {_sets(draws.explored)}, {draws.cut_short:,} cut short. Screened: {_sets(draws.screened)}."
+    )
+    if (small := draws.small_values) is not None:
+        ranges = " ".join(f"{name}={values}" for name, values in small.ranges.items())
+        text += f" Decided: all {_sets(small.sets)} of {ranges}."
+    return text
 
 
 def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
@@ -187,7 +245,11 @@ def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
         if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
             yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
     elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
-        covered = _sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
+        covered = (
+            f"{len(verdict.scopes)} declared {'set' if len(verdict.scopes) == 1 else 'sets'}"
+            if verdict.scopes
+            else "one set"
+        )
         yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
 
 

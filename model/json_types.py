@@ -291,6 +291,19 @@ class RangesJson(TypedDict):
     faulty: dict[str, int]
 
 
+class SmallValuesJson(TypedDict):
+    """Every set of the ranges was searched at the given sizes, apart from those that the spec has rejected.
+
+    fixed names the other numbers, which kept their values. Each property holds in all sets, unless it is in violated.
+    """
+
+    ranges: dict[str, str]
+    sets: int
+    rejected: int
+    fixed: list[str]
+    violated: list[str]
+
+
 class DrawsJson(TypedDict):
     """The drawn sets of sizes and values. Of those explored, the search was cut_short in some.
 
@@ -307,6 +320,7 @@ class DrawsJson(TypedDict):
     screened: NotRequired[int]
     ran_out_of: NotRequired[Literal["work", "sets"] | None]
     undeclared: NotRequired[list[UndeclaredViolationJson]]
+    small_values: NotRequired[SmallValuesJson | None]
 
 
 class SearchJson(TypedDict):

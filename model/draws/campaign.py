@@ -1,7 +1,8 @@
 """Spends the budget of ``check --draws``, and keeps the best example of each violated property.
 
-Two kinds of work take turns. Ordinary draws build the spec at each point, so they can change anything. Screens change
-only tables, but are a hundred times cheaper for a scheduling cycle.
+Two kinds of work take turns. Ordinary draws build the spec at each point, so they can change anything. The other kind
+keeps the sizes, but is a hundred times cheaper for a scheduling cycle: first screens, and then samples of the box of
+`small_values`. No single way finds every known flaw. At the end the campaign decides as much of that box as it can.
 
 Some points have an *undeclared* value: a 0 or a switch that neither the defaults nor a scope has. The author may not
 have meant it, so a violation there is reported, but does not count. The campaign ends at the first violation that
@@ -10,19 +11,27 @@ counts and has no missing actions, or else with its budget. That counts work and
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import itertools
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Final, Literal
+from typing import TYPE_CHECKING, Final, Literal
 
+from model.deadline import OutOfTime
+from model.drawn import SmallValues
 from model.draws import examples, screening
 from model.draws.counterexamples import Found
-from model.draws.nearby import nearby_points
 from model.draws.search import WORK_TO_SHRINK, DrawnSearch, Shortcut, in_turns
 from model.draws.search_cost import SearchCost, cost_to_build
+from model.draws.uniform import mixed_points
 from model.parameters.points import Point
 from model.proof import Search
 from model.verdict import MainProperty, PropertyVerdict, leading_violation
+
+if TYPE_CHECKING:
+    from model.ranges.small_values import SmallValueSearch
 
 _FIRST_WORK: Final = 4.0
 """In units of `search_cost`, about seconds. It lets a few draws search a large spec at all."""
@@ -30,8 +39,19 @@ _WORK_PER_DRAW: Final = 0.12
 """A spec of one page needs about half of this, and a large one gets fewer draws."""
 _COSTLY_DRAW: Final = 0.3
 """If a draw costs this much, screens get half of the work. They gain less for a cheaper spec, and so get less."""
+_LEAST_SHARE: Final = 0.25
+_BEFORE_SCREENS: Final = 1.0
+_DRAWS_BEFORE_SCREENS: Final = 20
+"""Most wrong drafts fail in the first draws, and must not wait for a screen to compile."""
+_TO_SCREEN: Final = 2.5
+_TO_SAMPLE: Final = 2.0
+_TO_DECIDE: Final = 0.5
+"""The share of the work that the box gets on top of it."""
+_FOR_A_FURTHER_FAULT: Final = 0.5
+_FURTHER_DRAWS: Final = 7
+"""The small examples for the first sort."""
 _MAX_UNDECLARED: Final = 3
-"""A headline has room for so many violations that do not count."""
+"""A headline has room for so many violations that do not count, besides those of single switches."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,17 +65,30 @@ class Fault:
 
 
 class Campaign:
-    """Looks for violations of the properties ``names``, or of all, at up to ``count`` built points."""
+    """Looks for violations of the properties ``names``, or of all, at up to ``count`` built points.
+
+    ``may_open`` is false if the spec keeps a value from one call to the next.
+    """
 
     def __init__(
-        self, search: DrawnSearch, names: Container[str] | None, main: Sequence[MainProperty], count: int
+        self,
+        search: DrawnSearch,
+        names: Collection[str] | None,
+        main: Sequence[MainProperty],
+        count: int,
+        *,
+        may_open: Callable[[], bool] = lambda: True,
     ) -> None:
         self._search: Final = search
         self._names: Final = names
         self._main: Final = main
         self._count: Final = count
         self._counted: Final[dict[str, Fault]] = {}
-        self._undeclared: Final[dict[str, Fault]] = {}
+        self._undeclared: Final[defaultdict[frozenset[str], dict[str, Fault]]] = defaultdict(dict)
+        """For each combination of flipped switches, because each is a design of its own."""
+        self._may_open: Final = may_open
+        self.small_ranges: Mapping[str, str] = {}
+        self.decided: SmallValues | None = None
         self.searched: Final[list[Search]] = []
         """The points that were built, and at which some states were searched."""
         self.screened = 0
@@ -64,21 +97,40 @@ class Campaign:
         self.ran_out_of: Literal["work", "sets"] | None = None
 
     def run(self) -> None:
-        """Draw and screen. Raises OutOfTime, and keeps what it has found."""
+        """Draw, screen and decide. Raises OutOfTime, and keeps what it has found."""
         finder = self._search.finder
         work = _FIRST_WORK + _WORK_PER_DRAW * self._count
-        end = max(work, finder.spent + work / 2)  # finding the space of a large spec must not take all of it
-        cost = cost_to_build(self._search.machine) + SearchCost(self._search.machine).of(0, 0)
-        share = min(1.0, cost / _COSTLY_DRAW)
-        points = self._points()
-        batches = screening.batches(self._search)
+        self._sample(end=max(work, finder.spent + work / 2))  # finding the space must not take all of it
+        if self._has_clear_fault() or self._small is None:
+            return
+        end = finder.spent + _TO_DECIDE * work
+        self._decide(self._small, end)
+        self.small_ranges = self._small.ranges
+        # A fault that needs a 0 is rarely found in any other way. Opening the numbers again costs as much as before.
+        has_positive_values = any(value.least > 0 for value in self._search.space.values)
+        if self.decided and not self._counted and has_positive_values and finder.spent < end:
+            self._decide(self._small.from_zero(), end)
+
+    @functools.cached_property
+    def _small(self) -> SmallValueSearch | None:
+        from model.ranges.small_values import SmallValueSearch  # it loads z3, which a quick red answer does not need
+
+        return (
+            SmallValueSearch(self._search, self._search.space, sorted(self._names or ())) if self._may_open() else None
+        )
+
+    def _sample(self, end: float) -> None:
+        finder = self._search.finder
+        share = max(_LEAST_SHARE, min(1.0, _cost_of_a_draw(self._search) / _COSTLY_DRAW))
+        points, batches = self._points(), self._batches()
         drawing_work = screening_work = 0.0
         while len(self.searched) < self._count and not self._has_clear_fault():
             before = finder.spent
             if before >= end:
                 self.ran_out_of = "work"
                 return
-            if screening_work < share * drawing_work and (batch := next(batches, None)) is not None:
+            has_waited = drawing_work > _BEFORE_SCREENS or len(self.searched) >= _DRAWS_BEFORE_SCREENS
+            if has_waited and screening_work < share * drawing_work and (batch := next(batches, None)) is not None:
                 self._confirm(batch)
                 screening_work += finder.spent - before
             elif (point := next(points, None)) is not None:
@@ -88,13 +140,40 @@ class Campaign:
                 self.ran_out_of = "sets"
                 return
 
+    def _batches(self) -> Iterator[screening.Batch]:
+        given = screening.at_base(self._search, self._search.space.given)
+        yield from self._within(_TO_SCREEN, given)
+        samples = self._small.samples() if self._small else iter(())
+        yield from itertools.islice(samples, 1)  # that opens the numbers
+        yield from self._within(_TO_SAMPLE, samples)
+        yield from in_turns(screening.at_other_bases(self._search), given)
+
+    def _within(self, work: float, batches: Iterator[screening.Batch]) -> Iterator[screening.Batch]:
+        """Yield some of ``batches``, until they alone have done ``work``."""
+        finder = self._search.finder
+        while work > 0:
+            before = finder.spent
+            if (batch := next(batches, None)) is None:
+                return
+            work -= finder.spent - before
+            yield batch
+
+    def _decide(self, small: SmallValueSearch, end: float) -> None:
+        for batch in small.decide(end - self._search.finder.spent):
+            self._confirm(batch)
+            if self._counted:
+                return
+        found, known = small.decided, self.decided
+        if found and (known is None or found.extends(known)):
+            self.decided = found
+
     def faults(self) -> tuple[Fault | None, list[Fault]]:
         """Shrink and return the leading fault that counts, if there is one, and those that need undeclared values."""
+        switched = self._of_single_switches()
         if (counted := self._leading(self._counted.values())) is not None:
             # A 0 is likely to show the same fault again, but a flipped switch is another design.
-            flipped = [fault for fault in self._undeclared.values() if self._is_one_switch(fault)]
-            return self._shrunk(counted, WORK_TO_SHRINK), list(self._distinct(flipped))
-        shrunk = list(self._distinct(self._undeclared.values()))
+            return self._shrunk(counted, WORK_TO_SHRINK), switched
+        shrunk = [*switched, *self._others(switched)]
         # Shrinking may show that a fault does not need its undeclared value after all.
         needs_none = next((fault for fault in shrunk if not fault.undeclared), None)
         return needs_none, [fault for fault in shrunk if fault.undeclared]
@@ -102,9 +181,9 @@ class Campaign:
     def _points(self) -> Iterator[Point]:
         """The flipped switches come first. Then two thirds are those that a proof draws too, mostly at other sizes."""
         usual, space = self._search.points, self._search.space
-        undeclared = itertools.chain(examples.zeros(space), nearby_points(space, are_undeclared=True))
+        undeclared = itertools.chain(examples.zeros(space), mixed_points(space, are_undeclared=True))
         yield from examples.flipped(space)
-        yield from in_turns(usual, usual, nearby_points(space), usual, usual, undeclared)
+        yield from in_turns(usual, usual, mixed_points(space), usual, usual, undeclared)
 
     def _has_clear_fault(self) -> bool:
         return any(not fault.violation.missing_actions for fault in self._counted.values())
@@ -117,13 +196,14 @@ class Campaign:
 
     def _confirm(self, batch: screening.Batch) -> None:
         """Count ``batch``, and check each suspect that would be a new finding."""
-        self.screened += len(batch.screened)
-        for point in batch.screened:
-            self.varied.update(self._search.finder.changes(point))
+        self.screened += batch.count
+        self.varied.update(batch.varied)
         for suspect in batch.suspects:
             is_wanted = self._names is None or suspect.name in self._names
             is_known = suspect.name in self._search.machine.known_violations
-            if is_wanted and not is_known and suspect.name not in self._best_at(suspect.point):
+            best = self._best_at(suspect.point).get(suspect.name)
+            is_better = best is None or (bool(best.violation.missing_actions) and suspect.shortcut is None)
+            if is_wanted and is_better and not is_known:
                 self._search_at(suspect.point, suspect.shortcut)
 
     def _search_at(self, point: Point, shortcut: Shortcut | None = None) -> list[Found]:
@@ -138,30 +218,66 @@ class Campaign:
         return results
 
     def _best_at(self, point: Point) -> dict[str, Fault]:
-        return self._undeclared if self._search.space.undeclared(point) else self._counted
+        undeclared = self._search.space.undeclared(point)
+        return self._undeclared[self._switches_in(undeclared)] if undeclared else self._counted
 
-    def _distinct(self, faults: Iterable[Fault]) -> Iterator[Fault]:
-        """Yield a few of ``faults``, shrunk, each with a property that the earlier points do not violate."""
-        left = list(faults)
+    def _switches_in(self, names: Iterable[str]) -> frozenset[str]:
+        return frozenset(names).intersection(self._search.space.switches)
+
+    def _of_single_switches(self) -> list[Fault]:
+        """The leading fault of each switch that breaks a property by itself."""
+        found = []
+        for switches, faults in self._undeclared.items():
+            alone = (fault for fault in faults.values() if fault.found.search.parameters.keys() == switches)
+            if len(switches) == 1 and (first := self._leading(alone)):
+                found.append(first)
+        return found
+
+    def _others(self, named: Sequence[Fault]) -> Iterator[Fault]:
+        """Yield a few further faults, shrunk, that neither those ``named`` nor the earlier ones account for."""
+        shown = list(named)
+
+        def is_new(fault: Fault) -> bool:
+            switches = self._switches_in(fault.undeclared)
+            alike = (other for other in shown if self._switches_in(other.undeclared) <= switches)
+            return all(fault.violation.name not in other.found.violated for other in alike)
+
+        left = [
+            fault for switches in sorted(self._undeclared, key=len) for fault in self._undeclared[switches].values()
+        ]
         for number in range(1, _MAX_UNDECLARED + 1):
+            left = list(filter(is_new, left))
             if (first := self._leading(left)) is None:
                 return
+            left.remove(first)
             # One changed parameter is simple enough. With more, the fault may not need the undeclared one.
             is_simple = len(first.found.search.parameters) == 1
             fault = first if is_simple else self._shrunk(first, WORK_TO_SHRINK / number)
-            yield fault
-            left = [other for other in left if other.violation.name not in fault.found.violated]
-
-    def _is_one_switch(self, fault: Fault) -> bool:
-        changes = fault.found.search.parameters
-        return len(changes) == 1 and changes.keys() <= self._search.space.switches.keys()
+            if is_new(fault) or not fault.undeclared:
+                shown.append(fault)
+                yield fault
 
     def _leading(self, faults: Iterable[Fault]) -> Fault | None:
-        by_name = {fault.violation.name: fault for fault in faults}
-        first = leading_violation((fault.violation for fault in by_name.values()), main=self._main)
-        return None if first is None else by_name[first.name]
+        candidates = list(faults)
+        first = leading_violation((fault.violation for fault in candidates), main=self._main)
+        return next((fault for fault in candidates if fault.violation is first), None)
 
     def _shrunk(self, fault: Fault, work: float) -> Fault:
         found = self._search.shrunk(fault.found, fault.violation, work, fault.shortcut)
         (violation,) = (own for own in found.violations if own.name == fault.violation.name)
         return Fault(found, violation, self._search.space.undeclared(found.point))
+
+
+def further_fault(search: DrawnSearch, names: Collection[str]) -> Found | None:
+    """A point that violates one of ``names``, for a spec that is red already. One fault must not hide an easy other."""
+    if _cost_of_a_draw(search) > _FOR_A_FURTHER_FAULT / 2:
+        return None
+    with contextlib.suppress(OutOfTime):
+        for found in search.visit(search.points, names, count=_FURTHER_DRAWS, work=_FOR_A_FURTHER_FAULT):
+            if found.violations and not any(violation.missing_actions for violation in found.violations):
+                return found
+    return None
+
+
+def _cost_of_a_draw(search: DrawnSearch) -> float:
+    return cost_to_build(search.machine) + SearchCost(search.machine).of(0, 0)

@@ -70,7 +70,7 @@ class Finder:
         self.given: Final = given
         self.deadline: Final = deadline
         self.spent = 0.0
-        self._tell: Final = tell
+        self.tell: Final = tell
         self._takes_walks: Final = takes_walks
         self._visited: Final[list[tuple[Point, frozenset[str] | None]]] = []
 
@@ -103,7 +103,7 @@ class Finder:
     def visit(self, machine: Machine, point: Point, left: Collection[str], max_states: int) -> Iterator[Found]:
         """Yield the result of a breadth-first search for the properties ``left``, and then that of any walks."""
         changes = self.changes(point)
-        self._tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
+        self.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
         reduced = machine.without_slips()
         reduced.properties = [claim for claim in machine.properties if claim.name in left or claim.is_generated]
         cost = SearchCost(reduced)

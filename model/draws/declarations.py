@@ -9,12 +9,16 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass
-from typing import NoReturn, TypeAlias
+from typing import Final, NoReturn, TypeAlias
 
 from model.language import Machine, Sort
 from model.language.machine.machine import BEFORE_A_BODY
 from model.language.terms.components import SortDeclaration
 from model.parameters.points import Build, Point
+from model.parameters.tuples import items_of
+
+_WRONG_LENGTH: Final = 211
+"""A prime, and far more than a small spec has of anything."""
 
 Tables: TypeAlias = Mapping[str, Mapping[tuple[int, ...], int]]
 """The entries of each constant table, by its name."""
@@ -57,3 +61,10 @@ def declarations_at(build: Build, point: Point) -> Declarations | None:
         return seen[0] if seen else None
     finally:
         BEFORE_A_BODY.reset(token)
+
+
+def is_tested_early(build: Build, point: Point, name: str) -> bool:
+    """Whether the spec reads the length of ``name`` before its first body, to test it or to size a sort."""
+    first, *_ = items_of(point[name]) or (1,)
+    longer = declarations_at(build, {**point, name: (first,) * _WRONG_LENGTH})
+    return longer is None or _WRONG_LENGTH in longer.sizes

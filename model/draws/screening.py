@@ -1,134 +1,98 @@
-"""Chooses the points for a `Screen`: those around a *base* that differ from it only in constant tables.
+"""Chooses the points for a `Screen`: those at the sizes of a *base* that differ from it only in constant tables.
 
-The bases are the given point, that point with each switch flipped, and with one more element of each sort. Each is
-compiled once, and they take turns.
+First each parameter changes alone. That shows which of its values change only tables, and mixtures of those join it. A
+parameter that also changes a body gives false suspects, which the full build drops.
 """
 
 from __future__ import annotations
 
-import functools
 import itertools
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.draws import examples
-from model.draws.declarations import Declarations, Tables, declarations_of
+from model.draws import examples, uniform
+from model.draws.declarations import Declarations, Tables
 from model.draws.faults import with_missing_actions
-from model.draws.nearby import nearby_points
 from model.draws.screen import MAX_POINTS, Screen, point_of
 from model.draws.search import DrawnSearch, Shortcut, in_turns
-from model.draws.space import Space, Value
 from model.language import Machine, SpecError
-from model.language.printing.describe import describe_parts
 from model.parameters.points import Point, value_of
-from model.parameters.tuples import items_of
 from model.verdict import PropertyVerdict, Verdict, traced_violations
 
-_MIN_POINTS: Final = 24
-"""Fewer are not worth a program of their own, and the ordinary draws reach them."""
-_SAMPLES: Final = 48
-"""So many points are drawn before compiling, to learn the range of each table."""
+_MIN_POINTS: Final = 12
+"""Fewer are not worth a program of their own. So many misses in a row also end a source of points."""
+_MAX_ALONE: Final = 24
+"""The values of one parameter."""
+_MAX_WITH_ZEROS: Final = 4
 _STATES_PER_BATCH: Final = 200_000
 """About a fifth of a second. A batch is planned for a quarter of these, because other values may give more states."""
 
 
 @dataclass(frozen=True, slots=True)
 class Suspect:
-    """A screen has seen the property ``name`` violated at ``point``. ``shortcut`` asks that screen about others."""
+    """A search has seen the property ``name`` violated at ``point``. ``shortcut`` asks it about other points."""
 
     name: str
     point: Point
-    shortcut: Shortcut
+    shortcut: Shortcut | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Batch:
-    """One search of a screen. ``screened`` has its points, unless it was cut short."""
+    """One search without full builds. It has covered ``count`` points, which vary the parameters ``varied``."""
 
-    screened: Sequence[Point]
+    count: int = 0
+    varied: Collection[str] = ()
     suspects: Sequence[Suspect] = ()
 
 
-def batches(search: DrawnSearch) -> Iterator[Batch]:
-    """Yield the results of screens, until they find no new points."""
-    space = replace(search.space, values=_table_values(search), switches={})
-    if not space.values:
-        return
-    larger = (space.point({size: value_of(size, space.given) + 1}) for size in space.sizes)
-    others = (_around(search, replace(space, given=base)) for base in (*examples.flipped(search.space), *larger))
-    given = _around(search, space)
-    yield from in_turns(given, given, *others)
-
-
-def _table_values(search: DrawnSearch) -> tuple[Value, ...]:
-    """The values that seem to change nothing but tables. One full build usually confirms them all."""
+def at_other_bases(search: DrawnSearch) -> Iterator[Batch]:
+    """Screen with each switch flipped, and with one more element of each sort. The bases take turns."""
     space = search.space
-    declared = search.declarations(space.given)
-    if declared is None:
-        return ()
-    changes = {value: other for value in space.values if (other := _other_tables(search, declared, value))}
-    together = space.point({value.name: point[value.name] for value, point in changes.items()})
-    if not changes or _differs_only_in_tables(search, declared.tables, together):
-        return tuple(changes)
-    return tuple(value for value, point in changes.items() if _differs_only_in_tables(search, declared.tables, point))
+    larger = (space.point({size: value_of(size, space.given) + 1}) for size in space.sizes)
+    return in_turns(*(at_base(search, base) for base in (*examples.flipped(space), *larger)))
 
 
-def _other_tables(search: DrawnSearch, declared: Declarations, value: Value) -> Point | None:
-    """A point with another ``value``, other tables and the same layout.
+def at_base(search: DrawnSearch, base: Point) -> Iterator[Batch]:
+    """Yield the results of screens, until they find no new points.
 
-    A far higher number comes first, because it is likeliest to cross a threshold in Python code. A spec may reject it,
-    or size a range by the greatest item, so nearer ones follow.
+    Points with a 0 get batches of their own, so that they cannot hide a fault that counts.
     """
-    greatest, least = search.space.greatest(value.name), min(items_of(search.space.given[value.name]))
-    for number in (2 * greatest + 1, greatest + 1, greatest, least - 1):
-        point = search.space.point({value.name: number})
-        other = search.declarations(point)
-        if other is not None and other.layout == declared.layout and other.tables != declared.tables:
-            return point
-    return None
-
-
-def _differs_only_in_tables(search: DrawnSearch, tables: Collection[str], point: Point) -> bool:
-    def rest(machine: Machine) -> object:
-        declared = declarations_of(machine)
-        later = {name: entries for name, entries in declared.tables.items() if name not in tables}
-        return declared.layout, later, describe_parts(machine)
-
-    other = search.built(point)
-    return other is not None and rest(other) == rest(search.machine)
-
-
-def _around(search: DrawnSearch, space: Space) -> Iterator[Batch]:
-    """Screen the neighbours of ``space.given``.
-
-    Those with a 0 get batches of their own, so that they cannot hide a fault that counts.
-    """
-    if (declared := search.declarations(space.given)) is None:
+    if (declared := search.declarations(base)) is None:
         return
-    drawn = (nearby_points(space), nearby_points(space, are_undeclared=True))
-    sources = [_with_tables(search, declared, points) for points in drawn]
-    samples = [list(itertools.islice(source, _SAMPLES)) for source in sources]
-    if sum(map(len, samples)) < _MIN_POINTS or (machine := search.built(space.given)) is None:
+    space = replace(search.space, given=base, switches={})
+    singles, zeros = {}, {}
+    for value in space.values:
+        fitting = _with_tables(search, declared, uniform.alone(space, value))
+        singles[value.name] = list(itertools.islice(fitting, _MAX_ALONE))
+        fitting = _with_tables(search, declared, uniform.alone(space, value, with_zeros=True))
+        zeros[value.name] = list(itertools.islice(fitting, _MAX_WITH_ZEROS))
+    first = list(itertools.chain(*singles.values()))
+    first_zeros = list(itertools.chain(*zeros.values()))
+    if len(first) < _MIN_POINTS or (machine := search.built(base)) is None:
         return
     try:
-        screen = _Compiled(search, space, declared, machine, [tables for sample in samples for _, tables in sample])
+        screen = _Compiled(search, base, declared, machine, first + first_zeros)
     except SpecError:
         return
-    base = screen.search([declared.tables], search.max_states).coverage
-    if not base.complete:
-        return
-    size = max(1, min(MAX_POINTS, _STATES_PER_BATCH // (4 * base.distinct_states)))
-    streams = map(itertools.chain, samples, sources)
-    yield from in_turns(*(screen.batches(stream, size) for stream in streams))
+
+    pools = {name: [base[name], *(point[name] for point, _ in found)] for name, found in singles.items()}
+    wider = {name: [*pools[name], *(point[name] for point, _ in found)] for name, found in zeros.items()}
+    mixed = _with_tables(search, declared, uniform.mixtures(space, pools))
+    undeclared = _with_tables(search, declared, filter(space.undeclared, uniform.mixtures(space, wider)))
+    counting = screen.batches(in_turns(iter(first), mixed))
+    if first_zeros:
+        yield from in_turns(counting, counting, counting, screen.batches(itertools.chain(first_zeros, undeclared)))
+    yield from counting
 
 
-def _with_tables(search: DrawnSearch, base: Declarations, points: Iterator[Point]) -> Iterator[tuple[Point, Tables]]:
-    """The ``points`` that the spec accepts with the layout of ``base``. It ends after a long run of others."""
+def _with_tables(search: DrawnSearch, base: Declarations, points: Iterable[Point]) -> Iterator[tuple[Point, Tables]]:
+    """The ``points`` with the layout of ``base`` and other tables. It ends after a long run of other points."""
     misses = 0
     for point in points:
         declared = search.declarations(point)
-        if declared is not None and declared.layout == base.layout:
+        if declared is not None and declared.layout == base.layout and declared.tables != base.tables:
             misses = 0
             yield point, declared.tables
         elif (misses := misses + 1) == _MIN_POINTS:
@@ -136,48 +100,60 @@ def _with_tables(search: DrawnSearch, base: Declarations, points: Iterator[Point
 
 
 class _Compiled:
-    """The `Screen` of ``machine``, which is the spec at ``space.given``. It charges its work to ``search``."""
+    """The `Screen` of ``machine``, which is the spec at ``base``. It charges its work to ``search``."""
 
     def __init__(
-        self, search: DrawnSearch, space: Space, declared: Declarations, machine: Machine, samples: Sequence[Tables]
+        self,
+        search: DrawnSearch,
+        base: Point,
+        declared: Declarations,
+        machine: Machine,
+        samples: Sequence[tuple[Point, Tables]],
     ) -> None:
         self._search: Final = search
-        self._space: Final = space
-        self._layout: Final = declared.layout
+        self._base: Final = base
+        self._declared: Final = declared
         self._machine: Final = machine
-        self._screen: Final = Screen(machine, samples)
+        self._varied: Final = {name for point, _ in samples for name in point if point[name] != base[name]}
+        self._screen: Final = Screen(machine, [tables for _, tables in samples])
         search.finder.spent += self._screen.cost.to_compile
 
-    def search(self, points: Sequence[Tables], max_states: int) -> Verdict:
+    def batches(self, stream: Iterator[tuple[Point, Tables]]) -> Iterator[Batch]:
+        """Search ``stream`` in batches, which get smaller once one is cut short."""
+        base = self._searched([self._declared.tables], self._search.max_states).coverage
+        size = max(1, min(MAX_POINTS, _STATES_PER_BATCH // (4 * base.distinct_states))) if base.complete else 0
+        accepted = (pair for pair in stream if self._screen.accepts(pair[1]))
+        while size and (batch := list(itertools.islice(accepted, size))):
+            points, tables = zip(*batch, strict=True)
+            verdict = self._searched(tables, _STATES_PER_BATCH)
+            violations = traced_violations(verdict.properties)
+            suspects = [Suspect(violation.name, points[point_of(violation)], self._ask) for violation in violations]
+            if verdict.coverage.complete:
+                varied = {name for point in points for name in self._search.finder.changes(point)}
+                yield Batch(len(points), varied, suspects)
+            else:
+                yield Batch(suspects=suspects)
+                size //= 2
+
+    def _searched(self, points: Sequence[Tables], max_states: int) -> Verdict:
         finder = self._search.finder
         verdict = self._screen.search(points, max_states, time_limit=finder.deadline.left, stop=finder.deadline.stop)
         finder.spent += self._screen.cost.to_search(verdict.coverage.distinct_states, verdict.coverage.transitions)
         finder.deadline.check()
         return verdict
 
-    def batches(self, stream: Iterator[tuple[Point, Tables]], size: int) -> Iterator[Batch]:
-        """Search ``stream`` in batches of ``size``, or in smaller ones once one is cut short."""
-        accepted = (pair for pair in stream if self._screen.accepts(pair[1]))
-        while size and (batch := list(itertools.islice(accepted, size))):
-            points, tables = zip(*batch, strict=True)
-            verdict = self.search(tables, _STATES_PER_BATCH)
-            violations = traced_violations(verdict.properties)
-            suspects = [Suspect(violation.name, points[point_of(violation)], self._ask) for violation in violations]
-            yield Batch(points if verdict.coverage.complete else (), suspects)
-            if not verdict.coverage.complete:
-                size //= 2
-
     def _ask(self, point: Point) -> tuple[PropertyVerdict, ...] | None:
         """The `Shortcut` of this screen."""
-        if any(point[name] != value for name, value in self._space.given.items() if name not in self._table_names):
+        if any(point[name] != value for name, value in self._base.items() if name not in self._varied):
             return None
         declared = self._search.declarations(point)
-        if declared is None or declared.layout != self._layout or not self._screen.accepts(declared.tables):
+        if declared is None or declared.layout != self._declared.layout or not self._screen.accepts(declared.tables):
             return None
-        verdict = self.search([declared.tables], self._search.max_states)
+        verdict = self._searched([declared.tables], self._search.max_states)
         violations = traced_violations(verdict.properties)
         return with_missing_actions(violations, self._machine, verdict.coverage.fired, self._search.fired)
 
-    @functools.cached_property
-    def _table_names(self) -> set[str]:
-        return {value.name for value in self._space.values}
+
+def batches(search: DrawnSearch) -> Iterator[Batch]:
+    """Yield the results of screens at all bases, the given point first."""
+    return itertools.chain(at_base(search, search.space.given), at_other_bases(search))

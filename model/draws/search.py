@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import functools
 import itertools
 from collections import deque
 from collections.abc import Callable, Collection, Container, Iterable, Iterator
 from dataclasses import replace
-from typing import Any, Final, TypeVar
+from typing import Final, TypeVar
 
 from model.deadline import OutOfTime
 from model.draws import examples
@@ -17,10 +16,11 @@ from model.draws.counterexamples import Finder, Found
 from model.draws.declarations import Declarations, declarations_at
 from model.draws.faults import promises_progress, with_missing_actions
 from model.draws.search_cost import cost_to_build
-from model.draws.shrinking import OutOfWork, shrunk
+from model.draws.shrinking import OutOfWork, lowered, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
+from model.draws.trials import Trials
 from model.extent import listed
 from model.language import Machine, PropertyKind, SpecError
 from model.language.machine.out_of_date import Note
@@ -51,6 +51,7 @@ class DrawnSearch:
 
     ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
     violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
+    ``machine`` is the spec at the given point, and ``derives_defaults`` is for `Trials`. Raises OutOfTime.
     """
 
     def __init__(
@@ -63,19 +64,17 @@ class DrawnSearch:
         asked: Collection[str] | None = None,
         fixed: Collection[str] = (),
         own: Collection[str] = (),
+        machine: Machine | None = None,
+        derives_defaults: bool = True,
     ) -> None:
         self.finder: Final = finder
         self.max_states: Final = max_states
         self.fired: Final = fired
         self._is_claimed: Final = is_claimed
-        self.machine: Final = finder.build(**finder.given).finish()
+        self.machine: Final = machine or finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
-        declared = declarations_at(finder.build, finder.given)
-        self._declares_first: Final = declared is not None and (
-            (list(declared.sorts), len(declared.tables)) == (list(self.machine.sorts), len(self.machine.tables))
-        )
-        """Whether the spec has all its sorts and tables before its first action."""
-        self.space: Final = space_of(self._on_trial, finder.given, asked, fixed, own)
+        trials = Trials(finder, self.machine, derives_defaults=derives_defaults)
+        self.space: Final = space_of(trials.brief, finder.given, asked, fixed, own, trials.full)
         self.crash: Note | None = None
         """A warning about the first point at which the spec's function has failed without rejecting it."""
         self._stuck: Found | None = None
@@ -121,40 +120,56 @@ class DrawnSearch:
     def shrunk(
         self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK, shortcut: Shortcut | None = None
     ) -> Found:
-        """Return the simplest point found with ``fault``, which is one of the violations in ``found``.
+        """Return the point found with the shortest run to ``fault``, which is one of the violations in ``found``.
 
-        A stuck run must not lose further actions, or it would shrink to a cluster in which nothing fits.
+        Among equals it is the simplest. A stuck run must not lose further actions, or it would shrink to a cluster in
+        which nothing fits.
         """
         end = self.finder.spent + work
         checked = {tuple(found.point.values()): found}
-        answers = dict.fromkeys(checked, True)
+        lengths: dict[tuple[object, ...], int | None] = dict.fromkeys(checked, len(fault.trace or ()))
+        best, shortest = found.point, len(fault.trace or ())
 
-        def has_fault(violations: Iterable[PropertyVerdict]) -> bool:
-            alike = (violation for violation in violations if violation.name == fault.name)
-            return any(set(violation.missing_actions) <= set(fault.missing_actions) for violation in alike)
+        def length_in(violations: Iterable[PropertyVerdict]) -> int | None:
+            for violation in violations:
+                if violation.name == fault.name and set(violation.missing_actions) <= set(fault.missing_actions):
+                    return len(violation.trace or ())
+            return None
 
-        def is_confirmed(point: Point) -> bool:
+        def confirmed(point: Point) -> int | None:
             for other in self._faults(point, None):
-                if has_fault(other.violations):
+                if (length := length_in(other.violations)) is not None:
                     checked[tuple(point.values())] = other
-                    return True
-            return False
+                    return length
+            return None
 
-        def still_fails(point: Point) -> bool:
-            if (key := tuple(point.values())) not in answers:
+        def length_at(point: Point) -> int | None:
+            """The length of the run at ``point``, or None if it has no such run, or was longer than an earlier one."""
+            nonlocal best, shortest
+            if (key := tuple(point.values())) not in lengths:
                 if self.finder.spent >= end:
                     raise OutOfWork
                 try:
                     likely = shortcut(point) if shortcut else None
-                    answers[key] = is_confirmed(point) if likely is None else has_fault(likely)
-                except OutOfTime:  # the fault stands, at the simplest point so far
+                    length = confirmed(point) if likely is None else length_in(likely)
+                except OutOfTime:  # the fault stands, at the best point so far
                     raise OutOfWork from None
-            return answers[key]
+                lengths[key] = length if length is not None and length <= shortest else None
+                if length is not None and length < shortest:
+                    best, shortest = point, length
+            return lengths[key]
 
-        simplest = shrunk(self.space, found.point, still_fails)
+        with contextlib.suppress(OutOfWork):
+            for point in lowered(self.space, lambda: best):
+                length_at(point)
+                if self.finder.spent >= end - work / 2:  # the rest is for Hypothesis
+                    break
+        simplest = shrunk(self.space, best, lambda point: length_at(point) is not None)
+        if lengths.get(tuple(simplest.values())) == shortest:
+            best = simplest
         with contextlib.suppress(OutOfTime):
-            if tuple(simplest.values()) in checked or is_confirmed(simplest):
-                return checked[tuple(simplest.values())]
+            if tuple(best.values()) in checked or confirmed(best) is not None:
+                return checked[tuple(best.values())]
         return found
 
     @property
@@ -201,30 +216,6 @@ class DrawnSearch:
         if isinstance(cause, SpecError) and self.finder.changes(point).keys() <= switches:
             return True  # the language rejects sizes, but no switch
         return is_crash(error) and not isinstance(cause, ValueError)
-
-    def _on_trial(self, /, **values: Any) -> Machine:
-        """The build for `space_of`. That passes tuples for numbers, so any error is a refusal.
-
-        Of other tuples it asks only whether they are accepted and which sorts they resize, which needs no bodies. The
-        answer is then the given machine with those sorts, which is good for nothing else.
-        """
-        changes = self.finder.changes(values)
-        if not changes:
-            return self.machine
-        if self._declares_first and all(type(self.finder.given[name]) is tuple for name in changes):
-            if (declared := declarations_at(self.finder.build, values)) is None:
-                raise ValueError("rejected")
-            machine = copy.copy(self.machine)
-            machine.sorts = dict(declared.sorts)
-            return machine
-        try:
-            machine = self.finder.build(**values)
-        except OutOfTime:
-            raise
-        except Exception as error:
-            raise ValueError(str(error)) from error
-        self.finder.spent += cost_to_build(machine)
-        return machine
 
     def _faults(self, point: Point, names: Container[str] | None) -> list[Found]:
         if (machine := self.built(point)) is None:

@@ -8,7 +8,7 @@ For ``quota=7`` with a default of 4, the list is 4, 1, 2, 3, 4, 5, 6, 7. The shr
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Final, TypeVar
 
 from hypothesis import strategies as st
@@ -30,6 +30,20 @@ _MAX_ALIKE: Final = 3
 
 class OutOfWork(BaseException):
     """Ends the shrinking. Hypothesis would take an ordinary exception for a failure, and shrink that."""
+
+
+def lowered(space: Space, best: Callable[[], Point]) -> Iterator[Point]:
+    """Yield the ``best`` point so far with one number at its least value, for each number in turn.
+
+    A small gang needs few steps. `shrunk` would not find that, because it prefers the given values.
+    """
+    for value in space.values:
+        count = value_of(value.length or 1, best())
+        for place in range(count):
+            items = list(itertools.islice(itertools.cycle(items_of(best()[value.name])), count))
+            if items[place] > value.least and not value.positions_in:
+                items[place] = value.least
+                yield space.widened().point({value.name: tuple(items)}, best())
 
 
 def shrunk(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:

@@ -13,6 +13,8 @@ from model.language import Machine
 from model.parameters.points import Build, Point, built, followers, resized_sorts, value_of
 from model.parameters.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
 
+MAX_COUNTED: Final = 12
+"""Up to this a number is a count, so every lower one is worth trying. A greater one is an amount, such as memory."""
 _MAX_VALUE: Final = 100_000
 """A spec may list all numbers up to a value."""
 _MAX_UNROLLED: Final = 30
@@ -61,6 +63,8 @@ class Space:
     values: tuple[Value, ...]
     lengths: Lengths
     switches: Mapping[str, Switch] = field(default_factory=dict)
+    off: tuple[str, ...] = ()
+    """The numbers that stay 0 unless they are ``switches``, such as ``failures=0``."""
 
     @property
     def names(self) -> set[str]:
@@ -96,21 +100,29 @@ class Space:
 
 
 def space_of(
-    build: Build, given: Point, asked: Collection[str] | None, fixed: Collection[str], own: Collection[str] = ()
+    build: Build,
+    given: Point,
+    asked: Collection[str] | None,
+    fixed: Collection[str],
+    own: Collection[str] = (),
+    full_build: Build | None = None,
 ) -> Space:
     """Return the space of all sizes and the values in ``asked``, or of all values, without the ``fixed`` parameters.
 
     One number that is 0 by default and in every scope is a switch, unless it is asked for. The space has only the
     switches among ``own``, the parameters of the user's function. Those of a bundled spec are known to select faults.
+    With a ``full_build``, the machines of ``build`` need only have the right sorts and parameters.
     """
     machine = build(**given).finish()
     numbers = [name for name, value in given.items() if type(value) is int]
-    neighbours = {name: other for name in numbers if (other := _neighbour(build, given, name))}
+    found = {name: other for name in numbers if (other := _neighbour(build, given, name))}
+    neighbours = {name: other for name, (_, other) in found.items()}
     computed = {follower for name, other in neighbours.items() for follower in followers(machine, other, [name])}
     tied_sizes, tied = sizes_with_tuples(build, given, machine)
     sizes = [*(name for name, other in neighbours.items() if resized_sorts(machine, other)), *tied_sizes]
     kept = {*fixed, *computed, *(tied[name] for name in fixed if name in tied)}
-    cost = SearchCost(machine).to_compile
+    other_numbers = {name: number for name, (number, _) in found.items() if name not in (*sizes, *kept)}
+    unrolled = _unrolled(full_build or build, given, machine, other_numbers)
     mentioned = numbers_in_source(machine)
 
     values = []
@@ -125,12 +137,13 @@ def space_of(
         if not is_numeric(default) or default == ():
             continue
         declared = _declared_numbers(machine, name, default)
-        length = tied.get(name) or _length(build, given, name, sizes, tied)
+        length = (
+            tied.get(name) or _length(build, given, name, sizes, tied) or _fixed_length(build, given, name, machine)
+        )
         if asked is None and max(declared) <= 0 and length is None:
             switches[name] = Switch(_SWITCHED_ON, declared=tuple(declared))
             continue
-        is_unrolled = name in neighbours and SearchCost(neighbours[name]).to_compile > cost
-        limit = _MAX_UNROLLED if is_unrolled else _MAX_VALUE
+        limit = _MAX_UNROLLED if name in unrolled else _MAX_VALUE
         most = max(limit, 2 * max(declared), *(number + 2 for number in mentioned if number <= _IF_MENTIONED * limit))
         positions_in = _indexed_size(build, given, name, sizes, tied) if length and min(declared) == 0 else None
         values.append(Value(name, min(1, *declared), most, length, positions_in))
@@ -143,13 +156,26 @@ def space_of(
         values=tuple(values),
         lengths=lengths,
         switches={name: switch for name, switch in switches.items() if name in own and switch.others},
+        off=tuple(name for name in switches if type(given[name]) is int),
     )
 
 
-def _neighbour(build: Build, given: Point, name: str) -> Machine | None:
-    """The machine at another value of ``name``. A spec may accept only even numbers, or powers of two."""
-    others = (given[name] + 1, given[name] - 1, 2 * given[name])
-    return next(filter(None, (built(build, {**given, name: value}) for value in others)), None)
+def _neighbour(build: Build, given: Point, name: str) -> tuple[int, Machine] | None:
+    """Another value of ``name``, and the machine there. A spec may accept only even numbers, or powers of two."""
+    for number in (given[name] + 1, given[name] - 1, 2 * given[name]):
+        if machine := built(build, {**given, name: number}):
+            return number, machine
+    return None
+
+
+def _unrolled(build: Build, given: Point, machine: Machine, others: Mapping[str, int]) -> list[str]:
+    """The parameters whose value in ``others`` makes the machine grow. One build usually shows that none does."""
+    cost = SearchCost(machine).to_compile
+    together = built(build, {**given, **others})
+    if together is not None and SearchCost(together).to_compile <= cost:
+        return []
+    machines = {name: built(build, {**given, name: number}) for name, number in others.items()}
+    return [name for name, other in machines.items() if other and SearchCost(other).to_compile > cost]
 
 
 def _declared_numbers(machine: Machine, name: str, default: int | tuple[int, ...]) -> list[int]:
@@ -178,6 +204,15 @@ def _length(build: Build, given: Point, name: str, sizes: Collection[str], tied:
 
     following = (size for size in sizes if is_accepted(size, 0) and (is_accepted(size, 1) or is_accepted(size, -1)))
     return next(following, None)
+
+
+def _fixed_length(build: Build, given: Point, name: str, machine: Machine) -> int | None:
+    """The length of a tuple for ``name``, if it is the size of a sort that no parameter sets."""
+    for length in sorted({declared.size for declared in machine.sorts.values()} - {1}, reverse=True):
+        other = built(build, changed(given, {}, {name: length}))
+        if other is not None and not resized_sorts(machine, other):
+            return length
+    return None
 
 
 def _indexed_size(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | None:

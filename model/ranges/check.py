@@ -130,13 +130,15 @@ class RangeCheck:
         findings = Findings(cases_of(program, plain.exercised))
         try:
             with self._budget.at_most(self._work_left(), is_quiet=False):
-                Decision(program, box, self._budget, findings).run()
+                decision = Decision(program, box, self._budget, findings)
+                decision.run()
+            decision.move_nearer()
         except (OutOfTime, OutOfRoom, OutOfWork):
             self._confirm(box, findings.witnesses)
             self._tally.add(findings)
             raise
         self._confirm(box, findings.witnesses)
-        spot_check(program, findings, plain.check)
+        spot_check(program, box, findings, plain.check)
         self._tally.add(findings)
         if not findings.is_complete:
             raise OutOfWork

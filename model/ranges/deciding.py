@@ -8,8 +8,8 @@ explorer keeps sampling beside them, because it often meets a fault long before 
 from __future__ import annotations
 
 import contextlib
+import itertools
 import math
-from collections.abc import Iterator
 from typing import Final
 
 from model.language import SpecError
@@ -27,7 +27,7 @@ _CHEAP: Final = 3.0
 _EXPLORERS_SHARE: Final = 0.25
 AFTER_A_FAULT: Final = 4.0
 """To count the faulty sets and to decide the other properties. The answer is red already, so it must not wait long."""
-_TO_MOVE_NEARER: Final = 1.0
+_TO_MOVE_NEARER: Final = 2.0
 _HOPELESS: Final = 3_600.0
 """If the diagrams run out of memory, the explorer does not begin a search that is longer than this."""
 
@@ -39,30 +39,44 @@ class _GiveUp(Exception):
 class Decision:
     """The search of ``box``, which lies within that of ``opened``. ``findings`` stay true if a budget ends it."""
 
-    def __init__(self, opened: OpenProgram, box: Box, budget: Budget, findings: Findings) -> None:
+    def __init__(
+        self, opened: OpenProgram, box: Box, budget: Budget, findings: Findings, explorer: ExplicitSearch | None = None
+    ) -> None:
         self.findings: Final = findings
-        self._opened: Final = opened
+        self.opened: Final = opened
         self._box: Final = box
         self._budget: Final = budget
-        self._explorer: ExplicitSearch | None = None
-        self._batches: Iterator[int] = iter(())
+        with contextlib.suppress(SpecError):  # its states have a limited size
+            explorer = explorer or ExplicitSearch(opened, budget)
+        self._explorer: Final = explorer
+        self._batches: Final = iter(()) if explorer is None else explorer.search(box.in_random_order(), findings)
         self._left = box.count
-        self._cost_per_set = math.inf
+        self.cost_per_set = math.inf
         self._explorers_work = 0.0
         self._fault_at = math.inf
 
     @property
     def work_to_list(self) -> float:
         """What the explorer would still need, judging by its last batch."""
-        return self._left * self._cost_per_set if self._left else 0.0
+        return self._left * self.cost_per_set if self._left else 0.0
 
-    def run(self) -> None:
+    @property
+    def can_sample(self) -> bool:
+        """Whether the explorer has sets left, and can search them."""
+        return self._left > 0 and self._explorer is not None
+
+    def within(self, box: Box) -> Decision:
+        """A new search of a part of the box, with the explorer that is compiled already."""
+        return Decision(self.opened, box, self._budget, Findings(), self._explorer)
+
+    def run(self, *, counts_faults: bool = True) -> None:
         """Decide the box, unless it has a fault. Raises OutOfRoom, OutOfTime or OutOfWork."""
         findings = self.findings
         self.sample(_TO_SAMPLE)
         if self.work_to_list <= _CHEAP:
             self.sample(math.inf, ends_at_a_fault=False)
-        if findings.witnesses or not findings.is_complete:  # only the diagrams count the faulty sets
+        is_open = not (findings.is_complete or self._has_fault)
+        if is_open or (counts_faults and findings.witnesses):  # only the diagrams count the faulty sets
             try:
                 self._race()
             except _GiveUp:
@@ -71,15 +85,9 @@ class Decision:
                 if self.work_to_list > _HOPELESS and not self._has_fault:
                     raise
         self.sample(math.inf)
-        if not findings.faulty:
-            self._move_nearer()
 
     def sample(self, work: float, *, ends_at_a_fault: bool = True) -> None:
         """Let the explorer search further sets, in a random order."""
-        if self._explorer is None:
-            with contextlib.suppress(SpecError):  # its states have a limited size
-                self._explorer = ExplicitSearch(self._opened, self._budget)
-                self._batches = self._explorer.search(self._box.in_random_order(), self.findings)
         end = self._explorers_work + work
         while self._explorers_work < end and not self.findings.is_complete:
             before = self._budget.spent
@@ -87,13 +95,13 @@ class Decision:
                 return
             self._left -= taken
             self._explorers_work += self._budget.spent - before
-            self._cost_per_set = (self._budget.spent - before) / taken
+            self.cost_per_set = (self._budget.spent - before) / taken
             self.findings.is_complete = self._left == 0
             self._budget.tell(f"{self._box.count - self._left:,} of {self._box.count:,} sets of values")
 
     @property
     def _has_fault(self) -> bool:
-        return any(name not in self._opened.machine.known_violations for name in self.findings.witnesses)
+        return any(name not in self.opened.machine.known_violations for name in self.findings.witnesses)
 
     def _race(self) -> None:
         budget = self._budget
@@ -109,21 +117,23 @@ class Decision:
             elif work > self.work_to_list:
                 raise _GiveUp
 
-        search_symbolically(self._opened, self._box, budget, self.findings, meanwhile)
+        search_symbolically(self.opened, self._box, budget, self.findings, meanwhile)
 
-    def _move_nearer(self) -> None:
-        """Look for nearer witnesses: first among the sets around the centre, and then from each witness towards it."""
-        explorer, witnesses = self._explorer, self.findings.witnesses
-        if explorer is None or not witnesses:
+    def move_nearer(self) -> None:
+        """Move each witness towards the centre, and then look for a nearer one among the sets around the centre."""
+        explorer, witnesses, box = self._explorer, self.findings.witnesses, self._box
+        if explorer is None or not witnesses or self.findings.faulty:  # the diagrams give the nearest ones
             return
+        with self._budget.at_most(_TO_MOVE_NEARER):
+            for name in witnesses:
+                while nearer := explorer.nearer(box, name, witnesses[name]):
+                    witnesses[name] = nearer
+        farthest = max(map(box.distance, witnesses.values()))
         nearest = Findings()
-        with self._budget.at_most(_CHEAP if self.findings.is_complete else _TO_MOVE_NEARER):
-            for _ in explorer.search(self._box.nearest_first(), nearest):
+        with self._budget.at_most(_CHEAP if self.findings.is_complete else _TO_SAMPLE):
+            around = itertools.takewhile(lambda numbers: box.distance(numbers) < farthest, box.nearest_first())
+            for _ in explorer.search(around, nearest):
                 if nearest.witnesses.keys() >= witnesses.keys():
                     break
-        farther = [name for name in witnesses if name not in nearest.witnesses]
-        witnesses |= nearest.witnesses
-        for name in farther:
-            with self._budget.at_most(_TO_MOVE_NEARER):
-                while nearer := explorer.nearer(self._box, name, witnesses[name]):
-                    witnesses[name] = nearer
+        for name, numbers in nearest.witnesses.items():
+            witnesses[name] = min(witnesses.get(name, numbers), numbers, key=box.distance)

@@ -19,7 +19,7 @@ from model.explore.search.search import Found, Search
 from model.explore.traces.recover import Recovery
 from model.language import SpecError
 from model.lowering.ground import Node
-from model.ranges.box import Box, Numbers
+from model.ranges.box import Box, Numbers, parameter_of
 from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.findings import Findings, Summary
 from model.ranges.program import OpenProgram
@@ -28,7 +28,8 @@ from model.trace import Trace
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, traced_violations
 
 _STATES_PER_BATCH: Final = 200_000
-"""About a fifth of a second. A batch of several sets is split if it has `_MAX_EXCESS` times as many."""
+_WORK_PER_BATCH: Final = 0.3
+"""A batch is planned for both. One of several sets is split if it has `_MAX_EXCESS` times as many states."""
 _MAX_EXCESS: Final = 10
 _MAX_SETS: Final = 8_192
 _COST_PER_NUMBER: Final = 6e-7
@@ -53,6 +54,7 @@ class ExplicitSearch:
         self._packed: Final = pack(opened.machine, lowering=lambda _: opened.program)
         self._native: Final = Native(self._packed)
         self._cost: Final = SearchCost(opened.machine)
+        self._states_per_batch: Final = max(1, min(_STATES_PER_BATCH, self._cost.states_within(_WORK_PER_BATCH)))
         self._size = 1
         budget.spend(self._cost.to_compile)
 
@@ -67,16 +69,20 @@ class ExplicitSearch:
             self._budget.spend(_COST_PER_NUMBER * len(taken) * len(taken[0]))
             batch = list(filter(self._opened.contains, taken))
             states = self._add(batch, findings)
-            self._size = max(1, min(4 * len(taken), _MAX_SETS, len(taken) * _STATES_PER_BATCH // max(1, states)))
+            fitting = len(taken) * self._states_per_batch // max(1, states)
+            self._size = max(1, min(4 * len(taken), _MAX_SETS, fitting))
             yield len(taken)
 
     def nearer(self, box: Box, name: str, witness: Numbers) -> Numbers | None:
-        """A set that also violates ``name``, and in which one number of ``witness`` is nearer to the centre."""
-        candidates = (
-            (*witness[:place], middle + (value - middle) * part // 4, *witness[place + 1 :])
-            for part in range(4)
-            for place, (value, middle) in enumerate(zip(witness, box.centre, strict=True))
-        )
+        """A set that also violates ``name``, with a parameter or a number of ``witness`` nearer to the centre."""
+        triples = list(zip(box.ranges, witness, box.centre, strict=True))
+        candidates = [
+            tuple(middle if parameter_of(number) == reset else value for number, value, middle in triples)
+            for reset in set(map(parameter_of, box.ranges))
+        ]
+        for place, (_, value, middle) in enumerate(triples):
+            moved = (middle + (value - middle) * quarters // 4 for quarters in range(4))
+            candidates += [(*witness[:place], other, *witness[place + 1 :]) for other in moved]
         nearer = {numbers for numbers in candidates if box.distance(numbers) < box.distance(witness)}
         findings = Findings()
         for _ in self.search(sorted(nearer, key=lambda numbers: (box.distance(numbers), numbers)), findings):
@@ -138,7 +144,7 @@ class ExplicitSearch:
             live=tuple(claim for claim in opened.program.live if claim.property.name not in leaving_out),
         )
         affordable = self._cost.states_within(min(budget.left, 1e9)) + 1
-        limits = [affordable, budget.max_states, _MAX_EXCESS * _STATES_PER_BATCH if len(batch) > 1 else None]
+        limits = [affordable, budget.max_states, _MAX_EXCESS * self._states_per_batch if len(batch) > 1 else None]
         try:
             exploration = Exploration(
                 opened.machine,

@@ -8,12 +8,12 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from model.deadline import Deadline
-from model.draws.lengths import length_of
 from model.language import Machine
 from model.parameters.points import Build, Point, built
 from model.parameters.tuples import items_of
 from model.ranges.between import Between, Range
 from model.ranges.box import Box, default_items
+from model.ranges.lengths import length_of
 from model.ranges.program import NeedsValues
 
 _MAX_LENGTHS: Final = 256

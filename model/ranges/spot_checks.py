@@ -7,6 +7,7 @@ from collections.abc import Callable
 from typing import Final
 
 from model.parameters.points import Point, format_values
+from model.ranges.box import Box
 from model.ranges.findings import Findings, Summary
 from model.ranges.program import OpenProgram
 
@@ -25,16 +26,19 @@ class Differs(Exception):
         )
 
 
-def spot_check(program: OpenProgram, findings: Findings, check_plainly: Callable[[Point], Summary | None]) -> None:
+def spot_check(
+    program: OpenProgram, box: Box, findings: Findings, check_plainly: Callable[[Point], Summary | None]
+) -> None:
     """Raise Differs unless both have the same number of states, and the same violations.
 
     The sets are the nearest one, the one with the greatest values, and some random ones.
     """
     if not findings.is_complete or findings.engine is None:
         return
-    box = program.box
     inside = filter(program.contains, itertools.islice(box.in_random_order(), _MAX_TRIES))
-    chosen = [program.nearest, *filter(program.contains, [box.highest]), *itertools.islice(inside, _RANDOM_SETS)]
+    chosen = [*filter(program.contains, [box.centre, box.highest]), *itertools.islice(inside, _RANDOM_SETS)]
+    if all(value in values for value, values in zip(program.nearest, box.ranges.values(), strict=True)):
+        chosen.append(program.nearest)
     for numbers in dict.fromkeys(chosen):
         plain = check_plainly(box.point(numbers)) or Summary(0, frozenset(), frozenset())
         if not plain.agrees_with(findings.engine.summary(numbers)):

@@ -5,14 +5,18 @@ from __future__ import annotations
 import contextlib
 import functools
 import inspect
+import itertools
 import linecache
 import re
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any, Final, TypeAlias
 
+from gangproof._owners import owner_of
 from model.language import Machine, SpecError
+from model.language.python import bytecode
 from model.language.python.errors import definition, raised_at
+from model.language.terms.environments import Environment
 from model.language.terms.parameters import hints_of, takes_any_keyword
 from specs._support.parameters import shown
 
@@ -122,3 +126,21 @@ def _is_same(first: object, second: object) -> bool:
     if type(first) is tuple and type(second) is tuple:
         return len(first) == len(second) and all(map(_is_same, first, second))
     return first is second or (type(first).__name__ == type(second).__name__ and shown(first) == shown(second))
+
+
+def may_derive_defaults(spec: Callable[..., object]) -> bool:
+    """Whether one of the user's functions behind ``spec`` does more with its ``**sizes`` than to pass them on."""
+    for function in Environment(spec).functions():
+        code = function.__code__
+        if code.co_flags & inspect.CO_VARKEYWORDS and owner_of(function).is_users:
+            name = inspect.getargs(code).varkw
+            steps = list(bytecode.instructions(code))
+            uses = (following for step, following in itertools.pairwise(steps) if name in _names_in(step.argval))
+            if any(following.opname != "DICT_MERGE" for following in uses):
+                return True
+    return False
+
+
+def _names_in(argument: object) -> tuple[object, ...]:
+    """From Python 3.13 on, one instruction may load two variables."""
+    return argument if type(argument) is tuple else (argument,)

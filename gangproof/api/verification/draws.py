@@ -1,13 +1,13 @@
 """``check --draws``: adds what `model.draws` finds at other sizes and values to the verdict of the declared ones.
 
-If a declared scope already has a fault, that is only shrunk. Otherwise a campaign of draws looks for one. The simplest
+If a declared scope already has a fault, that is shrunk. Otherwise a campaign of draws looks for one. The simplest
 set with the fault becomes one more scope, so that the verdict, its trace and its command work as for any scope.
 """
 
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Container, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -16,7 +16,7 @@ from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
 from model.deadline import Deadline, OutOfTime
 from model.drawn import Draws, UndeclaredViolation
-from model.draws.campaign import Campaign, Fault
+from model.draws.campaign import Campaign, Fault, further_fault
 from model.draws.counterexamples import Finder, Found
 from model.draws.faults import with_missing_actions
 from model.draws.search import DrawnSearch
@@ -27,11 +27,13 @@ from model.language.terms.properties import BUILT_IN
 from model.proof import Search
 from model.verdict import Outcome, ScopeVerdict, Verdict, changed, leading_violation
 from specs._support.families import ordinary_family
+from specs._support.forwarding import may_derive_defaults
 
 _MAX_STATES: Final = 20_000
 """At one drawn set. Many small searches find more faults than a few large ones."""
 _MAX_STATES_AT_A_FAULT: Final = 1_000_000
 """For the second search of a set with a fault. It must reach that fault again, although it checks everything."""
+_FURTHER: Final = "A set that breaks a further property."
 _IF_NOTHING_FITS: Final = "If your design is not meant for these sizes, raise ValueError for them."
 
 
@@ -51,13 +53,19 @@ def with_draws(
     verdict = replace(verdict, scopes=tuple(parts), draws=Draws(count))
     if verdict.what_to_run or verdict.coverage.budget == FIRST_VIOLATION:
         return verdict  # the notebook's cells are out of date, or the user has asked to stop here
-    drawing = _Drawing(scoped[0], parts[0].verdict, explore, deadline, tell)
-    if (declared := _declared_fault(verdict, scoped)) is not None:
-        verdict = drawing.shrink(verdict, declared)
+    declared = _declared_fault(verdict, scoped)
+    try:
+        drawing = _Drawing(scoped[0], parts[0].verdict, explore, deadline, tell)
+    except OutOfTime as why:
+        verdict = verdict if declared else _ended(verdict, why)
     else:
-        verdict = drawing.draw(verdict, count)
+        verdict = drawing.shrink(verdict, declared) if declared else drawing.draw(verdict, count)
     seconds = max(0.0, deadline.spent - verdict.coverage.compile_seconds)
     return replace(verdict, coverage=replace(verdict.coverage, seconds=seconds))
+
+
+def _ended(verdict: Verdict, why: OutOfTime) -> Verdict:
+    return replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
 
 
 def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | None:
@@ -94,22 +102,32 @@ class _Drawing:
         # Only the switches of the user's own function are drawn. Those of a bundled spec select known faults.
         own = inspect.signature(written).parameters if owner_of(written).is_users else ()
         self._search: Final = DrawnSearch(
-            finder, max_states=_MAX_STATES, fired=given.coverage.fired, fixed=instance.values, own=own
+            finder,
+            max_states=_MAX_STATES,
+            fired=given.coverage.fired,
+            fixed=instance.values,
+            own=own,
+            machine=instance.machine,
+            derives_defaults=may_derive_defaults(instance.written),
         )
 
     def shrink(self, verdict: Verdict, declared: Found) -> Verdict:
-        """Add a simpler set with the ``declared`` fault, if there is one."""
+        """Add a simpler set with the ``declared`` fault, and one that breaks a further property, if there are any."""
+        holding = [result.name for result in verdict.properties if result.outcome is not Outcome.VIOLATED]
+        if (further := further_fault(self._search, holding)) is not None:
+            part = replace(self._checked(further, verdict), scope=Scope("further", _FURTHER, further.search.parameters))
+            verdict = _with_scope(verdict, part, only=holding)
         simplest = self._search.shrunk(declared, declared.violations[0])
         return verdict if simplest is declared else _with_scope(verdict, self._checked(simplest, verdict))
 
     def draw(self, verdict: Verdict, count: int) -> Verdict:
         """Add what a campaign of ``count`` draws finds."""
         names = {*(result.name for result in verdict.properties), *BUILT_IN} if verdict.selected else None
-        campaign = Campaign(self._search, names, verdict.main, count)
+        campaign = Campaign(self._search, names, verdict.main, count, may_open=self._keeps_no_state)
         try:
             campaign.run()
         except OutOfTime as why:
-            verdict = replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
+            verdict = _ended(verdict, why)
         # A fault that needs an undeclared value, such as a 0 or a flipped switch, is only a warning.
         counted, others = campaign.faults()
         undeclared = tuple(self._undeclared(fault, verdict) for fault in others)
@@ -128,11 +146,18 @@ class _Drawing:
             screened=campaign.screened,
             ran_out_of=None if counted else campaign.ran_out_of,
             undeclared=undeclared,
+            small_values=None if counted else campaign.decided,
+            small_ranges=campaign.small_ranges,
         )
         warnings = [Note(violation.warning) for violation in undeclared]
         if self._search.crash:
             warnings.append(self._search.crash)
         return replace(verdict, draws=draws, warnings=(*verdict.warnings, *warnings))
+
+    def _keeps_no_state(self) -> bool:
+        from model.prove.any_size.family.kept_state import kept_state
+
+        return not kept_state(self._instance.written)
 
     def _undeclared(self, fault: Fault, verdict: Verdict) -> UndeclaredViolation:
         part = self._checked(fault.found, verdict)
@@ -141,6 +166,7 @@ class _Drawing:
             properties=tuple(dict.fromkeys([fault.violation.name, *fault.found.violated])),
             parameters=changed(part.verdict.parameters, self._given.parameters),
             command=part.command,
+            needs=tuple(fault.undeclared),
         )
 
     def _checked(self, found: Found, verdict: Verdict) -> ScopeVerdict:
@@ -167,10 +193,10 @@ class _Drawing:
         )
 
 
-def _with_scope(verdict: Verdict, part: ScopeVerdict) -> Verdict:
-    """Only the violations of ``part`` count, because nobody has declared it."""
+def _with_scope(verdict: Verdict, part: ScopeVerdict, only: Container[str] | None = None) -> Verdict:
+    """Take the violations of ``part``, or ``only`` these. Nothing else counts, because nobody has declared it."""
     results = {result.name: result for result in verdict.properties}
     for result in part.verdict.properties:
-        if result.outcome is Outcome.VIOLATED and not result.is_known:
+        if result.outcome is Outcome.VIOLATED and not result.is_known and (only is None or result.name in only):
             results[result.name] = result
     return replace(verdict, properties=tuple(results.values()), scopes=(*verdict.scopes, part))

@@ -170,13 +170,72 @@ def test_a_fault_that_needs_an_undeclared_value_is_named_but_counts_only_with_a_
     assert (status, violation["properties"], violation["parameters"][name]) == (0, ["within_quota"], value)
     assert run(shlex.split(violation["command"])[1:]) == 1
     with pytest.warns(UserWarning, match="within_quota"):
-        assert violation["command"] in headline(assert_holds(spec, draws=30))
+        assert violation["command"] in str(assert_holds(spec, draws=30))
 
     # The scope itself has no fault, so only the draws can find one.
     scope = ("    return m\n", f'    m.scope("odd", "It has the value.", jobs=1, {name}={value})\n    return m\n')
     counted = gangproof.check(edited(*edits, scope), draws=30)
     assert counted.outcome is Outcome.VIOLATED
     assert counted.scopes[-1].scope.name == "drawn"
+
+
+def test_each_switch_that_breaks_a_property_is_named(edited):
+    switches = ("quota: int = 4", "quota: int = 4, old: bool = False, fast: bool = False")
+    result = gangproof.check(edited(switches, (GATE, f"need[j] <= quota if old or fast else ({GATE})")), draws=10)
+    assert [violation.parameters for violation in result.draws.undeclared] == [{"old": True}, {"fast": True}]
+    assert "fast=true" in headline(result)
+
+
+def test_green_draws_cover_every_small_value_and_say_what_stayed_fixed(edited, capsys):
+    spec = edited(("quota: int = 4", "quota: int = 4, percent: int = 100"), (GATE, f"{GATE}, need[j] <= percent"))
+    _, told, _ = answer(capsys, "check", spec, "--draws", "10")
+    small = told["draws"]["small_values"]
+    assert (small["ranges"], small["sets"]) == ({"size": "0..3", "quota": "0..4"}, 4 * 4 * 5)
+    assert (small["fixed"], small["violated"]) == (["percent"], [])
+
+
+RARE = "(need[j] == 2) & (sum_(need[k] for k in Job) == 15) & (sum_(pods[k] for k in Job) == 1) & (quota == 2)"
+
+
+def test_a_fault_in_few_small_sets_is_found(edited):
+    spec = edited(("jobs: int = 2", "jobs: int = 6"), (GATE, f"({GATE}) | ({RARE})"))
+    result = gangproof.check(spec, draws=10, jobs=6)
+    assert result.outcome is Outcome.VIOLATED
+    assert sorted(result.scopes[-1].verdict.parameters["size"]) == [1, 2, 3, 3, 3, 3]
+
+
+def test_small_values_with_a_violation_that_does_not_count_are_not_said_to_hold(edited):
+    result = gangproof.check(edited(MUST_START, ONE_SIZE, *RECURS), draws=10)
+    assert result.outcome is Outcome.HOLDS
+    assert result.draws.small_values.violated == ("deadlock_free",)
+
+
+def test_a_fault_at_the_defaults_does_not_hide_an_easy_other_one(edited):
+    result = gangproof.check(edited(PAIRWISE, NEVER_DONE), draws=10)
+    assert result["within_quota"].outcome is result["never_done"].outcome is Outcome.VIOLATED
+
+
+def test_the_example_has_the_shortest_run_before_the_default_values(edited):
+    counts = [
+        ("pods[j] == 0, ", "pods[j] < need[j], "),
+        (GATE, "pods[j] < quota"),
+        ("pods[j] = need[j]", "pods[j] += 1"),
+    ]
+    full = "    @m.always\n    def never_full():\n        return all_(pods[j] < need[j] for j in Job)\n\n    m.main("
+    result = gangproof.check(edited(*counts, ("    m.main(", full)), draws=5, only="never_full")
+    assert len(result["never_full"].trace) == 1
+    assert result.scopes[-1].verdict.parameters["quota"] == 4
+
+
+def test_learning_the_parameters_takes_few_builds(edited, capsys):
+    tables = ", ".join(f"t{number}: int | tuple[int, ...] = 1" for number in range(8))
+    declared = "".join(f'    m.constant("t{number}", Job, t{number})\n' for number in range(8))
+    edits = [("quota: int = 4", f"quota: int = 4, {tables}"), ("    pods = ", f"{declared}    pods = ")]
+    spec = edited(*edits, ("    return m\n", '    print("built")\n    return m\n'))
+    lines = []
+    result = gangproof.check(spec, draws=5, draw_progress=lines.append, stop=lambda: bool(lines))
+    assert result.outcome is Outcome.UNKNOWN
+    assert capsys.readouterr().err.count("built") < 8
 
 
 def test_a_trace_replays_at_its_numbers_and_names_its_switches(edited):

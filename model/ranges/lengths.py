@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Final
-
-from model.draws.declarations import Declarations, declarations_at, declarations_of
+from model.draws.declarations import Declarations, declarations_at, declarations_of, is_tested_early
 from model.language import Machine
 from model.parameters.points import Build, Point, built
-
-_WRONG_LENGTH: Final = 211
-"""A prime, and far more than a small spec has of anything."""
 
 
 def length_of(build: Build, point: Point, machine: Machine, name: str) -> int | None:
@@ -22,17 +17,16 @@ def length_of(build: Build, point: Point, machine: Machine, name: str) -> int | 
         return {**point, name: (point[name],) * length}
 
     # Most specs test a length before their first body, so that no trial needs a full build.
-    early = declarations_at(build, point)
-    is_tested_early = early is not None and declarations_at(build, with_length(_WRONG_LENGTH)) is None
+    early = declarations_at(build, point) if is_tested_early(build, point, name) else None
 
     def declared_at(other: Point) -> Declarations | None:
-        if is_tested_early:
+        if early is not None:
             return declarations_at(build, other)
         full = built(build, other)
         return None if full is None else declarations_of(full)
 
     declared = declarations_of(machine)
-    sizes = (early if early and is_tested_early else declared).sizes
+    sizes = (early or declared).sizes
     of_tables = sorted({len(entries) for entries in declared.tables.values()}, reverse=True)
     for length in dict.fromkeys([*sorted(declared.sizes, reverse=True), *of_tables]):
         if (found := declared_at(with_length(length))) is not None and found.sizes == sizes:
