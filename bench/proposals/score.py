@@ -15,12 +15,12 @@ from typing import Any
 FOLDER = Path(__file__).parent.resolve()
 
 
-def check(checkout: Path, *words: str) -> tuple[dict[str, Any], float]:
+def check(checkout: Path, *words: str, folder: Path = FOLDER) -> tuple[dict[str, Any], float]:
     """Return the answer of the gangproof in ``checkout``, and its CPU seconds."""
     before = os.times()
     command = [sys.executable, "-m", "gangproof", "check", *words, "--json"]
     environment = {**os.environ, "PYTHONPATH": str(checkout.resolve())}
-    output = subprocess.run(command, cwd=FOLDER, env=environment, capture_output=True, check=False).stdout
+    output = subprocess.run(command, cwd=folder, env=environment, capture_output=True, check=False).stdout
     after = os.times()
     seconds = after.children_user + after.children_system - before.children_user - before.children_system
     return json.loads(output), seconds
@@ -44,15 +44,16 @@ def sets_per_second(checkout: Path, draws: str) -> float:
 def main() -> None:
     """Print a row for each design, and then the rate."""
     parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("folder", nargs="?", type=Path, default=FOLDER, help="it has a file proposals.toml")
     parser.add_argument("--draws", default="100")
     parser.add_argument("--base", type=Path, help="measure only the rate, beside that of this other checkout")
     options = parser.parse_args()
     here = FOLDER.parents[1]
-    designs = {} if options.base else tomllib.loads((FOLDER / "proposals.toml").read_text())
+    designs = {} if options.base else tomllib.loads((options.folder / "proposals.toml").read_text())
     for design in designs.values():
         for file in (design["flawed"], design["repaired"]):
-            answer, seconds = check(here, file, "--draws", options.draws)
-            print(f"{file:24} {finding(answer, design['breaks']):20} {seconds:4.0f} CPU s", flush=True)
+            answer, seconds = check(here, file, "--draws", options.draws, folder=options.folder)
+            print(f"{file:34} {finding(answer, design['breaks']):20} {seconds:4.0f} CPU s", flush=True)
     rate = sets_per_second(here, options.draws)
     print(f"{rate:.1f} complete sets a CPU second")
     if options.base:

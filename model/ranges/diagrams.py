@@ -37,7 +37,7 @@ class Diagrams:
     """
 
     def __init__(self, opened: OpenProgram, box: Box, budget: Budget, meanwhile: Callable[[], None]) -> None:
-        self._meanwhile: Final = meanwhile
+        self.meanwhile = meanwhile
         self._opened: Final = opened
         self._box: Final = box
         self._budget: Final = budget
@@ -75,7 +75,7 @@ class Diagrams:
             nodes = self._manager.num_inner_nodes()
             added, self._nodes = max(0, nodes - self._nodes), nodes
             self._budget.spend(_COST_PER_ITEM * _ITEMS_PER_CHECK + _COST_PER_NODE * added)
-            self._meanwhile()
+            self.meanwhile()
 
     def count(self, sets: Sets) -> int:
         """The number of ``sets``, which must be among ``self.sets``."""

@@ -23,7 +23,9 @@ def search_symbolically(
     ``meanwhile`` is called regularly, and may raise too.
     """
     try:
-        SymbolicSearch(opened, Diagrams(opened, box, budget, meanwhile), budget).decide(findings)
+        diagrams = Diagrams(opened, box, budget, meanwhile)
+        SymbolicSearch(opened, diagrams, budget).decide(findings)
+        diagrams.meanwhile = lambda: None  # it may refer to the findings, and a cycle would keep all nodes alive
     except (MemoryError, RecursionError):
         raise OutOfRoom(OUT_OF_MEMORY) from None
 
