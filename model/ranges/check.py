@@ -47,7 +47,7 @@ class RangeCheck:
     def run(self, unexplored: Callable[[str], Verdict]) -> Verdict:
         """Return the verdict, or that of ``unexplored`` if a limit comes before the first set.
 
-        Raises UsageError if the spec crashes at a set, or rejects all.
+        Raises UsageError if the spec fails at a set, or rejects all.
         """
         ended_by = None
         try:
@@ -119,7 +119,7 @@ class RangeCheck:
         self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
         with self._budget.at_most(self._work_left(), is_quiet=False):
             found = opened(self._question.build, box, self._budget, self._names)
-        for numbers in found.rejected[:1]:
+        for numbers in found.rejected:
             self._plain.check(box.point(numbers))
         self._tally.rejected += box.count - sum(map(self._decide, found.programs))
 

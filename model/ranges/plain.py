@@ -13,7 +13,7 @@ from model.language import Machine, SpecError
 from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.points import Point, format_values
-from model.parameters.rejections import is_crash
+from model.parameters.rejections import is_crash, original_error
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items
 from model.ranges.budget import Budget, OutOfRoom
@@ -90,7 +90,8 @@ class PlainChecks:
         try:
             return self._question.build(**{**self._question.given, **point}).finish()
         except (ValueError, SpecError) as error:
-            if is_crash(error):
+            # What the language refuses may be a mistake in a branch that only these values take.
+            if is_crash(error) or isinstance(original_error(error), SpecError):
                 raise UsageError(f"with {format_values(point)}: {error}") from None
             self._reject(point, error)
             return None

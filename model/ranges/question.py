@@ -72,8 +72,9 @@ class Question:
     def _accepted(self, deadline: Deadline) -> Iterator[tuple[Point, Machine]]:
         """Yield points that the spec accepts, with their machines. The tables need not be within their ranges."""
         choices = [self._likely_lengths(length) for length in self._default_lengths.values()]
-        for counts in itertools.islice(itertools.product(*choices), _MAX_LENGTHS):
-            lengths = dict(zip(self._default_lengths, counts, strict=True))
+        combinations = itertools.islice(itertools.product(*choices), _MAX_LENGTHS)
+        likely = [dict(zip(self._default_lengths, counts, strict=True)) for counts in combinations]
+        for lengths in (*likely, {}):  # without a length, one number stands for all elements
             box = self._with_lengths(lengths)
             inside = [box.point(numbers) for numbers in dict.fromkeys([box.centre, box.lowest, box.highest])]
             usual = {name: default_items(self.defaults[name], length) for name, length in lengths.items()}

@@ -19,7 +19,7 @@ from model.ranges.budget import Budget
 from model.ranges.check import RangeCheck
 from model.ranges.question import Question
 from model.verdict import Verdict
-from specs._support.editions import of_edition
+from specs._support.editions import EDITION, of_edition
 from specs._support.families import builder
 from specs._support.parameters import parameters_of
 from specs._support.reloading import reloaded
@@ -48,7 +48,7 @@ def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Bu
         build,
         given=fixed.values,
         ranges=instance.ranges,
-        defaults=of_edition(fixed.function, fixed.values),
+        defaults=of_edition(fixed.function, {name: value for name, value in fixed.values.items() if name == EDITION}),
         tuples=[parameter.name for parameter in parameters_of(fixed.function) if tuple in parameter.kinds],
     )
     check = RangeCheck(question, explore, budget, names)

@@ -155,6 +155,16 @@ def test_a_crash_in_one_set_is_no_rejection():
         gangproof.check(spec, quota=Between(1, 8))
 
 
+def test_an_error_of_the_language_in_one_set_is_no_rejection():
+    with pytest.raises(UserError, match=r"home=.*3"):
+        gangproof.check(rare, size=Between(1, 2), home=Between(0, 3))
+
+
+def test_tables_follow_a_given_size():
+    result = gangproof.check(LAWS, pods=5, priority=Between(0, 1), gpu=Between(0, 1), cpu=Between(1, 2))
+    assert result.ranges.searched == 8**5
+
+
 def rare(size: int | tuple[int, ...] = 1, home: tuple[int, ...] = (0, 0), threshold: int = 9) -> Machine:
     """Only a large job of the second team is ever promoted."""
     m = Machine("rare")
