@@ -128,7 +128,7 @@ class DrawnSearch:
         end = self.finder.spent + work
         checked = {tuple(found.point.values()): found}
         lengths: dict[tuple[object, ...], int | None] = dict.fromkeys(checked, len(fault.trace or ()))
-        best, shortest = found.point, len(fault.trace or ())
+        shortest = len(fault.trace or ())
 
         def length_in(violations: Iterable[PropertyVerdict]) -> int | None:
             for violation in violations:
@@ -143,9 +143,9 @@ class DrawnSearch:
                     return length
             return None
 
-        def length_at(point: Point) -> int | None:
-            """The length of the run at ``point``, or None if it has no such run, or was longer than an earlier one."""
-            nonlocal best, shortest
+        def still_fails(point: Point) -> bool:
+            """Whether ``point`` has such a run, which was no longer than any before it."""
+            nonlocal shortest
             if (key := tuple(point.values())) not in lengths:
                 if self.finder.spent >= end:
                     raise OutOfWork
@@ -155,18 +155,12 @@ class DrawnSearch:
                 except OutOfTime:  # the fault stands, at the best point so far
                     raise OutOfWork from None
                 lengths[key] = length if length is not None and length <= shortest else None
-                if length is not None and length < shortest:
-                    best, shortest = point, length
-            return lengths[key]
+                shortest = min(shortest, shortest if length is None else length)
+            return lengths[key] is not None
 
-        with contextlib.suppress(OutOfWork):
-            for point in lowered(self.space, lambda: best):
-                length_at(point)
-                if self.finder.spent >= end - work / 2:  # the rest is for Hypothesis
-                    break
-        simplest = shrunk(self.space, best, lambda point: length_at(point) is not None)
-        if lengths.get(tuple(simplest.values())) == shortest:
-            best = simplest
+        low = lowered(self.space, found.point, lambda point: self.finder.spent < end - work / 2 and still_fails(point))
+        start = low if shortest < len(fault.trace or ()) else found.point
+        best = shrunk(self.space, start, still_fails)
         with contextlib.suppress(OutOfTime):
             if tuple(best.values()) in checked or confirmed(best) is not None:
                 return checked[tuple(best.values())]

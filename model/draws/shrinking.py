@@ -1,5 +1,7 @@
 """Has Hypothesis shrink a failing point: first to few elements, then to the given values, and then to low numbers.
 
+The caller refuses a point with a longer run, and first has `lowered` look for a shorter one.
+
 Hypothesis shrinks only what it has generated, and the point may be an example or a scope. So it gets a strategy whose
 every choice is from a list that ends with what the failing point has, and which nearly always takes that last entry.
 For ``quota=7`` with a default of 4, the list is 4, 1, 2, 3, 4, 5, 6, 7. The shrinker then moves towards the front.
@@ -7,8 +9,9 @@ For ``quota=7`` with a default of 4, the list is 4, 1, 2, 3, 4, 5, 6, 7. The shr
 
 from __future__ import annotations
 
+import contextlib
 import itertools
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, Final, TypeVar
 
 from hypothesis import strategies as st
@@ -32,18 +35,27 @@ class OutOfWork(BaseException):
     """Ends the shrinking. Hypothesis would take an ordinary exception for a failure, and shrink that."""
 
 
-def lowered(space: Space, best: Callable[[], Point]) -> Iterator[Point]:
-    """Yield the ``best`` point so far with one number at its least value, for each number in turn.
+def lowered(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:
+    """Give each number its least value, and then remove elements, as long as the point ``still_fails``.
 
     A small gang needs few steps. `shrunk` would not find that, because it prefers the given values.
     """
-    for value in space.values:
-        count = value_of(value.length or 1, best())
-        for place in range(count):
-            items = list(itertools.islice(itertools.cycle(items_of(best()[value.name])), count))
-            if items[place] > value.least and not value.positions_in:
-                items[place] = value.least
-                yield space.widened().point({value.name: tuple(items)}, best())
+    point, widened = failing, space.widened()
+    with contextlib.suppress(OutOfWork):
+        for value in space.values:
+            count = value_of(value.length or 1, point)
+            for place in range(count):
+                items = list(itertools.islice(itertools.cycle(items_of(point[value.name])), count))
+                if items[place] > value.least and not value.positions_in:
+                    items[place] = value.least
+                    lower = widened.point({value.name: tuple(items)}, point)
+                    point = lower if still_fails(lower) else point
+        for size in space.sizes:
+            for count in reversed(range(1, value_of(size, point))):
+                if not still_fails(smaller := widened.point({size: count}, point)):
+                    break
+                point = smaller
+    return point
 
 
 def shrunk(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:
