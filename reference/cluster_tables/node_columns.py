@@ -75,7 +75,7 @@ _OF_STATE: Final = re.compile("state|status|health|cordon|drain|schedul|maint|re
 
 def meaning_of(column: str) -> Meaning | None:
     """Return None for a column that is not understood."""
-    resource, unit = _WITH_UNITS.get(column.lower(), (resource_name(column), ""))
+    resource, unit = _WITH_UNITS.get("_".join(_words(column)), (resource_name(column), ""))
     if resource in (VCORE, MEMORY, PODS) or is_gpu(resource):
         return Meaning(Role.TOTAL, resource, unit)
     words = [word for word in _words(column) if word not in _FILLERS]
@@ -110,7 +110,7 @@ def meanings_of(columns: Sequence[str], mapped: Mapping[str, Meaning]) -> dict[s
 
 def is_usual(column: str) -> bool:
     """Return whether the column has one of the names that every release has read."""
-    usual = "name|count|model|gpus?|cpus?|vcore|mem(ory(_[gm]ib)?)?|cpu_milli|pods|.*/gpu"
+    usual = "name|count|model|gpus?|cpus?|vcore|mem(ory([_ ][gm]ib)?)?|cpu_milli|pods|.*/gpu"
     return bool(re.fullmatch(usual, column.lower()))
 
 

@@ -6,6 +6,7 @@ is refused. Earlier releases took it as a label in a DataFrame, where it therefo
 
 from __future__ import annotations
 
+import functools
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Set
@@ -58,7 +59,7 @@ class NodeUse:
     state: NodeState = NodeState.OPEN
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class NodeTable:
     """The nodes as if they were empty, and their ``use`` by name."""
 
@@ -77,7 +78,7 @@ class NodeTable:
     tres_has_gpus: bool = False
     """Whether Slurm is known to count GPUs in its TRES."""
 
-    @property
+    @functools.cached_property
     def states_use(self) -> bool:
         """Whether the table has a figure for what is in use."""
         return not self.has_capacities or any(use.used for use in self.use.values())

@@ -295,7 +295,9 @@ def _is_explained(use: NodeUse, listed: Resources, table: NodeTable) -> bool:
     """Return whether the listed jobs seem to be all that run. Slurm may hide other users' jobs, but not their CPUs."""
     if listed.is_zero() or any(amount > listed.amount(name) for name, amount in use.used.items() if name != MEMORY):
         return False
-    return VCORE in use.used or not table.slurm_command
+    if table.slurm_command:
+        return VCORE in use.used
+    return bool(use.used) or not table.states_use  # an empty cell among figures is unknown
 
 
 def _unlisted_pods(node: str, amounts: Resources, queue: str) -> Iterator[RunningPod]:

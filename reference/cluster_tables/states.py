@@ -57,7 +57,7 @@ def node_state(text: str) -> NodeState | None:
     """Return None if a word is unknown."""
     states = [NodeState.CLOSED if set(text) & set(_CLOSING_MARKS) else NodeState.OPEN]
     for word in filter(None, map(_letters, re.split("[+,/]", text))):
-        word = word.strip(_CLOSING_MARKS + _OTHER_MARKS)
+        word = word.rstrip(_CLOSING_MARKS + _OTHER_MARKS)
         state = next((state for state, words in _NODE_WORDS.items() if re.fullmatch(words, word)), None)
         if state is None:
             return None

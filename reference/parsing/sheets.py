@@ -23,6 +23,7 @@ from reference.parsing import tables
 _BARS: Final = re.compile("[|│┃]")
 _RULE: Final = re.compile(r"[\s|:+=─-╿-]*")
 """A line that only draws the table."""
+_FENCE: Final = "```"
 _WORD: Final = re.compile(r"\S+")
 _PHRASE: Final = re.compile(r"\S+(?: \S+)*")
 
@@ -75,7 +76,8 @@ def read_sheet(file: str, text: str, is_known: Callable[[str], bool], *, may_cut
     header = titles[number - 1]
     if delimiter := _delimiter(header):
         head = tables.Header(tuple(_names(header)), number, delimiter)
-        return Sheet(file, head, dict(tables.cells_by_line(file, text, head)), is_csv=True)
+        cells = {line: cells for line, cells in tables.cells_by_line(file, text, head) if cells != [_FENCE]}
+        return Sheet(file, head, cells, is_csv=True)
     body = dict(_body(lines, number))
     if _BARS.search(header):
         columns, rows = _between_bars(file, header, body, may_cut=may_cut)
@@ -104,7 +106,7 @@ def _body(lines: Sequence[str], header_line: int) -> Iterator[tuple[int, str]]:
     for number, line in enumerate(lines[header_line:], header_line + 1):
         if line.rstrip().endswith(":") and _RULE.fullmatch(lines[number - 2]) and not _RULE.fullmatch(line):
             return
-        if not (_RULE.fullmatch(line) or line.startswith("```") or line.split() == header):
+        if not (_RULE.fullmatch(line) or line.strip() == _FENCE or line.split() == header):
             yield number, line.expandtabs()
 
 

@@ -53,6 +53,11 @@ def test_a_row_that_cannot_be_true_is_an_error_with_its_line(scheduled, jobs, ca
         scheduled(jobs, IDLE)
 
 
+def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):
+    with pytest.raises(UserError, match="unknown how many GPUs are in use on n1"):
+        scheduled("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")
+
+
 def test_a_total_is_not_moved():
     nodes = [{"name": name, "gpus": 8, "used_gpus": 2} for name in ("n1", "n2")]
     jobs = [{"name": "train", "gpus": 8}]
