@@ -45,6 +45,7 @@ _PLACES: Final = re.compile(
 )
 """Columns whose numbers are plainly names."""
 _SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)")
+_POOL: Final = re.compile("(?i)pool|partition|cluster|queue|total")
 _FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
 _MOST_GPUS: Final = 16 * DEVICE
 """A last row with more than this may be the total."""
@@ -125,6 +126,9 @@ class _Reader:
         sheet, skipped = without_totals(self._sheet, name, amounts, self._is_odd)
         self._sheet = sheet
         self._check_labels()
+        pools = [column for column in sheet.head.columns if _POOL.search(column)]
+        if pools and not (name or self._column(Role.COUNT) or self._is_lenient):
+            raise self._error(f"with {pools[0]}, a row may add up several nodes; add a column name or count")
         groups: list[tuple[int, Node, NodeUse]] = []
         for line, row in tables.records(sheet.file, sheet.as_csv(), sheet.head, set(sheet.head.columns) - {""}):
             if isinstance(row, int):

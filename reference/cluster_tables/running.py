@@ -78,6 +78,7 @@ def with_running(
     loads.relieve({**room, **figures})
     loads.relieve(room)
     pods = list(cluster.running)
+    taken = {pod.name for pod in pods}
     statuses = list(cluster.statuses)
     held = dict.fromkeys(room, NOTHING)
     for (gang, where), own in zip(jobs, parts, strict=True):
@@ -93,7 +94,9 @@ def with_running(
             if lacking := _beyond(held[host], room[host]):
                 problem = f"{gang.name} overfills {host}, which has too little {resource_name(lacking[0])}"
                 raise InputError(problem, "", file, where.line)
-            pods.append(_pod(gang, group, f"{gang.name}-{number}" if len(placed) > 1 else gang.name, host))
+            name = f"{gang.name}-{number}" if len(placed) > 1 else gang.name
+            pods.append(_pod(gang, group, f"{name}@line-{where.line}" if name in taken else name, host))
+            taken.add(name)
     rest, warnings = _unlisted_use(cluster, table, held)
     if stale := [name for name, figure in figures.items() if _beyond(held[name], figure)]:
         text = f"the jobs on {sample(stale, 3)} hold more than {table.file} says is in use, and count in full"

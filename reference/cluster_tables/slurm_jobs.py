@@ -27,7 +27,7 @@ from reference.simulation.traces.values import NoJob, is_unknown
 from reference.simulation.workload import Job, Workload
 
 _SQUEUE_HEADER: Final = re.compile(
-    r"^(?!.*\bGPUS\b)(.*(TRES_ALLOC|NODELIST\(REASON\))|(?=.*\bJOBID\b).*\b(ST|PARTITION|NODELIST|TRES_PER_\w+)\b)|^JobId=",
+    r"^(?!.*GPU)(.*(TRES_ALLOC|NODELIST\(REASON\))|(?=.*\bJOBID\b)(?=.*\bST(ATE)?\b).*(PARTITION|NODELIST|TRES))|^JobId=",
     re.MULTILINE,
 )
 _SACCT: Final = {
@@ -83,10 +83,7 @@ def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:
 
 
 def _sacct(file: str, text: str) -> dict[int, Row]:
-    """Return the rows as squeue would print them, or none if they are a history.
-
-    Without State, and without what waiting and running jobs need, the file was exported for its ended jobs.
-    """
+    """Return the rows as squeue would print them, or none if all jobs have ended."""
     rows: dict[int, Row] = {}
     broken = []
     for line, cells in sacct_rows(file, text):
@@ -94,8 +91,9 @@ def _sacct(file: str, text: str) -> dict[int, Row]:
             broken.append(line)
             continue
         row = {own: "" if is_empty(cells[name]) else cells[name] for name, own in _SACCT.items() if name in cells}
-        if "State" not in cells and {"Start", "End", "NodeList", "ReqTRES"} <= cells.keys():
-            row["STATE"] = "CD" if not is_unknown(cells["End"]) else "PD" if is_unknown(cells["Start"]) else "R"
+        if "State" not in cells and {"Start", "End"} <= cells.keys():
+            row["STATE"] = "PENDING" if is_unknown(cells["Start"]) else "RUNNING"
+            row["STATE"] = row["STATE"] if is_unknown(cells["End"]) else "COMPLETED"
         if cells.get("AllocTRES"):
             row["TRES_ALLOC"] = cells["AllocTRES"]
         if "Eligible" in cells:  # sacct's own Reason is not the current one

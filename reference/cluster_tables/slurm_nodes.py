@@ -53,7 +53,7 @@ _SINFO: Final = {
 _CPU_STATES: Final = "CPUS(A/I/O/T)"
 _NODE_NAME: Final = re.compile(r"^\s*NodeName=", re.MULTILINE)
 _SINFO_HEADER: Final = re.compile(
-    r"^(?=.*\b(NODELIST|HOSTNAMES)\b)(?!.*\b(GPUS?|JOBID)\b).*(GRES|STATE|PARTITION|CPUS)", re.MULTILINE
+    r"^(?=.*\b(NODELIST|HOSTNAMES)\b)(?!.*(GPU|JOBID)).*(GRES|STATE|PARTITION|CPUS)", re.MULTILINE
 )
 _MIB: Final = 2**20
 

@@ -78,41 +78,53 @@ class Requests:
 
     def waiting(self, row: Row, name: str) -> tuple[TaskGroup, ...]:
         """Raises NotModelled too."""
-        if row.get("RESERVATION"):
-            raise NotModelled("a reservation")
-        if shares := [kind for kind in GPU_SHARES if kind in self._other_gres(row)]:
-            raise InputError(f"{name} asks for GPUs as {shares[0]}, which is not modelled; leave it out", "")
-        self.ignored.update(self._other_gres(row))
+        self._check(row, name)
         rules = self._rules_of(row)
         sizes = self._sizes(rules)
-        nodes = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
-        asked = self._totals(row, nodes, has_gpus=any(size.amount(self._gpu) for size in sizes))
+        shown = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
+        asked = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
         sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in asked]
-        largest = {name: max((size.amount(name) for size in sizes), default=0) for name in asked}
-        needed = max([nodes, *(-(-asked[name] // most) for name, most in largest.items() if most)])
-        per_node = gpus_in(gres_of(row.get("TRES_PER_NODE", "")))
-        if per_node:
-            asked = Resources({**asked, self._gpu: per_node * needed * DEVICE})
-        if row.get("REQ_NODES"):
-            hosts = hosts_of(row["REQ_NODES"], "", 0)
-            if len(hosts) < needed:
-                raise NotModelled("certain nodes and others")
-            rules = _on_hosts(hosts)
-        if row.get("EXCLUSIVE") == "NODE" and any(size.amount(VCORE) for size in sizes):
-            if len(cpus := {size.amount(VCORE) for size in sizes}) > 1:
-                raise NotModelled("whole nodes, which differ in size")
-            asked = Resources({**asked, VCORE: cpus.pop() * needed})
-        elif needed > nodes and not per_node:
+        largest = {key: most for key in asked if (most := max((size.amount(key) for size in sizes), default=0))}
+        nodes = max([shown, *(-(-asked[key] // most) for key, most in largest.items())])
+        rules = self._for_count(row, rules, nodes)
+        if per_node := gpus_in(gres_of(row.get("TRES_PER_NODE", ""))):
+            asked = Resources({**asked, self._gpu: per_node * nodes * DEVICE})
+        if row.get("EXCLUSIVE") == "NODE":
+            asked = _with_whole_nodes(asked, nodes, sizes)
+        elif nodes > shown and not per_node:
+            units = (asked.amount(self._gpu) or asked.amount(VCORE)) // DEVICE
             per_task = gpus_in(gres_of(row.get("TRES_PER_TASK", ""))) or 1
-            return self._groups(
-                asked, max((asked.amount(self._gpu) or asked.amount(VCORE)) // DEVICE // per_task, 1), rules
-            )
-        groups = self._groups(asked, needed, rules)
-        # The rule slows the solver down, and pods that are too large to share a node do not need it.
-        may_share = needed > 1 and all(
-            2 * groups[-1].min_resource.amount(name) <= most for name, most in largest.items() if most
-        )
-        return tuple(replace(group, neighbours=on_distinct_nodes(name)) for group in groups) if may_share else groups
+            return self._groups(asked, max(units // per_task, 1), rules)
+        groups = self._groups(asked, nodes, rules)
+        smallest = groups[-1].min_resource
+        if nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items()):
+            return groups  # the rule slows the solver down, and these pods cannot share a node anyway
+        return tuple(replace(group, neighbours=on_distinct_nodes(name)) for group in groups)
+
+    def _check(self, row: Row, name: str) -> None:
+        if row.get("RESERVATION"):
+            raise NotModelled("a reservation")
+        others = self._other_gres(row)
+        if shares := others.intersection(GPU_SHARES):
+            raise InputError(f"{name} asks for GPUs as {min(shares)}, which is not modelled; leave it out", "")
+        self.ignored.update(others)
+
+    def _for_count(self, row: Row, rules: Constraints, nodes: int) -> Constraints:
+        """Return the rules for a job of this many nodes."""
+        if row.get("REQ_NODES"):
+            if len(hosts := hosts_of(row["REQ_NODES"], "", 0)) < nodes:
+                raise NotModelled("certain nodes and others")
+            return _on_hosts(hosts)
+        if nodes > 1 and self._spans_partitions(row.get("PARTITION", ""), rules):
+            raise NotModelled("several nodes in either of their partitions")
+        return rules
+
+    def _spans_partitions(self, partitions: str, rules: Constraints) -> bool:
+        """A job runs within one of its partitions, which ``rules`` ensure only if one has all nodes that they allow."""
+        if "," not in partitions:
+            return False
+        labels = (node.labels.get(PARTITION_LABEL) for node in self._kinds if node.why_not_selected(rules) is None)
+        return not set(partitions.split(",")).intersection(*(label.split(",") for label in labels if label))
 
     def _groups(self, asked: Resources, pods: int, rules: Constraints) -> tuple[TaskGroup, ...]:
         """Whole GPUs stay whole, so some pods may get one more."""
@@ -199,6 +211,14 @@ class Requests:
 
     def _find_sizes(self, rules: Constraints) -> list[Resources]:
         return list({node.capacity for node in self._kinds if node.why_not_selected(rules) is None})
+
+
+def _with_whole_nodes(asked: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
+    """An exclusive job gets all CPUs of its nodes."""
+    cpus = {size.amount(VCORE) for size in sizes}
+    if len(cpus) != 1 or not max(cpus):
+        raise NotModelled("whole nodes, whose CPUs differ or are not stated")
+    return Resources({**asked, VCORE: max(cpus) * nodes})
 
 
 def _on_hosts(hosts: Sequence[str]) -> Constraints:

@@ -97,7 +97,7 @@ def _delimiter(header: str) -> str:
 def _names(header: str) -> list[str]:
     if delimiter := _delimiter(header):
         return [cell.strip() for cell in next(csv.reader([header], delimiter=delimiter, skipinitialspace=True))]
-    return [cell.strip() for cell in _BARS.split(header)] if _BARS.search(header) else header.split()
+    return list(map(_plain, _BARS.split(header))) if _BARS.search(header) else header.split()
 
 
 def _body(lines: Sequence[str], header_line: int) -> Iterator[tuple[int, str]]:
@@ -122,8 +122,13 @@ def _between_bars(
         for name, cell in zip(names, cells, strict=True):
             if may_cut and "=" in cell and name.endswith(" ") and len(cell.rstrip()) == len(name):
                 raise _cut_off(name, cell, file, number)
-        rows[number] = [cell.strip() for name, cell in zip(names, cells, strict=True) if name.strip()]
-    return [name.strip() for name in names if name.strip()], rows
+        rows[number] = [_plain(cell) for name, cell in zip(names, cells, strict=True) if name.strip()]
+    return [_plain(name) for name in names if name.strip()], rows
+
+
+def _plain(cell: str) -> str:
+    """Remove Markdown's bold and code."""
+    return re.sub(r"^(\*\*|`)(.+)\1$", r"\2", cell.strip())
 
 
 def _aligned(file: str, header: str, body: dict[int, str], *, may_cut: bool) -> tuple[list[str], dict[int, list[str]]]:

@@ -113,7 +113,7 @@ def _table_among(paths: Sequence[str], *, is_expected: bool) -> str | None:
         return paths[0]
     tables = [path for path in paths if not _is_manifest(path) and is_table_file(path)]
     if len(tables) > 1:
-        raise UsageError(f"{tables[0]} and {tables[1]} are both tables of jobs; give one")
+        raise UsageError(f"{tables[0]} and {tables[1]} are both tables; give one of jobs, and any of nodes as `nodes`")
     if is_expected and not tables:
         raise UsageError(f"`nodes` and `columns` need a table of jobs, such as a CSV file, but got {paths[0]}")
     return tables[0] if tables else None

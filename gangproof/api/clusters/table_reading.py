@@ -29,7 +29,7 @@ from reference.simulation.traces.read import is_trace, text_of
 
 _NOT_SLURM: Final = Caveat(
     "Slurm",
-    "Slurm's scheduler is not modelled: these policies reserve no nodes, and know no limits",
+    "Slurm's scheduler is not modelled, so no nodes are reserved and no limits apply",
     effects=Effect.NONE,
 )
 

@@ -19,7 +19,7 @@ IDLE = "name,gpus\nn1,8\nn2,8\nn3,4\n"
     [
         ("name,gpus,node\na,2,n1\nb,1,\n", IDLE, [6, 8, 4]),
         ("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,5\nn2,8,1\n", [3, 7]),
-        ("name,members,gpus,nodes\na,3,2,n1 n1 n2\n", IDLE, [4, 6, 4]),
+        ("name,members,gpus,nodes\na,3,2,n1 n1 n2\na-0,1,1,n3\n", IDLE, [4, 6, 3]),
         ("name,members,gpus,nodes\na,4,2,n[1-2]\n", "name,gpus,used_gpus\nn1,8,2\nn2,8,6\n", [6, 2]),
         ("name,members,gpus,nodes\na,3,4,n3 n2\nb,3,2,n2 n1\n", IDLE.replace("n2,8", "n2,10"), [4, 0, 0]),
         ("name,gpus,state,node\na,8,Completed,n1\nb,2,Running,n1\nc,8,Pending,\n", IDLE, [6, 8, 4]),

@@ -27,7 +27,7 @@ JOB = "name,gpus\na,1\n"
         "--------\nIn all:\n2/24 (8%)\n",
         "NODE_NAME  NOTE             TOTAL_GPUS  FREE_GPUS\nn1         new fans fitted  8           5\n"
         "n2                          8           8\n",
-        "| name | gpus | used gpus |\n|---|--:|--:|\n| n1 | 8 | 3 |\n| n2 | 8 | 0 |\n| Sum | 16 | 3 |\n",
+        "| name | gpus | used gpus |\n|---|--:|--:|\n| n1 | 8 | 3 |\n| n2 | 8 | 0 |\n| **Sum** | **16** | 3 |\n",
         "  name  gpus  used_gpus\n0   n1     8          3\n1   n2     8          0\n",
         "name,free_gpus\nn1,5\nn2,8\n",
         "name,gpu_capacity,gpu_allocatable\nn1,8,5\nn2,8,8\n",
@@ -57,6 +57,7 @@ def test_a_list_of_names_is_several_nodes(scheduled):
         ("name,gpus,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
         ("name,gpus,cpus,used_cpus\nn1,8,64,8\n", "unknown how many GPUs"),
         ("name,gpus,used_gpus\nn1,8,9\n", ":2: the node has more in use"),
+        ("pool,free_gpus\nh100,41\n", "add up several nodes"),
         ("count,total_gpus\n4,32\n", "for one node or for all"),
         ("name,gpus,memory_gib\nn1,8,512GB\n", "unit of 512GB"),
         ("name,gpus\nn1,8\nn1,8\n", ":3: two nodes"),

@@ -112,6 +112,12 @@ def test_distinct_nodes_reveal_fragmentation(tmp_path):
     assert "ordon" not in str(report)
 
 
+def test_a_job_does_not_span_its_partitions(scheduled):
+    nodes = node("a") + node("b", partitions="other")
+    jobs = job(1, 16, nodes=2, partition="gpu,other") + job(2, 8) + job(3, 8, partition="gpu,other")
+    assert scheduled(HEADER + jobs, nodes).placement.admitted == ("2", "3")
+
+
 def test_a_count_of_nodes_is_a_minimum(scheduled):
     assert scheduled(HEADER + job(1, 12), node("a") + node("b", 4)).rows[0]["nodes"] == {"a": 8, "b": 4}
 
