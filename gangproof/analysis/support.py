@@ -36,6 +36,7 @@ _VGPU_RULES: Final = "Volcano's vGPU plugin is not modelled"
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 _BEHIND_OTHERS: Final = (ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)
+_QUOTA_IN_USE: Final = (ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.FAIR_SHARE)
 _NOT_ENQUEUED: Final = (ReasonCode.OVERCOMMIT, ReasonCode.QUOTA_HELD)
 NODE_CONDITIONS: Final = frozenset(
     {
@@ -134,7 +135,8 @@ class Support:
         return next((each.text for each in self._caveats_of(name) if self._may_admit(each, name, reason)), "")
 
     def _may_admit(self, caveat: Caveat, name: str, reason: Reason) -> bool:
-        if Effect.ADMITS_IF_POSSIBLE in caveat.effects and not exceeds_limit(reason):
+        may_get_quota = Effect.FREES_QUOTA in caveat.effects and reason.code in _QUOTA_IN_USE
+        if (may_get_quota or Effect.ADMITS_IF_POSSIBLE in caveat.effects) and not exceeds_limit(reason):
             return may_hold_minimum(self._cluster.nodes, self._gangs[name].definition)
         return Effect.ADMITS in caveat.effects
 
@@ -303,6 +305,11 @@ def _awaits_earlier_jobs(gang: GangStatus) -> bool:
 
 def _are_jobs_of_one_set(*gangs: GangStatus) -> bool:
     return len({each.controller and each.controller.job_set for each in gangs}) == 1
+
+
+def victim_races(caveats: Iterable[Caveat]) -> dict[str, str]:
+    """Return the gangs whose start depends on the order in which victims stop, each with such an order in words."""
+    return {each.gang: each.text for each in caveats if each.code is CaveatCode.VICTIM_ORDER}
 
 
 def exceeds_limit(hold: Reason) -> bool:

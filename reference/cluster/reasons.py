@@ -154,6 +154,8 @@ class Effect(enum.IntFlag):
     """It may let a job run with fewer pods than its minimum."""
     ADMITS_IF_POSSIBLE = enum.auto()
     """Like ``ADMITS``, unless the gang's minimum exceeds the empty nodes or a limit of its queue."""
+    FREES_QUOTA = enum.auto()
+    """Some running pods may count against no queue, which may admit a gang that waits for a quota or a share."""
 
 
 class CaveatCode(enum.Enum):
@@ -190,6 +192,8 @@ class CaveatCode(enum.Enum):
     SERVICES = "Services"
     """The input lacks the cluster's Services, so more pods may be spread than in the model."""
     VALIDATING_POLICY = "ValidatingAdmissionPolicy"
+    VICTIM_ORDER = "victim order"
+    """Whether the gang gets quota depends on the order in which victims release theirs."""
     WAITING_RIVAL = "waiting rival"
     """A waiting pod of another scheduler may delay the gang."""
 

@@ -64,6 +64,8 @@ class PodGroupStatus:
     """Whether it has a networkTopology. Even one that restricts nothing keeps it from preempting."""
     uncreated: tuple[tuple[str, int], ...] = ()
     """How many pods of each task group a ResourceQuota refuses, or a controller has yet to create."""
+    has_no_minimum: bool = False
+    """Whether its minMember is 0. It then leaves Pending after one session, enqueued or not (volcano#5075)."""
 
 
 def pod_index(name: str) -> int:

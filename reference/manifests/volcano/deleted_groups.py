@@ -1,17 +1,21 @@
 """Finds the running pods whose PodGroup is gone. Volcano counts them against their nodes, and against no queue.
 
-Only a snapshot shows that a PodGroup is gone. In any other input, such pods keep counting against their queue.
+Only a snapshot shows that a PodGroup is gone. In any other input, such pods keep counting against their queue,
+and it is unknown whether a gang has to wait for that quota.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from typing import Final
 
 from reference.cluster import Caveat, Effect
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.unenforced import Request
 from reference.manifests.core.pods import Pod
 from reference.manifests.volcano import GROUP_NAME, QUEUE_LABEL, QUEUE_NAME
+
+_EITHER_WAY: Final = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE | Effect.EXCEEDS_QUOTA
 
 
 def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collection[str]) -> Iterator[Pod]:
@@ -29,6 +33,9 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
         if contents.hides_pod_groups or pod.source.document not in builder.index.snapshots:
             if job and job.finished:
                 _doubt(builder, pod, f"the input does not show whether PodGroup {name} has outlived its job")
+            elif not (job and job.gang):  # an operator would create the PodGroup again
+                why = f"the input does not show whether PodGroup {name} exists"
+                _doubt(builder, pod, why, Effect.FREES_QUOTA)
             continue
         if builder.index.has_untimed_snapshot:
             _doubt(builder, pod, f"PodGroup {name} is not in the input, which may be partial")
@@ -42,9 +49,8 @@ def uncharged_pods(builder: ClusterBuilder, pods: Sequence[Pod], groups: Collect
         yield pod
 
 
-def _doubt(builder: ClusterBuilder, pod: Pod, why: str) -> None:
+def _doubt(builder: ClusterBuilder, pod: Pod, why: str, effects: Effect = _EITHER_WAY) -> None:
     text = f"{why}, so its pods may or may not count against their queue"
-    effects = Effect.BLOCKS | Effect.ADMITS_IF_POSSIBLE | Effect.EXCEEDS_QUOTA
     builder.notices.caveat(pod.source, Caveat("deleted PodGroup", text, effects=effects))
 
 

@@ -192,6 +192,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Seque
         is_delayed and all(pod.is_template for pod in group.pods),
         group.topology is not None,
         tuple((part.name, count) for part in parts if (count := pod_count(filter(is_over_quota, part.pods)))),
+        has_no_minimum=group.minimum == 0,
     )
 
 

@@ -161,7 +161,7 @@ def _act_as_one_group(pods: Sequence[Pod], builder: ClusterBuilder) -> bool:
 
 def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     spec, phase = group.spec, group.status.optional("phase", Field.string, "")
-    minimum = whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1)  # Go omits a zero
+    minimum = whole_number(spec.get("minMember"), 0)  # the CRD has no default
     # Volcano calls a PodGroup complete only while minMember of its ended pods still exist.
     outlives_owner = (
         (phase == "Inqueue" or (phase in ("Pending", "Running", "Unknown") and _is_left_over(group, pods)))

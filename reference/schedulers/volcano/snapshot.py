@@ -190,7 +190,7 @@ class Snapshot:
         spec = JobSpec(
             gang.name,
             self._queues[whole.queue],
-            minimum,
+            0 if stored and stored.has_no_minimum else minimum,
             (),
             namespace_of(whole),
             minima,

@@ -272,6 +272,15 @@ def test_a_pod_group_is_gone_only_if_a_snapshot_lacks_it(write, metadata, groups
     file.write_text(json.dumps(json.loads(file.read_text()) | {"metadata": metadata}))
     assert bound(file) == (0 if is_charged else 3)
     assert ("no queue" in findings(file)) != is_charged
+    assert ("default/next" in gangproof.to_json(gangproof.schedule(file))["doubts"]) == is_charged
+
+
+@pytest.mark.parametrize(("minimum", "pods"), [({}, 3), ({"minMember": 0}, 3), ({"minMember": 1}, 0)])
+def test_a_pod_group_without_a_minimum_is_scheduled_without_being_enqueued(write, minimum, pods):
+    group = obj(VOLCANO, "PodGroup", "group", spec={**minimum, "minResources": {"cpu": 100}})
+    file = write(node(8), group, job(on_pod=IN_GROUP))
+    assert bound(file) == pods
+    assert bool(gangproof.explain_pending(file).pending) == (pods == 0)
 
 
 @pytest.mark.parametrize(("metadata", "condition"), [(SNAPSHOT, "Running"), ({}, "Failed")])
