@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from model.language import Expr, Machine, Sort, all_, any_, implies, ite, sum_
 from model.language.terms.expressions import lift
+from specs._support.legacy import builds_third_release
 
 
 class Queue(Sort):
@@ -255,7 +256,7 @@ class Cohort:
         """Whether a workload heads its ClusterQueue: sticky first, then by priority, then by age."""
 
         def before(v: Workload) -> Expr:
-            order = (self.priority[v] > self.priority[w]) | ((self.priority[v] == self.priority[w]) & (v < w))
+            order = self._outranks(v, w)
             if not self.gates.sticky_head:
                 return order
             return (self.sticky[v] & ~self.sticky[w]) | ((self.sticky[v] == self.sticky[w]) & order)
@@ -268,13 +269,24 @@ class Cohort:
         """Whether the ClusterQueue borrows once the workload is admitted."""
         return any_(self.of(w, q) & (self.usage(q) + self.size[w] > self.nominal[q]) for q in Queue)
 
-    def goes_first(self, v: Workload, w: Workload) -> Expr:
-        """Whether head ``v`` precedes ``w``: preemptors first, then non-borrowers, then the lower resulting share."""
-        lower = any_(
+    def _gets_lower_share(self, v: Workload, w: Workload) -> Expr:
+        return any_(
             self.of(v, q) & self.of(w, r) & self.share_is_less(q, self.size[v], r, self.size[w])
             for q in Queue
             for r in Queue
         )
+
+    def _outranks(self, v: Workload, w: Workload) -> Expr:
+        return (self.priority[v] > self.priority[w]) | ((self.priority[v] == self.priority[w]) & (v < w))
+
+    def goes_first(self, v: Workload, w: Workload) -> Expr:
+        """Whether head ``v`` precedes ``w``: preemptors first, then non-borrowers, then the lower resulting share.
+
+        Equal shares are ordered by priority, and then by age.
+        """
+        lower = self._gets_lower_share(v, w)
+        if not builds_third_release():
+            lower = lower | (~self._gets_lower_share(w, v) & self._outranks(v, w))
         nominal = ~self.would_borrow(v) & self.would_borrow(w)
         fair = nominal | ((self.would_borrow(v) == self.would_borrow(w)) & lower)
         if not self.gates.preemptor_first:

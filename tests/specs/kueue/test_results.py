@@ -18,11 +18,18 @@ pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 FOLDER = Path(specs.kueue.__file__).parent
 REFERENCE = reference(FOLDER)
-FINDINGS = sorted((FOLDER / "findings").glob("*.md"))
+FINDINGS = [path for path in sorted((FOLDER / "findings").glob("*.md")) if "`gangproof check kueue" in path.read_text()]
+"""Those that the spec shows."""
 
 
 def test_there_are_findings() -> None:
     assert len(FINDINGS) == 3
+
+
+@pytest.mark.parametrize(("priority", "loops"), [("0,0,0,1", False), ("1,0,0,1", True)])
+def test_equal_shares_go_by_priority_and_then_by_age_as_in_the_real_kueue(priority: str, loops: bool) -> None:
+    verdict = explore(load("kueue", f"queue=1,0,1,0 priority={priority}"))
+    assert ("preemption_comes_to_rest" in violated(verdict)) == loops
 
 
 @pytest.mark.extended(cases=1)
