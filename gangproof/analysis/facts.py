@@ -18,7 +18,7 @@ from gangproof.analysis.conditions import Condition
 from gangproof.analysis.policies import indirect_doubts, policy_doubts
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
-from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
+from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support, victim_races
 from gangproof.analysis.verification.budget import Budget, Exhausted, past_deadline
 from gangproof.analysis.verification.expected import expected_caveats, input_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
@@ -48,6 +48,7 @@ COVERED_RACES: Final = frozenset(
         "retries",
         "single requests",
         "sleeping workloads",
+        "slow victims",
         "terminating pods",
         "tied nodes",
         "tied pods",
@@ -279,6 +280,8 @@ class Facts:
         """Return whether a gang that starts at once in the likeliest run is proved to do so in every run."""
         if not (self.rules and self.has_known_races) or self.cluster.resource_quotas or gang in self.rules.contended:
             return False
+        if gang in self.victim_races:
+            return False
         if not self.model.scheduler.has_admission or self.model.snapshot.gangs[gang].status.holds_quota:
             return True
         gangs = self.present().gangs
@@ -344,6 +347,13 @@ class Facts:
     def first_cycle(self) -> Placement:
         """The first decisions on the way to ``present``."""
         return self._beginning[1]
+
+    @cached_property
+    def victim_races(self) -> dict[str, str]:
+        """The gangs whose first admission depends on the order in which victims stop, each with such an order."""
+        model, (state, _) = self.model, self._beginning
+        with past_deadline(), Budget(math.inf, sys.maxsize).charged():
+            return victim_races(model.cycle(model.controllers.create(state)).caveats)
 
     @past_deadline()
     def present(self, budget: Budget | None = None) -> State:

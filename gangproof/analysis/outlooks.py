@@ -52,14 +52,14 @@ _MAY_BE_OVERTAKEN: Final = (
 
 def with_start_status(analysis: Analysis, found: Diagnosis) -> Diagnosis:
     """Return a diagnosis with its start status. Those of ``prospects`` have it already."""
-    return _with_status(analysis.support, found)
+    return _with_status(analysis.support, found, analysis.victim_races.get(found.gang, ""))
 
 
-def _with_status(support: Support, found: Diagnosis) -> Diagnosis:
+def _with_status(support: Support, found: Diagnosis, race: str) -> Diagnosis:
     if found.starts_in_likeliest_order:
-        return found.with_status(start_status(support, found.gang, race=_MAY_BE_OVERTAKEN))
+        return found.with_status(start_status(support, found.gang, race=race or _MAY_BE_OVERTAKEN))
     is_alone = found.outlook in (Outlook.NEVER, Outlook.EXTERNAL)
-    return found.with_status(start_status(support, found.gang, found.reason, is_alone=is_alone))
+    return found.with_status(start_status(support, found.gang, found.reason, race=race, is_alone=is_alone))
 
 
 class Outlooks:
@@ -122,13 +122,14 @@ class Outlooks:
     def _pending(self, name: str, *, is_waiting: bool, starts: bool) -> Diagnosis | None:
         """Return None for a gang that is sure to start, and ``starts`` at once in the likeliest run."""
         answer = self._answer(name, is_waiting) if not starts or name in self._racing_gangs else None
-        is_delayed = name in self._overtaken and self._analysis.cluster.taken_at
+        race = self._analysis.victim_races.get(name, "")
+        is_delayed = race or (name in self._overtaken and self._analysis.cluster.taken_at)
         if answer and (not starts or answer.outlook is not Outlook.WAIT or is_delayed):
             if answer.outlook is Outlook.UNKNOWN and self._may_need_more(name):
                 return self._diagnosis(name, self._partial_start(name), answer)
             is_likely = starts and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
             found = replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
-            return _with_status(self._support, found)
+            return _with_status(self._support, found, race)
         if doubt := start_status(self._support, name).reason or self._starts_without_its_pods(name):
             answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
             if not (start_status(self._support_without_policies, name).is_open or self._starts_without_its_pods(name)):
@@ -203,6 +204,7 @@ class Outlooks:
         self._overtaken = analysis.opening.overtaken(names) if names else {}
         states = (present, *analysis.opening.ends)
         evicted = {n for n in names for state in states if n in state.gangs and state.gangs[n].losses}  # it may loop
+        staged.update(analysis.victim_races.keys() & names)
         return staged | evicted | analysis.opening.delayed(names) | self._overtaken.keys()
 
     def _knows_every_opening(self) -> bool:
@@ -416,6 +418,8 @@ class Outlooks:
         good, bad, doubtful = starts.good.get(name), starts.bad.get(name), starts.doubtful.get(name)
         if good and bad and self._blockers.is_own_obstacle(name, bad.state):
             return Answer(Outlook.UNKNOWN, advice.depends_on_own_pods(cause_of(bad.state, name)), True)
+        if good and bad and bad.state.looping and name in self._analysis.victim_races:
+            return Answer(Outlook.UNKNOWN, "That depends on the order in which the victims stop.", True)
         if good and bad:
             text = advice.depends_on_order(good, bad.state, self._blockers.in_words(name, bad.state, cause))
             return Answer(Outlook.UNKNOWN, text, True)

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from gangproof.analysis.one_order import controller_doubts, quota_races
-from gangproof.analysis.support import Support
+from gangproof.analysis.support import Support, victim_races
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.dynamics import Scheduler
 from reference.framework import PolicyRun
@@ -81,7 +81,7 @@ def statuses_in_run(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> d
     # A user's policy is called once, because it may be slow or keep a state.
     doubts = () if is_external(run.policy) else controller_doubts(cluster, run, scheduler, timeouts)
     support = Support(cluster, (*run.caveats, *doubts))
-    races = {caveat.gang: caveat.text for caveat in quota_races(cluster, run)}
+    races = {caveat.gang: caveat.text for caveat in quota_races(cluster, run)} | victim_races(run.caveats)
     refusals: dict[str, Reason | None] = dict.fromkeys(run.placement.admitted)
     refusals.update((name, Reason.of(why)) for name, why in run.placement.pending.items())
     return {

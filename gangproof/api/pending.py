@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from gangproof._notebook import Viewed
 from gangproof._progress import shows_progress
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import doubts_of, start_status
 from gangproof.analysis.support import Support
@@ -64,6 +65,7 @@ class PendingReport(Viewed):
     """Whether no gang waits, but objects that were skipped may have some."""
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
+    loops: tuple[EvictionLoop, ...] = ()
 
     @property
     def doubts(self) -> dict[str, str]:
@@ -143,21 +145,31 @@ def why_pending(
     name = None if gang is None else waiting_gang(cluster, gang).name
     check_sizes([app for app in cluster.applications if app.name == name])
     chosen = get_policy(policy or default_policy(cluster)).name
-    if name is None:
-        every = prospects(cluster, chosen, options=options, time_limit=time_limit)
-        starting = every.placement.admitted
-        reported = _messages(cluster, starting)
-        return PendingReport(
-            chosen, every.pending, starting, caveats=every.caveats, last_reported=reported, samples=every.samples
-        )
-    deadline = clock() + time_limit
     analysis = Analysis(cluster, chosen, options)
+    if name is None:
+        report = _about_all(analysis, time_limit)
+    else:
+        report = _about_one(analysis, name, time_limit, is_default_policy=policy is None)
+    return replace(report, loops=eviction_loops(analysis))
+
+
+def _about_all(analysis: Analysis, time_limit: float) -> PendingReport:
+    every = prospects(analysis.cluster, analysis.policy, time_limit=time_limit, analysis=analysis)
+    starting = every.placement.admitted
+    reported = _messages(analysis.cluster, starting)
+    return PendingReport(
+        analysis.policy, every.pending, starting, caveats=every.caveats, last_reported=reported, samples=every.samples
+    )
+
+
+def _about_one(analysis: Analysis, name: str, time_limit: float, *, is_default_policy: bool) -> PendingReport:
+    cluster, chosen, deadline = analysis.cluster, analysis.policy, clock() + time_limit
     one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
     pending = one.pending
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
     if pending and (pending[0].starts_in_likeliest_order or pending[0].cause.code is ReasonCode.UNSUPPORTED):
         return PendingReport(chosen, pending, (), _undecided(name), caveats)
-    if not pending and policy is None and not cluster.system:
+    if not pending and is_default_policy and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
         alone = _with_status(cluster, _fit(cluster, name, time_limit))
         if alone.explanation and alone.explanation.status is not Status.FITS:

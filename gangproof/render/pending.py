@@ -11,6 +11,7 @@ from gangproof.analysis.holders import in_words
 from gangproof.api.clusters.inputs import RAY
 from gangproof.api.pending import PendingReport
 from gangproof.render.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
+from gangproof.render.loops import loop_paragraphs, loops_clause
 from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
@@ -54,6 +55,10 @@ def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
 
 def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
     parts = list(_one(report, report.explanation, verbose) if report.explanation else _summary(report, size))
+    if report.loops:
+        if report.explanation:
+            parts[0] = paragraph(f"{' '.join(parts[0].split()).removesuffix('.')} ({loops_clause(report.loops)}).")
+        parts.insert(1, "\n".join(loop_paragraphs(report.loops)))
     if samples := list(samples_in_words(report.samples)):
         parts.append("\n".join(paragraph(each, indent="  ") for each in samples))
     if report.to_launch:
@@ -62,8 +67,9 @@ def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
 
 
 def headline(report: PendingReport) -> str:
-    """Return how many gangs wait."""
-    return f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
+    """Return how many gangs wait, and the eviction loops."""
+    text = f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
+    return f"{text} ({loops_clause(report.loops)})" if report.loops else text
 
 
 def _summary(report: PendingReport, size: _Size) -> Iterator[str]:

@@ -10,6 +10,7 @@ from gangproof.analysis.diagnosis import BLOCKED, Diagnosis
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Event, Question, Violation
 from gangproof.fixes import Problem
+from gangproof.render.loops import loop_ending, loop_title
 from gangproof.review.build import Review
 from gangproof.review.overview import main_resource, with_unit
 from gangproof.review.problems import at_risk
@@ -66,6 +67,7 @@ def actions(review: Review) -> Iterator[Action]:
     # A gang that an earlier kind of problem covers is not listed again.
     found = list(_violated_checks(review, costs, problems))
     found += _blocked_gangs(review, costs, problems, covered=_gangs_of(found))
+    found += _loops(review, covered=_gangs_of(found))
     found += _gangs_at_risk(review, covered=_gangs_of(found))
     yield from sorted(found, key=_urgency, reverse=True)
     yield from _violated_with_more_gangs(review)
@@ -133,6 +135,14 @@ def _blocked_gangs(
             resource=costs.resource,
             idle=costs.idle_now(gangs),
         )
+
+
+def _loops(review: Review, covered: set[str]) -> Iterator[Action]:
+    for loop in review.loops:
+        if covered.isdisjoint(loop.gangs):
+            title = "Gangs are in an eviction loop" if loop.is_present else "Gangs can get into an eviction loop"
+            cause = f"{loop_title(loop)}. {loop_ending(loop)}"
+            yield Action(title, cause, (), anchor="gangs", problem=None, gangs=loop.gangs, is_present=loop.is_present)
 
 
 def _gangs_at_risk(review: Review, covered: Collection[str]) -> Iterator[Action]:

@@ -208,7 +208,7 @@ _REVIEW = View(
     "The review of one input. dropped lists the rules that both placements ignore.",
     "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
-    "placed.dropped placed.refusals cautions subject.warnings samples",
+    "placed.dropped placed.refusals cautions subject.warnings samples loops",
     At(_snapshot, SNAPSHOT),
     checks=each("checks", _CHECK),
     launches=_launches,

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from gangproof._aliases import ignores_released_argument, moved_names
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
+from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.start_status import doubts_of
@@ -86,6 +87,7 @@ class Review(Displayed):
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
     timeout: str = ""
     """In a comparison: why a search ran out of time. That may hide a regression."""
+    loops: tuple[EvictionLoop, ...] = ()
 
     @property
     def decided(self) -> bool:
@@ -139,7 +141,10 @@ def build(
     placed = place(question, policy, min(budget.place_seconds, time_left() / 2), options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
+        if analysis is None or analysis.policy != placed.policy:  # YuniKorn's, if the input names no scheduler
+            analysis = Analysis(question, placed.policy, options, placed.run)
         verified, diagnoses, found = _analysed(question, placed, budget, options, analysis)
+        loops = eviction_loops(analysis) if found else ()
         placed = _with_searched_doubts(placed, diagnoses) if placed.policy == verified.policy else placed
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
@@ -147,6 +152,7 @@ def build(
         from gangproof.systems.ray.verdicts import verify_ray
 
         ray, found = RayAnalysis(question, min(budget.check_seconds, time_left())), None
+        loops = ()
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
@@ -165,6 +171,7 @@ def build(
         lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
         is_own=is_same_policy and not placed.refusals,
         samples=found.samples if found else (),
+        loops=loops,
     )
 
 
@@ -223,12 +230,9 @@ def with_fixes(
 
 
 def _analysed(
-    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None, known: Analysis | None
+    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None, analysis: Analysis
 ) -> tuple[Verification, dict[str, Diagnosis], Prospects | None]:
     """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
-    if known is None or known.policy != placed.policy:  # an input that names no scheduler is reviewed as YuniKorn's
-        known = Analysis(cluster, placed.policy, options, placed.run)
-    analysis = known
     seconds = budget.check_seconds
     is_own = not options and placed.policy == default_policy(cluster)
     with time_share(3 / 4):

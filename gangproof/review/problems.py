@@ -12,6 +12,7 @@ from gangproof.analysis.verification import Question, Verdict, Violation
 from gangproof.fixes import Fix, Fixes
 from gangproof.fixes.report import without_fix
 from gangproof.render.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
+from gangproof.render.loops import loop_ending, loop_title
 from gangproof.review.build import Review
 from gangproof.review.deadlock import Deadlock, deadlock_of
 from reference.cluster import Reason, ReasonCode
@@ -39,6 +40,8 @@ class Problem:
     reasons: Mapping[str, Reason] = field(default_factory=dict)
     steps: Sequence[Step] = ()
     """The run that leads to a deadlock."""
+    is_loop: bool = False
+    """Whether it is an eviction loop that violates no check. ``why`` then has the change that ends it."""
 
 
 @dataclass(slots=True)
@@ -72,7 +75,24 @@ def problems(review: Review) -> list[Problem]:
     covered = {gang for own in waiting for each in own for gang in each.reasons}
     found += _blocked([each for name, each in diagnoses.items() if name not in covered])
     found += at_risk([each for name, each in diagnoses.items() if name not in covered])
+    found += list(_loops(review, found))
     return [*found, *_lost(review), *_failing(review), *_in_future(review)]
+
+
+def _loops(review: Review, earlier: Sequence[Problem]) -> Iterator[Problem]:
+    """Yield a problem for each eviction loop. If an ``earlier`` one is that loop, only add what ends it."""
+    for loop in review.loops:
+        if known := next((each for each in earlier if _is_evicted_in(each, loop.gangs)), None):
+            known.why += [f"{loop_title(loop)}."] if loop.condition else []
+            known.why.append(loop_ending(loop))
+        else:
+            why = "The victims return and are evicted again, at least until other work ends."
+            yield Problem(loop_title(loop), [why, loop_ending(loop)], loop.gangs, is_loop=True)
+
+
+def _is_evicted_in(problem: Problem, gangs: Collection[str]) -> bool:
+    reasons = (reason for gang, reason in problem.reasons.items() if gang in gangs)
+    return Question.NEVER_STARTS in problem.questions and any(each.code is ReasonCode.PREEMPTED for each in reasons)
 
 
 def at_risk(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:

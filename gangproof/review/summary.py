@@ -12,6 +12,7 @@ from gangproof.analysis.verification import Verdict
 from gangproof.linting import Rule
 from gangproof.render.launches import shortfall_text
 from gangproof.render.launches import summary as launch_summary
+from gangproof.render.loops import loops_clause
 from gangproof.render.messages import evidence
 from gangproof.render.moves import plan_details
 from gangproof.render.placement import snapshot_text
@@ -132,6 +133,8 @@ def system_name(review: Review) -> str:
 def problem_count(review: Review, problems: int) -> str:
     """Say how many problems there are. Finding none means little if a gang or a check has no answer."""
     text = counted(problems, "problem") if problems else "no problem found"
+    if review.loops:
+        text += f" ({loops_clause(review.loops)})"
     if undecided := sum(each.outlook is Outlook.UNKNOWN and not each.depends_on_order for each in review.diagnoses):
         text = f"{text}, " if problems else ""
         text += f"{counted(undecided, 'gang')} undecided"

@@ -77,7 +77,7 @@ def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) 
     yield from _other_fixes(review, found, verbose)
     if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
         yield _wrapped("To see why each gang waits, run gangproof explain-pending.")
-    if not found or known or not isinstance(review.subject.question, Cluster):
+    if all(each.is_loop for each in found) or known or not isinstance(review.subject.question, Cluster):
         return
     if review.fixes is None or review.fixes.is_quick:
         yield "To search for fixes, add --fixes DIR."

@@ -35,3 +35,5 @@ class Profile:
     """A function of a cluster that yields what the real scheduler may do to a gang there, and the model does not."""
     decision_caveats: str = ""
     """The same as a function of a ``Prediction``, for caveats that depend on what the model decides."""
+    loop_changes: str = ""
+    """A function of a cluster and the gangs of an eviction loop that yields each ``SettingsChange`` that may end it."""

@@ -53,7 +53,7 @@ def pending(result: PendingReport) -> Iterator[Block]:
     """Yield the cause and outlook of each pending gang, or the report about one."""
     from gangproof.render.pending import headline, pending_text
 
-    if result.explanation or not result.pending:
+    if result.explanation or result.loops or not result.pending:
         yield report(pending_text(result))
         return
     yield headline(result)

@@ -73,7 +73,7 @@ WHAT_IF = View(
     "WhatIfAnswer",
     "What follows from the supposed changes. changes compares the reviews before and after, if the cluster changes.",
     "supposed policy delays requeued lost may_be_lost refusing_budgets delaying_budgets unanswered caveats warnings "
-    "release owners",
+    "release owners loops",
     gangs=each("gangs", _GANG),
     changes=_changes,
 )

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._progress import shows_progress
+from gangproof.analysis.eviction_loops import eviction_loops
 from gangproof.analysis.losses import lost_in, uncertain_losses
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
 from gangproof.api.clusters.inputs import check_system, paths_of, recognising_ray
@@ -100,6 +101,7 @@ def what_if(
             if moves:
                 answers = [with_moves(each, forecast.analysis, time_limit) for each in answers]
         comparison = _compared(found, forecast, time_limit) if output or is_changed else None
+    loops = comparison.after.loops if comparison else eviction_loops(forecast.analysis)
     if comparison is not None and output is not None:
         from gangproof.review import render
 
@@ -111,6 +113,7 @@ def what_if(
         result,
         gangs=tuple(answers),
         comparison=comparison,
+        loops=loops,
         warnings=warnings,
         may_wait=may_wait,
         no_evictions=no_evictions,

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.verification import Verdict
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.moves.results import AdvisedPlan
@@ -95,6 +96,8 @@ class WhatIf(AboutCluster):
     """The PodDisruptionBudgets that allow no eviction of a drained pod, so that the drain may not finish."""
     delaying_budgets: tuple[str, ...] = field(default=(), kw_only=True)
     """The PodDisruptionBudgets that allow only some of the evictions until replacements are ready."""
+    loops: tuple[EvictionLoop, ...] = field(default=(), kw_only=True)
+    """The eviction loops after the changes."""
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""

@@ -9,6 +9,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
 from gangproof.render.causes import cause_sentence, is_same_quota
+from gangproof.render.loops import loop_paragraphs, loops_clause
 from gangproof.render.messages import evidence
 from gangproof.render.moves import plan_details, plan_text
 from gangproof.render.owners import showing_owners
@@ -33,7 +34,8 @@ def what_if_text(result: WhatIf, *, verbose: bool = False) -> str:
     """Return the answer for each gang, the harm to others, the other effects, and what to try next."""
     with showing_owners(result.display_names):
         parts = (
-            _line(f"If you {', and '.join(result.supposed)}:") if result.supposed else "",
+            _first_line(result),
+            "\n".join(loop_paragraphs(result.loops)),
             *_answers(result, verbose),
             "\n".join(_harms(result, verbose)),
             _effects(result, verbose),
@@ -41,6 +43,14 @@ def what_if_text(result: WhatIf, *, verbose: bool = False) -> str:
             _doubts(result, verbose),
         )
         return "\n\n".join(filter(None, parts)) + release_text(result.release)
+
+
+def _first_line(result: WhatIf) -> str:
+    supposed = f"If you {', and '.join(result.supposed)}" if result.supposed else ""
+    if not result.loops:
+        return _line(f"{supposed}:") if supposed else ""
+    opening = f"{supposed}, there" if supposed else "There"
+    return _line(f"{opening} {'are' if result.loops[1:] else 'is'} {loops_clause(result.loops)}.")
 
 
 def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:

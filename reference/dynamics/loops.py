@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Hashable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Caveat, Effect
@@ -14,6 +14,15 @@ from reference.errors import series
 
 _MAX_REPEATS: Final = 64
 """A backoffLimit can be billions, so a run follows a loop for only this many turns."""
+
+
+@dataclass(frozen=True, slots=True)
+class Loop:
+    """Gangs that evict each other again and again, at least until other work ends."""
+
+    gangs: tuple[str, ...]
+    condition: str = ""
+    """The order of victims that it takes, if any."""
 
 
 def loop_cause(state: State) -> str:

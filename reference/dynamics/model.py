@@ -31,7 +31,7 @@ from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
 from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step, arriving, listed
 from reference.dynamics.first_state import read_state, without_uncreated
-from reference.dynamics.loops import LoopDetector, loop_cause
+from reference.dynamics.loops import Loop, LoopDetector, loop_cause
 from reference.dynamics.meter import charge
 from reference.dynamics.pods import first_pods, in_node_order, is_held
 from reference.dynamics.released import bind_preferring
@@ -69,6 +69,8 @@ class Model:
         self.workloads = workloads_of(cluster, uncertain)
         self.caveats: dict[Caveat, None] = {}
         """The caveats of all cycles so far."""
+        self.loops: dict[Loop, State] = {}
+        """The eviction loops of all runs so far, each with a state whose next cycles can enter it."""
         self.before_cycle: Callable[[], None] = charge
         """Called before the scheduler runs, and after it for every few victims. See ``meter``."""
         self.other_starts: Callable[[], Iterable[State]] = tuple
@@ -276,12 +278,15 @@ class Model:
 
     def _cycles_of(self, state: State, decide: Callable[[State], Cycle]) -> Iterator[State]:
         loops, state = LoopDetector(self.caveats), self._before_cycle(state)
+        first = state
         while True:
             cycle = decide(state)
             loops.record(state, self._visible_key(state), _victims(cycle))
             state = self._after_cycle(state, cycle)
             if not state.is_idle:
                 state = loops.closed(state, self._visible_key(state))
+                if state.is_idle and state.looping:
+                    self.loops.setdefault(Loop(tuple(sorted(state.looping))), first)
             yield (state := self._with_other_causes(state))
             if state.is_idle:
                 return
@@ -293,7 +298,8 @@ class Model:
             return
         nodes = self._distinct_nodes(state, pods_end)
         may_draw = self.scheduler.chooses_victims and self.may_evict and any(g.left for g in state.gangs.values())
-        may_draw = may_draw or bool(first.first_part) or self._may_evict_otherwise(state, _victims(first))
+        may_draw = may_draw or bool(first.first_part) or first.has_victim_race
+        may_draw = may_draw or self._may_evict_otherwise(state, _victims(first))
         may_draw = may_draw or any(self.scheduler.has_tied_pods(gang.left) for gang in state.gangs.values())
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
             if _victims(first):
@@ -305,7 +311,7 @@ class Model:
             self.before_cycle()
             is_known = first.is_only_outcome
             cycles[:] = [first if is_known else self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
-            self._note(cycles[0])
+            self._note(state, cycles[0])
             after = self._after_cycle(state, cycles[0])
             can_persist = not self.scheduler.choices or self.scheduler.choices.can_persist
             return after if can_persist else replace(after, is_idle=False)  # its next cycle draws again
@@ -467,10 +473,12 @@ class Model:
             run = partial(self.scheduler.cycle, self.cluster_of(state), known, state.memory)
             new, is_only_outcome = (run(), False) if known else self._watched(state, run)
             cycle = self._cycles[key] = replace(new, is_only_outcome=is_only_outcome)
-            self._note(cycle)
+            self._note(state, cycle)
         return cycle
 
-    def _note(self, cycle: Cycle) -> None:
+    def _note(self, state: State, cycle: Cycle) -> None:
+        for loop in cycle.loops:
+            self.loops.setdefault(loop, state)
         self.caveats.update(dict.fromkeys(cycle.caveats))
         for _ in range(len(cycle.placement.evictions) // _VICTIMS_PER_CYCLE):
             self.before_cycle()

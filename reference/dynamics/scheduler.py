@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason, RunningPod, Settings
 from reference.dynamics.events import Action, Event
+from reference.dynamics.loops import Loop
 from reference.dynamics.state import Gang, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.causes import causes_of
@@ -45,6 +46,10 @@ class Cycle:
     """
     is_only_outcome: bool = field(default=False, kw_only=True, compare=False)
     """Whether the scheduler is known to have had no choice. The model sets it."""
+    has_victim_race: bool = field(default=False, kw_only=True)
+    """Whether ``choices`` can give it another outcome, in which its victims stop in another order."""
+    loops: tuple[Loop, ...] = field(default=(), kw_only=True)
+    """The eviction loops that the scheduler has found within this cycle, or within another outcome of it."""
 
     @property
     def next_part(self) -> Cycle:

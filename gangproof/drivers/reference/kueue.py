@@ -102,7 +102,8 @@ class KueueDriver:
         steps: list[Report]
         if head.admission:
             steps = [("admit", head.name)]
-        elif admission._release():
+        elif victims := admission._victims():
+            admission._release(victims)
             steps = [("start_preemption", head.name), ("preempt", head.name)]
         else:
             return [("start_preemption", head.name), ("give_up", head.name)]

@@ -112,6 +112,7 @@ PENDING = View(
     Key("release", "The running and the modelled release of the scheduler."),
     Key("owner", "The owner of the gang that was asked about."),
     Key("samples", "The sample runs of the pools with a gang that is undecided."),
+    Key("loops", "The eviction loops that some run enters."),
     Key("doubts", "The pending gangs that may start now after all, with the reason."),
     Key("after", "The policy under which the gangs are pending.", "policy"),
     Key("pending", "The gangs that do not start now, or may not.", each("pending", _DIAGNOSIS)),

@@ -10,6 +10,7 @@ PROFILE = Profile(
     arrivals="gangproof.systems.kueue.arrivals:KueueArrivals",
     scheduler="gangproof.systems.kueue.dynamics:KueueScheduler",
     counting="gangproof.systems.kueue.suspects:KueueCounting",
+    loop_changes="gangproof.systems.kueue.loop_changes:loop_changes",
     releases="gangproof.systems.kueue.releases:RELEASES",
     decision_caveats="gangproof.systems.kubernetes.freed_room:race_caveats",
 )

@@ -26,6 +26,7 @@ from reference.cluster.flavors import Flavors, with_flavors
 from reference.cluster.settings.kueue import KueueSettings, WaitForPodsReady, Workload
 from reference.cluster.status import Lifetime, required_pods, without_groups
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
+from reference.dynamics.loops import Loop
 from reference.dynamics.pods import is_transient, refreshed
 from reference.dynamics.workloads import runs_in_stages
 from reference.framework import PolicyRun
@@ -33,7 +34,8 @@ from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
 from reference.manifests.kueue.system import UNMANAGED
 from reference.schedulers.kueue.admission import Changes
-from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted, delays_readiness
+from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted, delays_readiness, in_other_orders
+from reference.schedulers.kueue.victim_orders import order_caveats
 from reference.schedulers.limits import refuse_too_many_pods
 
 BACKOFF = "requeue backoff"
@@ -60,7 +62,7 @@ class KueueScheduler(Scheduler):
     interleaves = draws_nodes = True
     reclaims_by_pod = True
     charges_failed_jobs = False  # its Workload is finished
-    races = frozenset({"freed room", "sleeping workloads", "waking queues", "tied nodes"})
+    races = frozenset({"freed room", "sleeping workloads", "waking queues", "tied nodes", "slow victims"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""
@@ -85,14 +87,22 @@ class KueueScheduler(Scheduler):
         check_names("kueue", self.options)
         has_gangs = any(app.is_gang and app.members > 1 and app.queue != UNMANAGED for app in cluster.applications)
         assumed = (_ALL_PODS,) if has_gangs else ()
-        if known and isinstance(known.state, Changes) and not known.state.has_loops:
+        if known and isinstance(known.state, Changes) and not (known.state.has_loops or known.state.has_uneven_victims):
             return _cycle(known.placement, known.caveats + assumed, known.state)
         reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
         refuse_too_many_pods(reduced)
         withheld, looping, kept = dict[str, str](), set[str](), self.tables(cluster)
+        result, run = admit_and_bind(reduced, withheld, kept)
+        others = in_other_orders(reduced, run)
+        caveats += tuple(order_caveats(others))
+        loops = [Loop(gangs, each.condition) for each in others for gangs in each.loops]
+        slow = self.choices.choose_once([(), *(each.slow for each in others)], "slow victims") if self.choices else ()
+        if slow:
+            result, run = admit_and_bind(reduced, withheld, kept, slow=slow)
         while True:
-            result, run = admit_and_bind(reduced, withheld, kept)
-            caveats += result.caveats
+            if not slow:  # a loop that takes a slow victim is noted above, with that condition
+                caveats += result.caveats
+                loops += (Loop(tuple(each)) for each in run.loops.values())
             # A loop has no last state. Its cohort stays as it is, and its members can neither start nor finish.
             members = {name for loop in run.loops.values() for name in loop}
             stopped = (w.name for w in run.workloads.values() if not w.admission and w.queue.path()[-1] in run.loops)
@@ -102,8 +112,10 @@ class KueueScheduler(Scheduler):
             if not new:
                 break
             withheld |= new
+            result, run = admit_and_bind(reduced, withheld, kept, slow=slow)
         placement = with_gangs_on_hold(cluster, result.placement)
-        return replace(_cycle(placement, caveats + assumed, run.changes(), looping), has_woken=memory is True)
+        cycle = _cycle(placement, caveats + assumed, run.changes(), looping)
+        return replace(cycle, has_woken=memory is True, has_victim_race=bool(others), loops=tuple(loops))
 
     def with_only(self, cluster: Cluster, gangs: Sequence[str]) -> Cluster:
         """A Workload is queued even if none of its pods exists."""
@@ -195,7 +207,9 @@ class KueueScheduler(Scheduler):
         by_return = sorted(present, key=lambda each: each.requeued_at)
         requeued = ((each.name, each.requeues, each.backoff) for each in by_return if each.requeued_at or each.backoff)
         nominated = tuple(each.name for each in present if each.is_nominated)
-        return tuple((each.name, each.admission) for each in held), tuple(requeued), nominated
+        delayed = [] if settings.sorts_cohort_by_priority else [each for each in present if each.preempted_at]
+        by_preemption = tuple(each.name for each in sorted(delayed, key=lambda each: each.preempted_at))
+        return tuple((each.name, each.admission) for each in held), tuple(requeued), nominated, by_preemption
 
     # Timers
 

@@ -251,8 +251,12 @@ class KueueCounting(Proof):
     def _may_loop(self) -> set[QuotaNode]:
         """Return the cohorts whose evictions are not proved to end. ``tree`` has the quota that is never released.
 
-        Evictions by priority end. A queue loses its Workloads to others only while it borrows, the most important one
-        last. So that one finishes if each of them fits the nominal quota, and a loop needs two queues of another kind.
+        A queue loses its Workloads to others only while it borrows, the most important one last. So that one finishes
+        if each of them fits the nominal quota, and a loop needs a queue of another kind: a borrower.
+
+        Priorities alone end no loop, because a preemptor need not get the quota that it frees. It is sure to only if it
+        stays within its nominal quota and may evict whatever borrows. So a loop also needs a second borrower that
+        reclaims, or borrowed quota that is never released.
         """
         if self._rules.evictions_end():
             return set()
@@ -262,5 +266,21 @@ class KueueCounting(Proof):
             if any(queue.borrows(key, amount) for key, amount in usage.items() if amount):
                 borrowers.add(queue)
         counts = Counter(queue.path()[-1] for queue in borrowers)
-        roots = (queue.path()[-1] for queue in borrowers if queue.spec.reclaim_within_cohort is PreemptionPolicy.ANY)
-        return {root for root in roots if counts[root] > 1 and root in contest.crowded}
+        rivals = {queue.path()[-1] for queue in borrowers if _may_reclaim_in_vain(queue)}
+        roots = {root for root in rivals if counts[root] > 1} | set(filter(_has_lasting_borrower, counts))
+        return roots & contest.crowded
+
+
+def _may_reclaim_in_vain(borrower: QuotaNode) -> bool:
+    """Return whether a borrower can evict for a Workload that then loses the quota again, or never gets it."""
+    spec = borrower.spec
+    if spec.reclaim_within_cohort in (PreemptionPolicy.NEVER, PreemptionPolicy.ANY):
+        return spec.reclaim_within_cohort is PreemptionPolicy.ANY
+    return spec.borrow_within_cohort is not PreemptionPolicy.NEVER or len(borrower.path()) > 2
+
+
+def _has_lasting_borrower(root: QuotaNode) -> bool:
+    """Return whether a cohort that reclaims has lent quota that is never released."""
+    queues = list(root.walk())
+    reclaims = any(queue.spec.reclaim_within_cohort is not PreemptionPolicy.NEVER for queue in queues)
+    return reclaims and any(queue.borrows(key) for queue in queues if not queue.children for key in queue.usage)

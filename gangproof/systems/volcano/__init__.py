@@ -9,5 +9,6 @@ PROFILE = Profile(
     remedies="gangproof.systems.volcano.remedies:VolcanoRemedies",
     arrivals="gangproof.systems.volcano.arrivals:VolcanoArrivals",
     scheduler="gangproof.systems.volcano.dynamics:VolcanoScheduler",
+    loop_changes="gangproof.systems.volcano.loop_changes:loop_changes",
     releases="gangproof.systems.volcano.releases:RELEASES",
 )

@@ -163,6 +163,8 @@ class Workload:
     """Whether the scheduler has chosen it and only waits for ``blockAdmission``. It is then admitted first."""
     has_uncreated_pods: bool = False
     """Whether its gang shows only the pods that exist, so that the pod sets alone have its size."""
+    preempted_at: int = 0
+    """When it was preempted under ``borrowWithinCohort``, if it has had no new quota since. Otherwise 0."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -51,12 +51,14 @@ def _check(check: Field, start: str) -> Reason:
 
 
 def with_readiness(workload: Workload, stored: Object) -> Workload:
-    """Add the state that ``waitForPodsReady`` keeps."""
+    """Add the state that ``waitForPodsReady`` keeps, and the times by which an evicted Workload queues."""
     evicted, ready = stored.condition("Evicted"), stored.condition("PodsReady")
     reserved = None if workload.admission else stored.condition("QuotaReserved")
     until = section(stored.status, "requeueState").get("requeueAt")
     is_out = stored.condition("Requeued") and not stored.has_condition("Requeued") and not workload.admission
     has_timed_out = evicted is not None and text_at(evicted, "reason") == "PodsReadyTimeout"
+    preempted = stored.condition("Preempted") if stored.has_condition("Preempted") else None
+    is_for_borrower = preempted is not None and text_at(preempted, "reason") == "InCohortReclaimWhileBorrowing"
     return replace(
         workload,
         is_ready=stored.has_condition("PodsReady") or bool(ready and text_at(ready, "reason") == "WaitForRecovery"),
@@ -64,4 +66,5 @@ def with_readiness(workload: Workload, stored: Object) -> Workload:
         backoff=until.scalar() if until and is_out else "",
         requeues=whole_number(section(stored.status, "requeueState").get("count"), 0),
         requeued_at=(timestamp(evicted.get("lastTransitionTime")) if evicted and has_timed_out else None) or 0,
+        preempted_at=(timestamp(preempted.get("lastTransitionTime")) if preempted and is_for_borrower else None) or 0,
     )

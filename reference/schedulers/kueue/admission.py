@@ -1,14 +1,17 @@
 """Kueue's scheduling cycles, run until nothing changes.
 
 Cycles take milliseconds and pods take seconds to stop, so victims release their quota when the cycles have stalled.
-Workloads that were set aside are retried after that, as Kueue does with a delay of one second.
+Workloads that were set aside are retried after that, as Kueue does with a delay of one second. All victims go at
+once, unless the caller names slow ones: see victim_orders.py.
 """
 
 from __future__ import annotations
 
 import bisect
+import enum
+import itertools
 from collections import Counter, defaultdict
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -16,11 +19,34 @@ from reference.cluster.flavor_quota import UNLIMITED, QuotaNode
 from reference.cluster.settings.kueue import PreemptionPolicy, Workload
 from reference.schedulers.kueue.assignment import Nomination, Nominator
 from reference.schedulers.kueue.fair_sharing import next_head
+from reference.schedulers.kueue.preemption import Preemption
 from reference.schedulers.kueue.state import State, WorkloadState
 
 MAX_EVICTIONS: Final = 12
 """Once a Workload is evicted more often, the run looks for a repeated state of its cohort: a preemption loop."""
 _BY_AGE: Final = PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY
+
+Order = tuple[str, ...]
+"""The Workloads that release their quota after all other victims, one by one."""
+
+
+class _Risk(enum.IntEnum):
+    """What can happen to a preemptor while it waits for its last victim."""
+
+    NONE = 0
+    OVERTAKEN = 1
+    """It borrows, so a victim that has returned to its queue may go first."""
+    LOST = 2
+    """That victim is no longer enough, or no longer a candidate."""
+
+
+@dataclass(frozen=True, slots=True)
+class UnevenVictims:
+    """Victims of one cohort that stop together, and whose order may matter."""
+
+    names: tuple[str, ...]
+    distinct: tuple[str, ...]
+    """One of each queue, priority and usage. Those that their preemptor no longer takes after the others come first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,13 +57,14 @@ class Changes:
     workloads: Mapping[str, Workload]
     """Those that get or lose quota, or that ``blockAdmission`` holds back, as they are afterwards."""
     has_loops: bool
+    has_uneven_victims: bool = False
 
 
 def shape_of(workload: WorkloadState) -> Hashable:
     """Return a value that is equal for waiting Workloads that get the same nomination."""
     spec = workload.queue.spec
     is_by_age = _BY_AGE in (spec.within_cluster_queue, spec.reclaim_within_cohort)
-    return workload.queue, workload.priority, is_by_age and workload.created, workload.spec.pod_sets
+    return workload.queue, workload.priority, is_by_age and workload.queued_at, workload.spec.pod_sets
 
 
 class Admission:
@@ -46,8 +73,9 @@ class Admission:
     The run stops before it would admit more than ``limit`` Workloads, as the scheduler does under ``blockAdmission``.
     """
 
-    def __init__(self, state: State, waiting: Iterable[Workload], limit: int | None = None) -> None:
-        self.state, self._limit = state, limit
+    def __init__(self, state: State, waiting: Iterable[Workload], limit: int | None = None, slow: Order = ()) -> None:
+        self.state, self.limit, self._slow = state, limit, slow
+        self.uneven: dict[UnevenVictims, None] = {}
         self.order: list[WorkloadState] = []
         """The admissions of this run. A victim can appear again."""
         self.blocked: WorkloadState | None = None
@@ -87,10 +115,12 @@ class Admission:
 
     def run(self) -> None:
         """Admit and evict until nothing changes."""
-        self._release()
-        self._settle()
-        while cohorts := self._release():
+        evicted_earlier = self._victims()
+        if not (evicted_earlier and self._slow):
+            self._note_uneven(evicted_earlier)
+            self._release(evicted_earlier)
             self._settle()
+        while cohorts := self._release_in_order():
             for each in (each for root in cohorts for each in self._set_aside.pop(root, ())):
                 self._enqueue(each)
             self._settle()
@@ -112,6 +142,7 @@ class Admission:
         """Return what the run has done."""
         admitted = tuple(each.name for each in self.newly_admitted())
         names = {*self.released, *admitted, *([self.blocked.name] if self.blocked else ())}
+        names.update(each.name for each in self._evictions if each.preempted_at)
         workloads = {
             name: replace(
                 each.spec,
@@ -122,11 +153,12 @@ class Admission:
                 is_nominated=each is self.blocked,
                 backoff="",
                 has_uncreated_pods=False,
+                preempted_at=each.preempted_at,
             )
             for name, each in self.workloads.items()
             if name in names
         }
-        return Changes(admitted, workloads, bool(self.loops))
+        return Changes(admitted, workloads, bool(self.loops), bool(self.uneven))
 
     def _prepare(self, workload: WorkloadState) -> bool:
         """Give a waiting Workload its shape, and return whether it is in a queue."""
@@ -137,11 +169,58 @@ class Admission:
         if self._prepare(workload):
             bisect.insort(self.lines[workload.queue], workload, key=lambda each: each.rank)
 
-    def _release(self) -> list[QuotaNode]:
-        """Requeue the evicted Workloads, and return the roots of their cohorts."""
+    def _victims(self) -> list[WorkloadState]:
         if not any(holder.is_evicted for queue in self.state.admitted.values() for holder in queue.values()):
             return []  # the usual case, which needs no sorting
-        victims = [each for each in self.state.holders() if each.is_evicted]
+        return [each for each in self.state.holders() if each.is_evicted]
+
+    def _release_in_order(self) -> list[QuotaNode]:
+        """Let the present victims go, with cycles after each step. Return the roots of their cohorts."""
+        if not (victims := self._victims()):
+            return []
+        if not self._slow:
+            self._note_uneven(victims)
+        quick = [each for each in victims if each.name not in self._slow]
+        slow = ([each] for name in self._slow for each in victims if each.name == name)
+        for step in filter(None, (quick, *slow)):
+            self._release([each for each in step if each.is_evicted])  # the end of a loop has released its members
+            self._settle()
+        return [each.queue.path()[-1] for each in victims]
+
+    def _note_uneven(self, victims: Sequence[WorkloadState]) -> None:
+        by_cohort = defaultdict[QuotaNode, list[WorkloadState]](list)
+        for each in victims:
+            by_cohort[each.queue.path()[-1]].append(each)
+        for root, own in by_cohort.items():
+            reclaims = any(queue.spec.reclaim_within_cohort is not PreemptionPolicy.NEVER for queue in root.walk())
+            if not (reclaims and own[1:]):
+                continue
+            preemptors = dict(self._preemptions)
+            distinct = {(each.queue, each.priority, *each.usage.items()): each for each in own}.values()
+            risks = {each: self._risk_as_last(each, own, preemptors.get(each)) for each in distinct}
+            if any(risks.values()):
+                names = (each.name for each in sorted(risks, key=risks.__getitem__, reverse=True))
+                self.uneven[UnevenVictims(tuple(each.name for each in own), tuple(names))] = None
+
+    def _risk_as_last(
+        self, last: WorkloadState, victims: Sequence[WorkloadState], preemptor: WorkloadState | None
+    ) -> _Risk:
+        """Judge the moment at which all other victims have gone."""
+        if preemptor is None:  # it was evicted before the snapshot
+            return _Risk.OVERTAKEN
+        if preemptor.admission:
+            return _Risk.NONE
+        others = [each for each in victims if each is not last]
+        with self.state.as_if_released(others):
+            found = Nominator(self.state, replace(preemptor, next_flavor={})).nominate()
+        if not found.is_viable or not all(each is last for each in found.victims):
+            return _Risk.LOST
+        settings = self.state.settings
+        goes_first = not found.borrowing and (settings.prefers_non_borrowing or not settings.fair_sharing)
+        return _Risk.NONE if goes_first or all(each.queue is preemptor.queue for each in victims) else _Risk.OVERTAKEN
+
+    def _release(self, victims: Sequence[WorkloadState]) -> None:
+        """Take the quota of evicted Workloads back, and requeue them."""
         for each in victims:
             self._nominations.clear()
             self.preemptors.setdefault(each, None)
@@ -158,14 +237,15 @@ class Admission:
             start = self._visited.setdefault(self._cohort_key(root), len(self._preemptions))
             if start < len(self._preemptions):
                 self._stop_loop(root, start)
-        return [each.queue.path()[-1] for each in victims]
 
     def _cohort_key(self, root: QuotaNode) -> Hashable:
         """Return a value that is equal for states of a cohort with the same future."""
         queues = dict.fromkeys(root.walk())
         waiting = [each for queue in queues for each in self.lines.get(queue, ())]
+        delayed = (each for each in self._evictions if each.preempted_at and each.queue in queues)
         return (
-            tuple((each, each.admission) for each in self.state.holders() if each.queue in queues),
+            tuple((each, each.admission, each.is_evicted) for each in self.state.holders() if each.queue in queues),
+            tuple(sorted(delayed, key=lambda each: each.preempted_at)),
             tuple((each, self._failures.get(each), *each.next_flavor.items()) for each in waiting),
             tuple(map(self._sticky.get, queues)),
         )
@@ -242,7 +322,7 @@ class Admission:
                 head.next_flavor, self._failures[head] = {}, None
                 if not (fits and has_domains and victims.keys().isdisjoint(found.victims)):
                     continue
-                if not found.victims and len(self.order) + len(admitted) == self._limit:
+                if not found.victims and len(self.order) + len(admitted) == self.limit:
                     self.blocked = head
                     break
                 victims |= dict.fromkeys(found.victims, head)
@@ -252,7 +332,19 @@ class Admission:
             reservations.append(reservation)
         for each in reservations:
             state.charge(each, -1)
+        if not state.settings.sorts_cohort_by_priority:
+            self._delay_victims_of_borrowers(victims, nominations)
         self._commit(admitted, victims)
+
+    def _delay_victims_of_borrowers(
+        self, victims: Mapping[WorkloadState, WorkloadState], nominations: Mapping[WorkloadState, Nomination]
+    ) -> None:
+        """Such a victim queues behind all that waits now. Otherwise it would return ahead of its preemptor."""
+        for victim, head in victims.items():
+            search = Preemption(self.state, head, +nominations[head].usage, nominations[head].contested)
+            if not victim.is_evicted and search.reclaims_while_borrowing(victim):
+                known = itertools.chain(self.state.holders(), *self.lines.values(), *self._set_aside.values())
+                victim.preempted_at = 1 + max(each.queued_at for each in known)
 
     def _nomination(self, head: WorkloadState) -> Nomination:
         if (key := (head.shape, *head.next_flavor.items())) not in self._nominations:

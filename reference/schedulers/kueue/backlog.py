@@ -5,7 +5,7 @@ from __future__ import annotations
 import bisect
 import operator
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from typing import Final
 
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode
@@ -53,6 +53,8 @@ class Backlog:
         self.lines: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self.shapes: dict[Hashable, _Shape] = {}
         self._keys: dict[WorkloadState, Hashable] = {}
+        self._ranks: dict[WorkloadState, tuple[int, int, str, int, str]] = {}
+        """As they were when the Workloads were added. A run changes those of some victims."""
 
     def add(self, workload: WorkloadState) -> None:
         """Put a Workload without quota into its queue, unless that is stopped."""
@@ -60,7 +62,7 @@ class Backlog:
             return
         key = self._keys[workload] = shape_of(workload)
         shape = self.shapes.get(key) or self.shapes.setdefault(key, _Shape(workload, self.state))
-        workload.shape = shape
+        workload.shape, self._ranks[workload] = shape, workload.rank
         for line in (self.lines[workload.queue], shape.waiting):
             bisect.insort(line, workload, key=_RANK)
 
@@ -70,7 +72,8 @@ class Backlog:
             return
         shape = self.shapes[key]
         for line in (self.lines[workload.queue], shape.waiting):
-            del line[bisect.bisect_left(line, workload.rank, key=_RANK)]
+            del line[bisect.bisect_left(line, self._ranks[workload], key=self._ranks.__getitem__)]
+        del self._ranks[workload]
         if not shape.waiting:
             del self.shapes[key]
 
@@ -97,6 +100,9 @@ class _Run(Admission):
         super().run()
         for workload in self._failures:  # the next run tries all flavors again
             workload.next_flavor = {}
+
+    def _note_uneven(self, victims: Sequence[WorkloadState]) -> None:
+        """A simulation follows only the order in which all victims go at once."""
 
     def _fill(self, waiting: Iterable[Workload]) -> None:
         self.lines.update((queue, line.copy()) for queue, line in self._backlog.lines.items())

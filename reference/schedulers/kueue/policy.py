@@ -33,10 +33,11 @@ from reference.framework.policy import Policy
 from reference.framework.reasons import reworded
 from reference.framework.result import Obstacles
 from reference.schedulers import kubernetes
-from reference.schedulers.kueue.admission import Admission
+from reference.schedulers.kueue.admission import Admission, Order
 from reference.schedulers.kueue.binding import bind, is_below_admission
 from reference.schedulers.kueue.reasons import why_backing_off, why_evicted, why_looping, why_no_quota
 from reference.schedulers.kueue.state import State, WorkloadState
+from reference.schedulers.kueue.victim_orders import OtherOutcome, order_caveats, other_outcomes
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 
@@ -64,6 +65,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
     result, run = admit_and_bind(cluster)
+    result = replace(result, caveats=(*result.caveats, *order_caveats(in_other_orders(cluster, run))))
     # An admission that was preempted again is not among those of the result.
     last_admission = {workload: position for position, workload in enumerate(run.order)}
     lasting = sorted(position for workload, position in last_admission.items() if workload.admission)
@@ -93,14 +95,18 @@ def bind_admitted(cluster: Cluster, kept: Kept | None = None) -> ScheduleResult:
 
 
 def admit_and_bind(
-    cluster: Cluster, withheld: Mapping[str, str] = {}, kept: Kept | None = None, holders: tuple[Workload, ...] = ()
+    cluster: Cluster,
+    withheld: Mapping[str, str] = {},
+    kept: Kept | None = None,
+    holders: tuple[Workload, ...] = (),
+    slow: Order = (),
 ) -> tuple[ScheduleResult, Admission]:
     """Run both schedulers until nothing changes. ``withheld`` are Workloads to leave pending, with the reason."""
     settings, limit, required = cluster.settings.kueue or KueueSettings(), None, _required_topology(cluster)
     names, kept = {app.name for app in cluster.applications}, kept or Kept()
     left_out = {w.name: why_backing_off(w) for w in settings.workloads if w.backoff and w.name in names} | {**withheld}
     while True:
-        run = _admit(cluster, left_out, limit, kept, holders)
+        run = _admit(cluster, left_out, limit, kept, holders, slow)
         evictions = tuple(_evictions(cluster, run))
         bound = bind(cluster, run, {each.victim for each in evictions}, kept)
         placed = bound.placement
@@ -126,6 +132,14 @@ def admit_and_bind(
     return ScheduleResult("kueue", placement, (*run.log, *bound.log), caveats, run.changes()), run
 
 
+def in_other_orders(cluster: Cluster, run: Admission) -> list[OtherOutcome]:
+    """Return what changes if the victims of ``run`` release their quota one after another."""
+    if not run.uneven:
+        return []
+    left_out = {app.name for app in cluster.applications}.union(cluster.on_hold()) - run.workloads.keys()
+    return other_outcomes(run, lambda slow: _admit(cluster, left_out, run.limit, slow=slow))
+
+
 def is_queued_despite(hold: Reason) -> bool:
     """Return whether a hold concerns only the pods. Kueue ignores scheduling gates and ResourceQuotas."""
     is_gated = hold.code is ReasonCode.GATED and not {"check", "annotation"} & hold.details.keys()
@@ -146,6 +160,7 @@ def _admit(
     limit: int | None,
     kept: Kept | None = None,
     holders: tuple[Workload, ...] = (),
+    slow: Order = (),
 ) -> Admission:
     state, kept = State(cluster, holders), kept or Kept()
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
@@ -158,7 +173,7 @@ def _admit(
     for name, hold in cluster.on_hold().items():
         if (held := flavors.workloads.get(name)) and (is_queued_despite(hold) or not held.namespace_matches):
             waiting.append(held)
-    run = Admission(state, sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name), limit)
+    run = Admission(state, sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name), limit, slow)
     run.run()
     return run
 

@@ -19,7 +19,7 @@ def may_evict(preemptor: WorkloadState, victim: WorkloadState) -> bool:
         case PreemptionPolicy.LOWER_PRIORITY:
             return victim.priority < preemptor.priority
         case PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY:
-            return (victim.priority, preemptor.created) < (preemptor.priority, victim.created)
+            return (victim.priority, preemptor.queued_at) < (preemptor.priority, victim.queued_at)
         case policy:
             return policy is PreemptionPolicy.ANY
 
@@ -48,6 +48,18 @@ class Preemption:
         if self.state.settings.fair_sharing:
             return self._minimal(self._by_share(candidates), may_borrow=True)
         return self._classical(candidates)
+
+    def reclaims_while_borrowing(self, victim: WorkloadState) -> bool:
+        """Return whether the reason of this preemption is InCohortReclaimWhileBorrowing."""
+        if self.state.settings.fair_sharing or victim.queue is self.preemptor.queue:
+            return False
+        return self._entitled_subtree() in victim.queue.path() and self._yields_to_borrower(victim)
+
+    def _yields_to_borrower(self, victim: WorkloadState) -> bool:
+        spec = self.preemptor.queue.spec
+        is_low = spec.max_priority_threshold is None or victim.priority <= spec.max_priority_threshold
+        is_allowed = spec.borrow_within_cohort is not PreemptionPolicy.NEVER
+        return is_allowed and is_low and victim.priority < self.preemptor.priority
 
     def _order(self, each: WorkloadState) -> tuple[bool, bool, int, int, str, int, str]:
         is_own = each.queue is self.preemptor.queue
@@ -104,12 +116,7 @@ class Preemption:
         reclaimable = {each for each in candidates if each.queue in outside}
         candidates.sort(key=lambda each: (not each.is_evicted, each not in reclaimable))
         forbidden = spec.borrow_within_cohort is PreemptionPolicy.NEVER
-        limit = self.preemptor.priority - 1
-        if spec.max_priority_threshold is not None:
-            limit = min(limit, spec.max_priority_threshold)
-        while_borrowing = [
-            c for c in candidates if c.queue is own or c in reclaimable or (not forbidden and c.priority <= limit)
-        ]
+        while_borrowing = [c for c in candidates if c.queue is own or c in reclaimable or self._yields_to_borrower(c)]
         is_full = any(own.borrows(key, 1) for key in self.contested)
         if all(each.queue is own for each in candidates) or (forbidden and is_full):
             attempts = [True]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -38,6 +38,13 @@ class WorkloadState:
     """Where the next attempt resumes its search, by pod set and resource group."""
     shape: Hashable = None
     """Once it has waited: equal for the Workloads that get the same nomination."""
+    preempted_at: int = 0
+    """Without ``PrioritySortingWithinCohort``, the victim of a borrower queues by this time (kueue#2807)."""
+
+    @property
+    def queued_at(self) -> int:
+        """The time that gives it its place in the queue."""
+        return self.preempted_at or self.created
 
     @property
     def name(self) -> str:
@@ -47,7 +54,7 @@ class WorkloadState:
     @property
     def rank(self) -> tuple[int, int, str, int, str]:
         """The order within a queue. Kueue breaks ties by UID."""
-        return -self.priority, self.created, self.spec.uid, self.submitted, self.name
+        return -self.priority, self.queued_at, self.spec.uid, self.submitted, self.name
 
     def cohort_rank(self, settings: KueueSettings) -> tuple[int, int, str, int, str]:
         """Return the order among the heads of a cohort."""
@@ -86,7 +93,8 @@ class State:
         created = gang.created if self._has_timestamps else gang.submitted
         if spec.requeued_at and self.settings.pods_ready and not self.settings.pods_ready.keeps_position:
             created = spec.requeued_at
-        return WorkloadState(spec, queue, gang.priority, created, gang.submitted)
+        preempted_at = 0 if self.settings.sorts_cohort_by_priority else spec.preempted_at
+        return WorkloadState(spec, queue, gang.priority, created, gang.submitted, preempted_at=preempted_at)
 
     def holders(self) -> list[WorkloadState]:
         """Return all admitted Workloads, in the order of admission."""
@@ -105,7 +113,7 @@ class State:
         self._clock += 1
         self._holding.clear()
         workload.admission, workload.usage, workload.reserved_at = admission, usage_of(admission), self._clock
-        workload.next_flavor = {}
+        workload.next_flavor, workload.preempted_at = {}, 0
         self.admitted[workload.queue][workload.name] = workload
         self.charge(workload)
 
@@ -130,6 +138,18 @@ class State:
         yield
         for each in removed:
             self.charge(each)
+
+    @contextmanager
+    def as_if_released(self, workloads: Collection[WorkloadState]) -> Iterator[None]:
+        """Like ``without``, but they are no candidates for preemption either."""
+        admitted = {each.queue: dict(self.admitted[each.queue]) for each in workloads}
+        for each in workloads:
+            del self.admitted[each.queue][each.name]
+        self._holding.clear()
+        with self.without(workloads):
+            yield
+        self.admitted.update(admitted)
+        self._holding.clear()
 
 
 def _unflavored_tree(cluster: Cluster) -> dict[str, QuotaNode]:
