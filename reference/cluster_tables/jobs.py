@@ -54,7 +54,9 @@ def read_jobs(file: str, text: str, cluster: Cluster, table: NodeTable, columns:
     mapping = {field: column for field, column in columns.items() if field not in _OWN_FIELDS}
 
     def trace_of(text: str) -> Trace:
-        return parse_trace(file, text, cluster, STEPS_PER_SECOND, None, mapping, reads_times=False)
+        return parse_trace(
+            file, text, cluster, STEPS_PER_SECOND, None, mapping, reads_times=False, has_queues=table.has_queues
+        )
 
     if (whole := _sheet(file, text, columns)) is None:
         if mapping != columns:

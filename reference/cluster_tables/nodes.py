@@ -70,6 +70,8 @@ class NodeTable:
     warnings: tuple[InputWarning, ...] = ()
     has_names: bool = False
     """Whether the user has named the nodes."""
+    has_queues: bool = False
+    """Whether the nodes are those of a whole cluster."""
     has_capacities: bool = True
     """False if the table gives only what is free."""
     is_lenient: bool = False

@@ -134,7 +134,7 @@ def read_inputs(
             found = Trace(trace)
         else:
             rates = None if throughputs is None else read_throughputs(os.fspath(throughputs), own.cluster, gpu_type)
-            found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns)
+            found = parse_trace(file, text, own.cluster, steps_per_second, rates, columns, has_queues=bool(loaded))
         if has_nodes and not given.settings.autoscaler:
             found = without_other_resources(found, own.cluster, file)
         warnings = (*own.warnings, *map(str, found.warnings))

@@ -61,7 +61,7 @@ def on_cluster(loaded: Loaded, file: str, text: str, columns: Mapping[str, str] 
     """Let the jobs wait behind any gangs of the cluster."""
     of_jobs, of_nodes = split_columns(columns)
     refuse_node_columns(of_nodes)
-    table = NodeTable(nodes=loaded.cluster.nodes, has_names=True)
+    table = NodeTable(nodes=loaded.cluster.nodes, has_names=True, has_queues=True)
     return _job_table(loaded, table, _jobs(file, text, loaded.cluster, table, of_jobs), file)
 
 

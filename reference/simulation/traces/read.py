@@ -19,7 +19,7 @@ from reference.simulation.traces.gavel import is_gavel, read_gavel_with
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
 from reference.simulation.traces.queues import leaves_by_name
-from reference.simulation.traces.rows import Converted, Skipped, has_queue_rules
+from reference.simulation.traces.rows import Converted, Skipped
 from reference.simulation.traces.slurm import is_sacct, is_sacct_without_header, missing_header, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
 from reference.simulation.traces.tables import is_table, read_table
@@ -80,10 +80,12 @@ def parse_trace(
     columns: Mapping[str, str] | None,
     *,
     reads_times: bool = True,
+    has_queues: bool = True,
 ) -> Trace:
     """Like ``read_trace``, for a result of ``text_of``.
 
     Without ``reads_times``, gangproof's own table and one with ``columns`` need no times, and any are ignored.
+    Without ``has_queues``, the nodes come without a cluster that could declare a queue, so a table may name any.
     """
     if throughputs is not None and (columns or not is_gavel(text)):
         raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
@@ -94,7 +96,9 @@ def parse_trace(
             trace = _read(file, text, cluster, steps_per_second, reads_times=reads_times)
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
-    trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster, is_csv=bool(trace.rows)))
+    trace = replace(
+        trace, workload=_in_leaf_queues(trace.workload, cluster, takes_any=bool(trace.rows) and not has_queues)
+    )
     for problem in trace.workload.problems(cluster):
         raise trace.error(problem, file)
     gangs = trace.workload.gangs() if any(node.taints for node in cluster.nodes) else ()
@@ -107,23 +111,17 @@ def parse_trace(
     return trace
 
 
-def _in_leaf_queues(workload: Workload, cluster: Cluster, *, is_csv: bool) -> Workload:
+def _in_leaf_queues(workload: Workload, cluster: Cluster, *, takes_any: bool) -> Workload:
     """Replace short names and LocalQueues, which gangproof's own formats may have, by leaf queues."""
     named = leaves_by_name(cluster)
     leaves = {queue.name for queue in cluster.queues.leaves()}
-    # Nodes without a cluster cannot declare a queue.
-    has_no_queues = is_csv and leaves == {DEFAULT_QUEUE} and not (cluster.system or has_queue_rules(cluster))
 
     def resolved(job: Job) -> Job:
         queue = job.application.queue
         if queue in leaves:
             return job
-        return replace(
-            job,
-            application=replace(
-                job.application, queue=named.get(queue.lower(), DEFAULT_QUEUE if has_no_queues else queue)
-            ),
-        )
+        leaf = named.get(queue.lower(), DEFAULT_QUEUE if takes_any else queue)
+        return replace(job, application=replace(job.application, queue=leaf))
 
     return replace(workload, jobs=tuple(map(resolved, workload.jobs)))
 

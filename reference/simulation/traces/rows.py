@@ -134,7 +134,7 @@ def convert(
     others = round_robin_queues(cluster)
     tenants = {job.tenant for job in found.values() if job.tenant}
     unknown = {tenant for tenant in tenants if tenant.lower() not in named}
-    if unknown and (len(tenants) > 1 or has_queue_rules(cluster)):
+    if unknown and (len(tenants) > 1 or _has_queue_rules(cluster)):
         warnings += (InputWarning(unknown_queues_text(unknown, cluster), file),)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
@@ -145,7 +145,7 @@ def convert(
     return Converted(Workload(tuple(jobs)), warnings, skipped.causes.total(), tuple(map(lines.__getitem__, found)))
 
 
-def has_queue_rules(cluster: Cluster) -> bool:
+def _has_queue_rules(cluster: Cluster) -> bool:
     """Return whether it can matter to which queue a single tenant's jobs go."""
     return len(cluster.queues.leaves()) > 1 or any(queue.maximum or queue.max_applications for queue in cluster.queues)
 

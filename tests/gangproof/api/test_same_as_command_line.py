@@ -19,6 +19,7 @@ EXAMPLES = ROOT / "examples"
 OTHER_INPUTS = {
     "notebooks",
     "async-interface",
+    "busy-cluster",
     "gang-conservation",
     "own-driver",
     "gang-log",
