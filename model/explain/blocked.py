@@ -89,7 +89,7 @@ def _blocked(instance: Instance, reasoner: Reasoner, is_about_others: bool) -> B
         if deciding := closest(fact for fact in found if fact.is_decision and not fact.is_premise):
             decisions += deciding
         else:
-            changing = [fact for fact in found if not fact.is_constant]
+            changing = [fact for fact in found if not (fact.is_constant or fact.is_spare)]
             turns += [replace(fact, label="") for fact in changing] or [
                 Fact(Kind.TURN, guard.condition, env, False, reasoner)
             ]

@@ -69,7 +69,7 @@ class Fact:
     """For a result of `leaves`, the outermost helper around it, such as "not fits"."""
     is_premise: bool = False
     is_spare: bool = False
-    """Whether an earlier operand of a false conjunction is false too."""
+    """Whether an earlier operand of a false ``&``, or an earlier element of a true ``any_``, is enough."""
 
     @property
     def is_decision(self) -> bool:
@@ -253,16 +253,19 @@ class Reasoner:
 
     def _cases(self, whole: Fact, cases: Iterable[Case], *, is_one_enough: bool) -> list[Fact]:
         deciding = (self._facts(*case) for case in cases if bool(self.value(*case)) == whole.holds)
-        if is_one_enough and (whole.holds or not self._is_thorough):
+        if is_one_enough and (not self._is_thorough or (whole.holds and isinstance(whole.expr, Op))):
             return next(deciding, [])
         if not self._is_thorough:
             groups = list(itertools.islice(filter(self._has_news, deciding), _MAX_CASES + 1))
             more = [replace(whole, kind=Kind.MORE)] if len(groups) > _MAX_CASES else []
             return [*itertools.chain.from_iterable(groups[:_MAX_CASES]), *more]
         groups = list(itertools.takewhile(lambda _: self._visits <= _MAX_VISITS, deciding))
-        if is_one_enough and isinstance(whole.expr, Op):
-            turns = [group for group in groups if not any(leaf.is_decision for leaf in leaves(group))]
-            groups = turns or [*groups[:1], *([replace(fact, is_spare=True) for fact in rest] for rest in groups[1:])]
+        is_conjunction = isinstance(whole.expr, Op)
+        turns = (group for group in groups if not any(leaf.is_decision for leaf in leaves(group)))
+        if is_one_enough and is_conjunction and (out_of_turn := list(turns)):
+            groups = out_of_turn
+        elif is_one_enough and (is_conjunction or whole.holds):
+            groups[1:] = ([replace(fact, is_spare=True) for fact in group] for group in groups[1:])
         return list(itertools.chain.from_iterable(groups))
 
     @staticmethod
