@@ -32,7 +32,7 @@ _MAX_NOTES: Final = 30
 """Below all steps together. Later steps of a loop then show only their changes."""
 _MAX_FACTS: Final = 4
 """Of one pass."""
-_MAX_PARTS: Final = 6
+_MAX_PASSES: Final = 5
 _MAX_DOCS: Final = 3
 _MAX_CALLS: Final = 12
 _MAX_CALLS_IN_LOOP: Final = 4
@@ -163,7 +163,7 @@ class Teller:
         self._shapes.add(shape)
         # The writes of a loop are told pass by pass, unless there are too many.
         writing = [part for part in parts if self._written(part)]
-        is_by_pass = not is_told and any(part.title for part in writing) and len(writing) <= _MAX_PARTS
+        is_by_pass = not is_told and any(part.title for part in writing) and len(writing) <= _MAX_PASSES
         notes = () if is_told else tuple(self._notes(number, parts, is_by_pass=is_by_pass))
         self._notes_left -= len(notes)
         if step.fault is not None:
@@ -172,14 +172,15 @@ class Teller:
         return Row(number, number, step.call, "" if is_by_pass else changes, notes=notes)
 
     def _notes(self, number: int, parts: list[Part], *, is_by_pass: bool) -> Iterator[Reason]:
-        """Tell each part that writes or decides something new. Of many parts, those that write come first."""
+        """Tell each part that writes or decides something new. Of many passes, those that write come first."""
         listed = [
             part
             for part in _without_repeats(parts)
             if part.facts or self._written(part) or (part.title and self._marked(part))
         ]
-        kept = sorted(listed, key=lambda part: not self._written(part))[:_MAX_PARTS]
-        for part in (part for part in listed if part in kept):
+        passes = sorted((part for part in listed if part.title), key=lambda part: not self._written(part))
+        left_out = passes[_MAX_PASSES:]
+        for part in (part for part in listed if part not in left_out):
             changes, depth = self._written(part), int(bool(part.title))
             if part.title:
                 changes = changes or self._marked(part)
@@ -191,8 +192,8 @@ class Teller:
                 yield from (Reason(depth + 1, text) for text in self._stale(fact, number))
             if changes and is_by_pass and not part.title:
                 yield Reason(0, changes)
-        if len(listed) > len(kept):
-            yield Reason(0, f"and {len(listed) - len(kept)} more")
+        if more := len(left_out):
+            yield Reason(0, f"and {more} more {'pass' if more == 1 else 'passes'}")
 
     def _stale(self, fact: Fact, number: int) -> Iterator[str]:
         """Name a tied key that reads only what no step has changed yet. The flaw may be that it is out of date."""

@@ -38,6 +38,7 @@ _FORWARD = r"""gangproof() {
 _VOLATILE = (
     (re.compile(r"\b\d+\.\d+ s\b"), "0.00 s"),
     (re.compile(r"\b\d+ bytes per state"), "0 bytes per state"),
+    (re.compile(r"\b\d+ s of exploration"), "0 s of exploration"),
     # the column of seconds in the table of `compare`
     (re.compile(r"(?<= %) \d+\.\d+\b"), " 0.00"),
 )
