@@ -107,7 +107,7 @@ class RangeCheck:
             raise NeedsValues(in_the_way, "it is built value by value")
         alone = box.varying(names)
         if alone.count <= _MAX_PLAIN:
-            raise NeedsValues(names, "it has few values")
+            raise NeedsValues(names, "")  # for so few values, an attempt would cost more than it can save
         try:
             found = opened(self._question.build, alone, self._budget, self._names)
         except NeedsValues as needs:

@@ -32,7 +32,7 @@ class Tally:
     partly_trivial: set[str] = field(default_factory=set)
     """The properties that check nothing in some plain check, and may check something in other sets."""
     by_value: dict[str, str] = field(default_factory=dict)
-    """The parameters that one program cannot stand for, with the reason."""
+    """The parameters that one program does not stand for, with the reason if the user can remove it."""
     without_elements: set[str] = field(default_factory=set)
     """The tables of the question that have had one value for all elements."""
 
@@ -70,7 +70,7 @@ class Tally:
             rejection=plain.rejection if self.rejected else None,
             sizes=plain.fixed_sizes,
             tables=tuple(name for name in question.tables if name not in self.without_elements),
-            by_value=self.by_value,
+            by_value={name: why for name, why in self.by_value.items() if why},
             faulty={} if ended_by else counted,
         )
         verdict = replace(
