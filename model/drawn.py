@@ -112,6 +112,8 @@ class Draws:
     ran_out_of: Literal["work", "sets"] | None = None
     """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
     undeclared: tuple[UndeclaredViolation, ...] = ()
+    further: tuple[str, ...] = ()
+    """The properties that only a draw violates, in a spec with a fault in a declared scope. That fault comes first."""
     small_values: SmallValues | None = None
     """The largest box of small values in which every set was searched."""
     small_ranges: Mapping[str, str] = field(default_factory=dict)

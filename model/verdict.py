@@ -453,7 +453,8 @@ class Verdict(Displayed):
     @property
     def leading_violation(self) -> PropertyVerdict | None:
         """The violation to show first. One that is known, or that a variation has only inherited, comes last."""
-        return leading_violation(self.properties, self.inherited_violations, self.main)
+        further = self.draws.further if self.draws else ()
+        return leading_violation(self.properties, (*self.inherited_violations, *further), self.main)
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(pkgutil.resolve_name("model.headline:brief_text")(self))

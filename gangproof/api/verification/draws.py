@@ -117,6 +117,7 @@ class _Drawing:
         if (further := further_fault(self._search, holding)) is not None:
             part = replace(self._checked(further, verdict), scope=Scope("further", _FURTHER, further.search.parameters))
             verdict = _with_scope(verdict, part, only=holding)
+            verdict = replace(verdict, draws=verdict.draws and replace(verdict.draws, further=tuple(further.violated)))
         simplest = self._search.shrunk(declared, declared.violations[0])
         return verdict if simplest is declared else _with_scope(verdict, self._checked(simplest, verdict))
 

@@ -213,6 +213,7 @@ def test_small_values_with_a_violation_that_does_not_count_are_not_said_to_hold(
 def test_a_fault_at_the_defaults_does_not_hide_an_easy_other_one(edited):
     result = gangproof.check(edited(PAIRWISE, NEVER_DONE), draws=10)
     assert result["within_quota"].outcome is result["never_done"].outcome is Outcome.VIOLATED
+    assert result.leading_violation.name == "never_done"
 
 
 def test_the_example_has_the_shortest_run_before_the_default_values(edited):
