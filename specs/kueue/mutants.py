@@ -17,7 +17,7 @@ from specs.kueue.machine import kueue
 from specs.kueue.shares import Cohort, Queue, Stage, Workload
 from specs.mutant import Faults
 
-_OLDER_HEAD: Final = {"nominal": (3, 3), "queue": (0, 1, 0, 0), "size": (6, 6, 3, 1), "priority": (0, 0, 0, 0)}
+_OLDER_HEAD: Final = {"nominal": (3, 3), "queue": (1, 0, 0, 0), "size": (6, 6, 3, 1), "priority": (0, 0, 0, 0)}
 _THREE: Final = {"nominal": (3, 3), "queue": (0, 1, 1), "size": (5, 6, 6), "priority": (0, 0, 0)}
 _WITHIN_NOMINAL: Final = {"nominal": (2, 2), "queue": (0, 0, 1), "size": (2, 2, 2), "priority": (0, 0, 0)}
 _WEIGHTLESS: Final = {
