@@ -275,9 +275,9 @@ class UndeclaredViolationJson(TypedDict):
 class RangesJson(TypedDict):
     """The sets of values in the ranges. Some were searched in full, and the spec has rejected some, as for rejection.
 
-    sets is null if the search ended before it was known. sizes has the sorts with one size in all sets. Each element
-    of the tables has had its own value. faulty has the number of sets that violate a property, if they were counted.
-    by_value says why a parameter was built value by value.
+    sets is null if the search ended before it was known. sizes has the sorts with one size in all sets. lengths has the
+    numbers of items in each tuple. by_value says why a parameter was built value by value. faulty has the number of
+    sets that violate a property, if they were counted.
     """
 
     ranges: dict[str, str]
@@ -286,7 +286,7 @@ class RangesJson(TypedDict):
     rejected: int
     rejection: str | None
     sizes: dict[str, int]
-    tables: list[str]
+    lengths: dict[str, list[int]]
     by_value: dict[str, str]
     faulty: dict[str, int]
 

@@ -40,14 +40,15 @@ _WORK_PER_DRAW: Final = 0.12
 _COSTLY_DRAW: Final = 0.3
 """If a draw costs this much, screens get half of the work. They gain less for a cheaper spec, and so get less."""
 _LEAST_SHARE: Final = 0.25
-_BEFORE_SCREENS: Final = 1.0
+_WORK_BEFORE_SCREENS: Final = 1.0
 _DRAWS_BEFORE_SCREENS: Final = 20
 """Most wrong drafts fail in the first draws, and must not wait for a screen to compile."""
-_TO_SCREEN: Final = 2.5
-_TO_SAMPLE: Final = 2.0
-_TO_DECIDE: Final = 0.5
-"""The share of the work that the box gets on top of it."""
-_FOR_A_FURTHER_FAULT: Final = 0.5
+_WORK_TO_SCREEN: Final = 2.5
+_WORK_TO_SAMPLE: Final = 2.0
+"""For the screens at the given sizes, and then for the samples of the box. Screens at other sizes get the rest."""
+_SHARE_TO_DECIDE: Final = 0.5
+"""After the draws and screens have used their budget, the box of small values gets this share of it again."""
+_WORK_FOR_A_FURTHER_FAULT: Final = 0.5
 _FURTHER_DRAWS: Final = 7
 """The small examples for the first sort."""
 _MAX_UNDECLARED: Final = 3
@@ -88,6 +89,7 @@ class Campaign:
         """For each combination of flipped switches, because each is a design of its own."""
         self._may_open: Final = may_open
         self.small_ranges: Mapping[str, str] = {}
+        self.doubt: str | None = None
         self.decided: SmallValues | None = None
         self.searched: Final[list[Search]] = []
         """The points that were built, and at which some states were searched."""
@@ -103,7 +105,7 @@ class Campaign:
         self._sample(end=max(work, finder.spent + work / 2))  # finding the space must not take all of it
         if self._has_clear_fault() or self._small is None:
             return
-        end = finder.spent + _TO_DECIDE * work
+        end = finder.spent + _SHARE_TO_DECIDE * work
         self._decide(self._small, end)
         self.small_ranges = self._small.ranges
         # A fault that needs a 0 is rarely found in any other way. Opening the numbers again costs as much as before.
@@ -129,7 +131,7 @@ class Campaign:
             if before >= end:
                 self.ran_out_of = "work"
                 return
-            has_waited = drawing_work > _BEFORE_SCREENS or len(self.searched) >= _DRAWS_BEFORE_SCREENS
+            has_waited = drawing_work > _WORK_BEFORE_SCREENS or len(self.searched) >= _DRAWS_BEFORE_SCREENS
             if has_waited and screening_work < share * drawing_work and (batch := next(batches, None)) is not None:
                 self._confirm(batch)
                 screening_work += finder.spent - before
@@ -142,10 +144,10 @@ class Campaign:
 
     def _batches(self) -> Iterator[screening.Batch]:
         given = screening.at_base(self._search, self._search.space.given)
-        yield from self._within(_TO_SCREEN, given)
+        yield from self._within(_WORK_TO_SCREEN, given)
         samples = self._small.samples() if self._small else iter(())
         yield from itertools.islice(samples, 1)  # that opens the numbers
-        yield from self._within(_TO_SAMPLE, samples)
+        yield from self._within(_WORK_TO_SAMPLE, samples)
         yield from in_turns(screening.at_other_bases(self._search), given)
 
     def _within(self, work: float, batches: Iterator[screening.Batch]) -> Iterator[screening.Batch]:
@@ -163,6 +165,7 @@ class Campaign:
             self._confirm(batch)
             if self._counted:
                 return
+        self.doubt = self.doubt or small.doubt
         found, known = small.decided, self.decided
         if found and (known is None or found.extends(known)):
             self.decided = found
@@ -270,10 +273,10 @@ class Campaign:
 
 def further_fault(search: DrawnSearch, names: Collection[str]) -> Found | None:
     """A point that violates one of ``names``, for a spec that is red already. One fault must not hide an easy other."""
-    if _cost_of_a_draw(search) > _FOR_A_FURTHER_FAULT / 2:
+    if _cost_of_a_draw(search) > _WORK_FOR_A_FURTHER_FAULT / 2:
         return None
     with contextlib.suppress(OutOfTime):
-        for found in search.visit(search.points, names, count=_FURTHER_DRAWS, work=_FOR_A_FURTHER_FAULT):
+        for found in search.visit(search.points, names, count=_FURTHER_DRAWS, work=_WORK_FOR_A_FURTHER_FAULT):
             if found.violations and not any(violation.missing_actions for violation in found.violations):
                 return found
     return None

@@ -152,8 +152,3 @@ class _Compiled:
         verdict = self._searched([declared.tables], self._search.max_states)
         violations = traced_violations(verdict.properties)
         return with_missing_actions(violations, self._machine, verdict.coverage.fired, self._search.fired)
-
-
-def batches(search: DrawnSearch) -> Iterator[Batch]:
-    """Yield the results of screens at all bases, the given point first."""
-    return itertools.chain(at_base(search, search.space.given), at_other_bases(search))

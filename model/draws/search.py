@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import itertools
+import math
 from collections import deque
 from collections.abc import Callable, Collection, Container, Iterable, Iterator
 from dataclasses import replace
@@ -115,7 +116,7 @@ class DrawnSearch:
         if (key := tuple(point.values())) in self._visited:
             return []
         self._visited.add(key)
-        return self._faults(point, names)
+        return self.faults_at(point, names)
 
     def shrunk(
         self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK, shortcut: Shortcut | None = None
@@ -125,45 +126,12 @@ class DrawnSearch:
         Among equals it is the simplest. A stuck run must not lose further actions, or it would shrink to a cluster in
         which nothing fits.
         """
-        end = self.finder.spent + work
-        checked = {tuple(found.point.values()): found}
-        lengths: dict[tuple[object, ...], int | None] = dict.fromkeys(checked, len(fault.trace or ()))
-        shortest = len(fault.trace or ())
-
-        def length_in(violations: Iterable[PropertyVerdict]) -> int | None:
-            for violation in violations:
-                if violation.name == fault.name and set(violation.missing_actions) <= set(fault.missing_actions):
-                    return len(violation.trace or ())
-            return None
-
-        def confirmed(point: Point) -> int | None:
-            for other in self._faults(point, None):
-                if (length := length_in(other.violations)) is not None:
-                    checked[tuple(point.values())] = other
-                    return length
-            return None
-
-        def still_fails(point: Point) -> bool:
-            """Whether ``point`` has such a run, which was no longer than any before it."""
-            nonlocal shortest
-            if (key := tuple(point.values())) not in lengths:
-                if self.finder.spent >= end:
-                    raise OutOfWork
-                try:
-                    likely = shortcut(point) if shortcut else None
-                    length = confirmed(point) if likely is None else length_in(likely)
-                except OutOfTime:  # the fault stands, at the best point so far
-                    raise OutOfWork from None
-                lengths[key] = length if length is not None and length <= shortest else None
-                shortest = min(shortest, shortest if length is None else length)
-            return lengths[key] is not None
-
-        low = lowered(self.space, found.point, lambda point: self.finder.spent < end - work / 2 and still_fails(point))
-        start = low if shortest < len(fault.trace or ()) else found.point
-        best = shrunk(self.space, start, still_fails)
+        trials = _Shortening(self, found, fault, shortcut, end=self.finder.spent + work)
+        halfway = self.finder.spent + work / 2
+        low = lowered(self.space, found.point, lambda point: self.finder.spent < halfway and trials.still_fails(point))
+        best = shrunk(self.space, low if trials.has_shortened else found.point, trials.still_fails)
         with contextlib.suppress(OutOfTime):
-            if tuple(best.values()) in checked or confirmed(best) is not None:
-                return checked[tuple(best.values())]
+            return trials.confirmed(best) or found
         return found
 
     @property
@@ -211,7 +179,8 @@ class DrawnSearch:
             return True  # the language rejects sizes, but no switch
         return is_crash(error) and not isinstance(cause, ValueError)
 
-    def _faults(self, point: Point, names: Container[str] | None) -> list[Found]:
+    def faults_at(self, point: Point, names: Container[str] | None) -> list[Found]:
+        """Like `search`, but also for a point that is not new."""
         if (machine := self.built(point)) is None:
             return []
         claims = [claim.name for claim in machine.properties if claim.kind is not PropertyKind.SOMETIMES]
@@ -232,6 +201,58 @@ class DrawnSearch:
             if stuck and is_best and not self.space.undeclared(found.point):
                 self._stuck = replace(found, violations=stuck)
         return replace(found, violations=tuple(faults))
+
+
+class _Shortening:
+    """The points that are tried while ``fault`` is shrunk. One is accepted if its run is no longer than any before it.
+
+    The answer for a point never changes, because Hypothesis asks again.
+    """
+
+    def __init__(
+        self, search: DrawnSearch, found: Found, fault: PropertyVerdict, shortcut: Shortcut | None, end: float
+    ) -> None:
+        self._search: Final = search
+        self._fault: Final = fault
+        self._shortcut: Final = shortcut
+        self._end: Final = end
+        self._built: Final = {tuple(found.point.values()): found}
+        self._answers: Final = dict.fromkeys(self._built, True)
+        self._shortest = len(fault.trace or ())
+
+    @property
+    def has_shortened(self) -> bool:
+        """Whether some point has a shorter run than the first."""
+        return self._shortest < len(self._fault.trace or ())
+
+    def still_fails(self, point: Point) -> bool:
+        """Raises OutOfWork at a limit. The fault then stands, at the best point so far."""
+        if (key := tuple(point.values())) not in self._answers:
+            if self._search.finder.spent >= self._end:
+                raise OutOfWork
+            try:
+                violations = self._shortcut(point) if self._shortcut else None
+                if violations is None:
+                    violations = found.violations if (found := self.confirmed(point)) else ()
+            except OutOfTime:
+                raise OutOfWork from None
+            length = min(self._lengths(violations), default=math.inf)
+            self._answers[key] = length <= self._shortest
+            self._shortest = int(min(self._shortest, length))
+        return self._answers[key]
+
+    def confirmed(self, point: Point) -> Found | None:
+        """The search of the full build at ``point``, if it has the fault."""
+        if (key := tuple(point.values())) not in self._built:
+            for found in self._search.faults_at(point, None):
+                if self._lengths(found.violations):
+                    self._built.setdefault(key, found)
+        return self._built.get(key)
+
+    def _lengths(self, violations: Iterable[PropertyVerdict]) -> list[int]:
+        alike = (violation for violation in violations if violation.name == self._fault.name)
+        missing = set(self._fault.missing_actions)
+        return [len(violation.trace or ()) for violation in alike if missing.issuperset(violation.missing_actions)]
 
 
 def in_turns(*sources: Iterator[T]) -> Iterator[T]:

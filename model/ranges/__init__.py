@@ -1,7 +1,10 @@
 """Checks a spec for every set of values in some ranges, as in ``gangproof check laws.py cpu=1..3``. Start at `check`.
 
 A *number* is an integer parameter or one item of a tuple, such as ``cpu[0]``. A `box` gives each number a range, and a
-*set* gives it one value. Why a verdict of HOLDS covers every set:
+*set* gives each one value, as in ``cpu=1,3 quota=2``. A *plain* check builds and searches one set, as `check` does
+without ranges. A number is *open* while a stand-in takes its place, which records what the spec does with it.
+
+Why a verdict of HOLDS covers every set:
 
 1. One program is the spec at each set. `opening` calls the spec's function on the prover's open numbers, once for each
    outcome of its comparisons. `model.prove.any_size.family` has the argument that the function cannot tell those from
@@ -10,10 +13,10 @@ A *number* is an integer parameter or one item of a tuple, such as ``cpu[0]``. A
    `check` takes the values of that number one after another. In the end that is a `plain` check of each set.
 3. The search is exhaustive. `explicit` has the compiled explorer start from each set. `symbolic` keeps each state once,
    with a binary decision diagram of the sets that reach it. `deciding` chooses between the two.
-4. All else comes from plain checks: each violation and its trace, and each case of a property (`cases`). So a mistake
-   here cannot give a false VIOLATED.
+4. All else comes from plain checks: each violation and its trace, and each sign that an action or a premise is
+   exercised (`cases`). So a mistake here cannot give a false VIOLATED.
 
 There is no certificate. Instead `spot_checks` compares each program with plain builds, and a difference is UNKNOWN.
 What is assumed: the machine depends only on the arguments, `by_size` changes no object, and the function does not
-inspect gangproof's internals.
+inspect gangproof's internals. The `lengths` of the tuples are found by trial, and the answer prints them.
 """

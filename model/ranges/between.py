@@ -76,7 +76,8 @@ def range_text(asked: Range) -> str:
     """As on a command line."""
     if isinstance(asked, Between):
         return str(asked)
-    return ",".join(str(item.low if item.low == item.high else item) for item in asked)
+    items = [str(item.low if item.low == item.high else item) for item in asked]
+    return ",".join(items) if len(items) > 1 else f"{items[0]},"
 
 
 def _item(value: Any) -> Between:

@@ -12,7 +12,7 @@ from model.explore.search.memory import default_budget
 
 
 class OutOfWork(Exception):
-    """A search has used the work that `Budget.at_most` allowed."""
+    """A search has used the work that `Budget.limited_to` allowed."""
 
 
 class OutOfRoom(Exception):
@@ -52,17 +52,21 @@ class Budget:
             raise OutOfWork
 
     @contextlib.contextmanager
-    def at_most(self, work: float, *, is_quiet: bool = True) -> Iterator[None]:
-        """Leave the block once it has done this much work, with OutOfWork unless it ``is_quiet``.
-
-        An outer limit always raises it.
-        """
+    def limited_to(self, work: float) -> Iterator[None]:
+        """Raise OutOfWork once the block has done this much work."""
         outer = self.end
         self.end = min(outer, self.spent + work)
         try:
             yield
-        except OutOfWork:
-            if self.spent > outer or not is_quiet:
-                raise
         finally:
             self.end = outer
+
+    @contextlib.contextmanager
+    def trying_within(self, work: float) -> Iterator[None]:
+        """Skip the rest of the block once it has done this much work. An outer limit still raises OutOfWork."""
+        try:
+            with self.limited_to(work):
+                yield
+        except OutOfWork:
+            if self.spent > self.end:
+                raise

@@ -76,13 +76,17 @@ def set_to_try(opened: OpenProgram, name: str) -> Numbers | None:
         cells = {node.value for node in parts([condition]) if node.op == "cell"}
         return None if cells.isdisjoint([*opened.cells.values(), *opened.starts]) else opened.nearest
     condition = graph.either([condition, graph.no(opened.in_region)])
-    if is_valid(condition):
-        return None
-    numbers = []
+    return None if is_valid(condition) else _least_set_where_false(opened, condition)
+
+
+def _least_set_where_false(opened: OpenProgram, condition: Node) -> Numbers:
+    """Fix one number after another, each to the least value at which ``condition`` can still be false."""
+    graph, numbers = opened.program.graph, []
     for number, values in opened.box.ranges.items():
         cell = opened.grounder.read(opened.cells[number])
+        # Each of these is valid if the condition is true for all sets up to that value.
         up_to = [graph.either([condition, graph.less(graph.const(value), cell)]) for value in values[:-1]]
-        numbers.append(values[bisect.bisect_left(up_to, True, key=lambda weaker: not is_valid(weaker))])
+        numbers.append(values[bisect.bisect_left(up_to, True, key=lambda claim: not is_valid(claim))])
         condition = graph.either([condition, graph.no(graph.equal(cell, graph.const(numbers[-1])))])
     return tuple(numbers)
 

@@ -1,13 +1,17 @@
 """Covers every set of a `Question`.
 
-It tries one program for all sets. If a parameter is in the way, such as a size, it takes the values of that parameter
-one after another, and tries again for the rest.
+It tries one program for all sets. If a parameter is in the way, it takes the values of that parameter one after
+another, and tries again for the rest. Each such attempt adds a parameter to ``by_value``, so this ends, at worst in
+single sets.
+
+With ``gangs=2..3 size=1..3``, the first attempt fails because ``gangs`` is a size. For ``gangs=2``, one program then
+covers the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another covers 27.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from gangproof.errors import UsageError
@@ -18,7 +22,8 @@ from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.cases import cases_of, set_to_try
 from model.ranges.deciding import AFTER_A_FAULT, Decision
 from model.ranges.findings import Findings
-from model.ranges.opening import narrowed, opened
+from model.ranges.lengths import default_lengths, lengths_of
+from model.ranges.opening import Opened, narrowed, open_box
 from model.ranges.plain import PlainChecks
 from model.ranges.program import NeedsValues, OpenProgram
 from model.ranges.question import Question
@@ -54,7 +59,7 @@ class RangeCheck:
             self._cover(self._question)
         except (OutOfTime, OutOfRoom, Differs) as why:
             ended_by = str(why)
-        except OutOfWork:
+        except OutOfWork:  # the only limit on work is that of `_work_left`
             ended_by = _AFTER_A_VIOLATION
         if self._plain.parts:
             return self._tally.verdict(merged(self._plain.parts), self._plain, ended_by)
@@ -63,65 +68,77 @@ class RangeCheck:
         return self._tally.verdict(unexplored(ended_by), self._plain, ended_by)
 
     def _cover(self, question: Question) -> None:
-        """A size is fixed here and not in a box, because the lengths of the tables may follow it."""
+        """Cover each value of a size with a box of its own, because the lengths of the tables may follow it."""
         if sizes := [name for name in question.possible_sizes if name in self._by_value]:
-            self._tally.sets = None
             for smaller in question.fixing(sizes[0]):
                 self._cover(smaller)
             return
+        lengths = lengths_of(question, self._budget.deadline)
+        box = question.box(default_lengths(question) if lengths is None else lengths)
         try:
-            box = question.box(self._budget.deadline)
-            self._tally.note(box, is_whole=question is self._question)
-            self._cover_box(box, question.possible_sizes)
+            self._require_one_shape(question, box, lengths)
         except NeedsValues as needs:
-            self._by_value.setdefault(min(needs.parameters), str(needs))
+            self._by_value[min(needs.parameters)] = needs.advice
             self._cover(question)
+        else:
+            self._tally.note(box, lengths, is_whole=question is self._question)
+            self._cover_box(box)
 
-    def _cover_box(self, box: Box, possible_sizes: Collection[str] = ()) -> None:
-        """Raises NeedsValues if one of the ``possible_sizes`` is in the way, and has then counted nothing."""
+    def _require_one_shape(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
+        """Raise NeedsValues unless the tables have these ``lengths`` at all values of the other parameters."""
+        sizes = question.possible_sizes
+        if not sizes:
+            return
+        if lengths is None or box.count <= _MAX_PLAIN:
+            raise NeedsValues(sizes)
+        self._plain.check(box.point(box.centre))
+        alone = box.varying(sizes)
+        found = self._open(alone)
+        if not found.programs:
+            raise NeedsValues(sizes)
+        # A comparison may choose a size, as in `3 if is_large > 0 else 2`. The wrong length is then rejected.
+        for numbers in (*found.rejected, *(program.nearest for program in found.programs[1:])):
+            if lengths_of(question.at(alone.point(numbers)), self._budget.deadline) not in (None, lengths):
+                raise NeedsValues(sizes)
+
+    def _cover_box(self, box: Box) -> None:
         self._budget.deadline.check()
         if self._work_left() <= 0:
             raise OutOfWork
         if box.count == 1:
             self._tally.add_set(self._plain.check(box.point(box.centre)))
         elif (number := self._number_to_fix(box)) is not None:
-            self._check_are_open(box, possible_sizes)
             for smaller in box.fixing(number):
                 self._cover_box(smaller)
         else:
+            self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
             try:
-                self._cover_at_once(box)
+                found = self._open(box)
             except NeedsValues as needs:
-                culprit = narrowed(needs, self._question.build, box, self._budget)
-                self._by_value[min(culprit.parameters)] = str(culprit)
-                self._cover_box(box, possible_sizes)
+                self._by_value[min(needs.parameters)] = needs.advice
+                self._cover_box(box)
+            else:
+                self._cover_at_once(box, found)
 
     def _number_to_fix(self, box: Box) -> str | None:
         is_tiny = box.count <= _MAX_PLAIN
         return next((number for number in box.open_numbers if is_tiny or parameter_of(number) in self._by_value), None)
 
-    def _check_are_open(self, box: Box, names: Collection[str]) -> None:
-        if not names:
-            return
-        if in_the_way := self._by_value.keys() & names:
-            raise NeedsValues(in_the_way, "it is built value by value")
-        alone = box.varying(names)
-        if alone.count <= _MAX_PLAIN:
-            raise NeedsValues(names, "")  # for so few values, an attempt would cost more than it can save
-        try:
-            found = opened(self._question.build, alone, self._budget, self._names)
-        except NeedsValues as needs:
-            raise narrowed(needs, self._question.build, alone, self._budget) from None
-        if not found.programs:
-            raise NeedsValues(names, "the spec rejects each value")
+    def _open(self, box: Box) -> Opened:
+        """Raises NeedsValues for one parameter."""
+        with self._budget.limited_to(self._work_left()):
+            try:
+                return open_box(self._question.build, box, self._budget, self._names)
+            except NeedsValues as needs:
+                raise narrowed(needs, self._question.build, box, self._budget) from None
 
-    def _cover_at_once(self, box: Box) -> None:
-        self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
-        with self._budget.at_most(self._work_left(), is_quiet=False):
-            found = opened(self._question.build, box, self._budget, self._names)
+    def _cover_at_once(self, box: Box, found: Opened) -> None:
         for numbers in found.rejected:
-            self._plain.check(box.point(numbers))
-        self._tally.rejected += box.count - sum(map(self._decide, found.programs))
+            self._plain.check(box.point(numbers))  # it keeps the reason, or reports an error that is no rejection
+        missing = box.count - sum(map(self._decide, found.programs))
+        if missing and not found.rejects_some:
+            raise Differs(box.point(box.centre))
+        self._tally.rejected += missing
 
     def _decide(self, program: OpenProgram) -> int:
         """Search ``program``, check plainly what that finds, and return the number of its sets."""
@@ -129,7 +146,7 @@ class RangeCheck:
         plain.check(box.point(program.nearest))
         findings = Findings(cases_of(program, plain.exercised))
         try:
-            with self._budget.at_most(self._work_left(), is_quiet=False):
+            with self._budget.limited_to(self._work_left()):
                 decision = Decision(program, box, self._budget, findings)
                 decision.run()
             decision.move_nearer()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from model.extent import listed
@@ -25,8 +25,8 @@ class Covered:
     """One rejected set, and the spec's reason."""
     sizes: Mapping[str, int] = field(default_factory=dict)
     """The sorts that have one size in all sets."""
-    tables: tuple[str, ...] = ()
-    """The parameters of which each element has had its own value."""
+    lengths: Mapping[str, Sequence[int]] = field(default_factory=dict)
+    """For each parameter that takes a tuple, the numbers of elements that have had their own values."""
     by_value: Mapping[str, str] = field(default_factory=dict)
     """The parameters that were built value by value, which is far slower, with the reason."""
     faulty: Mapping[str, int] = field(default_factory=dict)
@@ -46,25 +46,32 @@ class Covered:
             count = f"{self.searched:,} of the sets"
         else:
             count = f"{self.searched:,} of {self.sets:,} sets"
-        accepted = " that the spec accepts" if self.rejected else ""
         sizes = listed([f"{size} {sort}" for sort, size in self.sizes.items()])
-        return f"{count} of {self.ranges_text}{accepted}" + (f", with {sizes}" if sizes else "")
+        return f"{count} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
 
     def share(self, name: str) -> str:
         """A sentence on how many sets violate the property ``name``, or nothing if that is not known."""
         if not (faulty := self.faulty.get(name)):
             return ""
+        sets = f"of {self.ranges_text}{self._accepted}"
         if faulty == self.searched:
-            return f"It fails in {'the only set' if faulty == 1 else f'all {faulty:,} sets'} of {self.ranges_text}"
+            return f"It fails in {'the only set' if faulty == 1 else f'all {faulty:,} sets'} {sets}"
         rarity = f", about 1 in {round(self.searched / faulty):,}" if 1 < faulty <= self.searched // 10 else ""
-        return f"It fails in {faulty:,} of {self.searched:,} sets of {self.ranges_text}{rarity}"
+        return f"It fails in {faulty:,} of {self.searched:,} sets {sets}{rarity}"
+
+    @property
+    def _accepted(self) -> str:
+        return " that the spec accepts" if self.rejected else ""
 
     def remarks(self, *, is_unknown: bool) -> Iterator[str]:
         """Yield what the count of sets includes and leaves out, and why an answer that ``is_unknown`` was slow."""
         if is_unknown:
             yield from (f"{name} is built value by value, which is slow: {why}." for name, why in self.by_value.items())
-        if self.tables:
-            yield f"Each element has its own value of {listed(self.tables)}."
+        counts = {name: " or ".join(map(str, lengths)) for name, lengths in self.lengths.items()}
+        if own := [f"{name} has {count}" for name, count in counts.items() if count != "1"]:
+            yield f"Each element has its own value: {listed(own)}."
+        if shared := [name for name, count in counts.items() if count == "1"]:
+            yield f"All elements share one value of {listed(shared)}. For several, give a range for each: 1..3,1..3."
         if self.rejected:
             example = f", such as {self.rejection}" if self.rejection else ", or they have no initial state"
             yield f"The spec rejects {self.rejected:,} {'set' if self.rejected == 1 else 'sets'}{example}"
@@ -77,7 +84,7 @@ class Covered:
             "rejected": self.rejected,
             "rejection": self.rejection,
             "sizes": dict(self.sizes),
-            "tables": list(self.tables),
+            "lengths": {name: list(lengths) for name, lengths in self.lengths.items()},
             "by_value": dict(self.by_value),
             "faulty": dict(self.faulty),
         }

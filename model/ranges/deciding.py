@@ -72,11 +72,13 @@ class Decision:
     def run(self, *, counts_faults: bool = True) -> None:
         """Decide the box, unless it has a fault. Raises OutOfRoom, OutOfTime or OutOfWork."""
         findings = self.findings
+        # First the explorer samples, and finishes if that is cheap.
         self.sample(_TO_SAMPLE)
         if self.work_to_list <= _CHEAP:
             self.sample(math.inf, ends_at_a_fault=False)
-        is_open = not (findings.is_complete or self._has_fault)
-        if is_open or (counts_faults and findings.witnesses):  # only the diagrams count the faulty sets
+        # Then the diagrams decide the rest. Only they can count the faulty sets.
+        is_undecided = not (findings.is_complete or self._has_fault)
+        if is_undecided or (counts_faults and findings.witnesses):
             try:
                 self._race()
             except _GiveUp:
@@ -84,6 +86,7 @@ class Decision:
             except OutOfRoom:
                 if self.work_to_list > _HOPELESS and not self._has_fault:
                     raise
+        # If they have given up, the explorer goes on alone.
         self.sample(math.inf)
 
     def sample(self, work: float, *, ends_at_a_fault: bool = True) -> None:
@@ -124,13 +127,13 @@ class Decision:
         explorer, witnesses, box = self._explorer, self.findings.witnesses, self._box
         if explorer is None or not witnesses or self.findings.faulty:  # the diagrams give the nearest ones
             return
-        with self._budget.at_most(_TO_MOVE_NEARER):
+        with self._budget.trying_within(_TO_MOVE_NEARER):
             for name in witnesses:
                 while nearer := explorer.nearer(box, name, witnesses[name]):
                     witnesses[name] = nearer
         farthest = max(map(box.distance, witnesses.values()))
         nearest = Findings()
-        with self._budget.at_most(_CHEAP if self.findings.is_complete else _TO_SAMPLE):
+        with self._budget.trying_within(_CHEAP if self.findings.is_complete else _TO_SAMPLE):
             around = itertools.takewhile(lambda numbers: box.distance(numbers) < farthest, box.nearest_first())
             for _ in explorer.search(around, nearest):
                 if nearest.witnesses.keys() >= witnesses.keys():

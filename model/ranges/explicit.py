@@ -29,8 +29,10 @@ from model.verdict import STOPS_AT_INVALID_STEP, Outcome, traced_violations
 
 _STATES_PER_BATCH: Final = 200_000
 _WORK_PER_BATCH: Final = 0.3
-"""A batch is planned for both. One of several sets is split if it has `_MAX_EXCESS` times as many states."""
+"""A batch is planned to stay within both. If it has `_MAX_EXCESS` times as many states, it is halved."""
 _MAX_EXCESS: Final = 10
+_ANY_WORK: Final = 1e9
+"""It stands for infinity, which has no number of states."""
 _MAX_SETS: Final = 8_192
 _COST_PER_NUMBER: Final = 6e-7
 """To make a set, to test it and to pack it, for each of its numbers."""
@@ -140,10 +142,10 @@ class ExplicitSearch:
         budget, opened = self._budget, self._opened
         program = replace(
             opened.program,
-            initial_endings=tuple(ending for numbers in batch for ending in opened.endings(numbers)),
+            initial_endings=tuple(ending for numbers in batch for ending in opened.initial_open_cells(numbers)),
             live=tuple(claim for claim in opened.program.live if claim.property.name not in leaving_out),
         )
-        affordable = self._cost.states_within(min(budget.left, 1e9)) + 1
+        affordable = self._cost.states_within(min(budget.left, _ANY_WORK)) + 1
         limits = [affordable, budget.max_states, _MAX_EXCESS * self._states_per_batch if len(batch) > 1 else None]
         try:
             exploration = Exploration(
@@ -163,7 +165,7 @@ class ExplicitSearch:
                 return None
             raise
         verdict = exploration.verdict
-        passes = 2 if program.live or program.possible else 1
+        passes = 2 if program.live or program.possible else 1  # those properties go over the graph again
         budget.spend(passes * self._cost.to_search(verdict.coverage.distinct_states, verdict.coverage.transitions))
         unknown = [result for result in verdict.properties if result.outcome is Outcome.UNKNOWN]
         reasons = [verdict.coverage.budget, *(result.how for result in unknown if result.how != STOPS_AT_INVALID_STEP)]

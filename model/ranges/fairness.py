@@ -21,7 +21,9 @@ from model.semantics.liveness import counted_instances, demands
 class _Need:
     """The loop of a violating run takes a step of ``instances``, or else has states that are ``excused``.
 
-    If the need ``is_strong``, all its states must be excused. Otherwise one is enough.
+    If the need ``is_strong``, all its states must be excused. Otherwise one is enough. For fairness, a state is
+    excused if the instances are disabled. A run that violates ``finitely_often`` has the further need that the thing
+    keeps happening: by a step of its actions, or in a state in which its condition is true, and so its goal is false.
     """
 
     instances: Collection[int]
@@ -91,6 +93,7 @@ class Fairness:
             return by_step if need.is_strong else by_step | need.excused(state)
 
         able = graph.before(graph.within(hull, meets), hull)
+        # A loop that never takes the step is still fair if it stays among the excused states.
         return graph.within(hull, lambda state: able.get(state, graph.none) | need.excused(state))
 
     def _stepping(self, state: int, hull: States, instances: Collection[int] | None = None) -> Sets:

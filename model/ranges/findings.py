@@ -24,7 +24,8 @@ class Summary:
 
     def agrees_with(self, other: Summary) -> bool:
         """Whether both have the same states, and the same verdict for each property that both have judged."""
-        return self.states == other.states and self.violated ^ other.violated <= self.undecided | other.undecided
+        differing = self.violated ^ other.violated
+        return self.states == other.states and differing <= (self.undecided | other.undecided)
 
 
 class Engine(Protocol):

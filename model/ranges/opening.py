@@ -24,6 +24,7 @@ _MAX_PROGRAMS: Final = 16
 _TRACING: Final = 4
 """A traced call costs about this many plain ones."""
 _COST_TO_REJECT: Final = 0.02
+_ALWAYS_FALSE: Final = range(1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,8 +37,13 @@ class Opened:
     programs: Sequence[OpenProgram]
     rejected: Sequence[Numbers]
 
+    @property
+    def rejects_some(self) -> bool:
+        """Whether the programs may have fewer sets than the box. A set without an initial state is rejected too."""
+        return bool(self.rejected) or any(program.machine.initial_constraints for program in self.programs)
 
-def opened(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) -> Opened:
+
+def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) -> Opened:
     """Open ``box``, for the properties ``names`` or for all. Raises NeedsValues."""
     regions = _RegionsOfBox(box, budget.deadline)
     accepting: list[tuple[Machine, Region, Numbers]] = []
@@ -63,10 +69,10 @@ def narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> Need
     if len(suspects) > 1:
         for name in suspects:
             try:
-                opened(build, box.varying([name]), budget)
+                open_box(build, box.varying([name]), budget)
             except NeedsValues as alone:
-                return NeedsValues([name], str(alone))
-    return NeedsValues(suspects[:1], str(needs))
+                return NeedsValues([name], alone.advice)
+    return NeedsValues(suspects[:1], needs.advice)
 
 
 def _paths(build: Build, box: Box, regions: Regions, budget: Budget) -> list[Path]:
@@ -98,7 +104,10 @@ def _compared_last(path: Path) -> Collection[str]:
 
 
 def _named_in(descriptions: Sequence[str], box: Box) -> list[str]:
-    """The open numbers that the uses name. A use may concern any parameter, and then names none."""
+    """The open numbers that the uses name. One that names none may concern any.
+
+    A description is a name such as ``size[0]``, or a phrase such as "a result of by_size, which depends on quota,".
+    """
     words = {parameter_of(word.rstrip(",")) for text in descriptions for word in text.split()}
     return [number for number in box.open_numbers if parameter_of(number) in words] or box.open_numbers
 
@@ -125,4 +134,4 @@ class _RegionsOfBox(Regions):
         return tuple(centre.values())
 
     def _is_never_true(self, comparison: Term) -> bool:
-        return bounds_of(self._box, comparison) == range(1)
+        return bounds_of(self._box, comparison) == _ALWAYS_FALSE

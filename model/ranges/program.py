@@ -21,11 +21,15 @@ from model.ranges.box import Box, Numbers, parameter_of
 
 
 class NeedsValues(Exception):
-    """No one program stands for all values of ``numbers``, so those of their ``parameters`` must be built in turn."""
+    """No one program stands for all values of ``numbers``, so those of their ``parameters`` must be built in turn.
 
-    def __init__(self, numbers: Collection[str], why: str) -> None:
-        super().__init__(why)
+    ``advice`` is the reason, if the user could remove it.
+    """
+
+    def __init__(self, numbers: Collection[str], advice: str | None = None) -> None:
+        super().__init__(advice)
         self.parameters: Final = frozenset(map(parameter_of, numbers))
+        self.advice: Final = advice
 
 
 class OpenProgram:
@@ -67,7 +71,7 @@ class OpenProgram:
         named = dict(zip(self.cells, numbers, strict=True))
         return all(value_of(comparison, named) for comparison in self.region)
 
-    def endings(self, numbers: Numbers) -> Iterator[tuple[int, ...]]:
+    def initial_open_cells(self, numbers: Numbers) -> Iterator[tuple[int, ...]]:
         """Yield the values of the last two groups of cells in each initial state of one set."""
         named = dict(zip(self.cells, numbers, strict=True)) if self.starts else {}
         choices = ({value_of(term, named) for term in terms} for terms in self.starts.values())
@@ -103,6 +107,7 @@ def _check_is_closed(machine: Machine, box: Box) -> None:
     def blamed(stand_in: Any) -> Collection[str]:
         if type(stand_in) is Open:
             return names_in_term(term_of(stand_in))
+        # Its name is a phrase such as "a result of by_size, which depends on quota,".
         return [number for number in box.open_numbers if f" {number}," in stand_in._name] or box.open_numbers
 
     for sort in machine.sorts.values():
@@ -134,7 +139,7 @@ def _starts_open(machine: Machine, variable: VariableBase) -> bool:
 
 def _with_numbers(machine: Machine, computed: list[VariableBase], box: Box) -> Machine:
     for variable in computed:
-        variable.initial = machine.values(variable.domain).start  # `endings` replaces it
+        variable.initial = machine.values(variable.domain).start  # `initial_open_cells` replaces it
     other = machine.without_slips()
     ordinary = [variable for variable in machine.variables if all(variable is not each for each in computed)]
     numbers = [Scalar(f"value of {number}", values, values.start) for number, values in box.ranges.items()]

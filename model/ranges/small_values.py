@@ -22,7 +22,7 @@ from model.ranges.box import Box, parameter_of
 from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.deciding import Decision
 from model.ranges.findings import Findings, Summary
-from model.ranges.opening import narrowed, opened
+from model.ranges.opening import narrowed, open_box
 from model.ranges.program import NeedsValues
 from model.ranges.spot_checks import Differs, spot_check
 
@@ -46,9 +46,12 @@ class SmallValueSearch:
         self._budget: Final = Budget(search.finder.deadline, search.finder.tell, max_states=_MAX_STATES)
         self._values = [value for value in self._space.values if _is_small(self._space, value)]
         self._decisions: list[Decision] | None = None
+        """None until the numbers are opened. It is empty if that has failed, or if the box is out of reach."""
         self._reported: Final[set[str]] = set()
         self.decided: SmallValues | None = None
         """The largest box in which every set was searched."""
+        self.doubt: str | None = None
+        """A warning, if a spot check has failed."""
 
     @property
     def ranges(self) -> dict[str, str]:
@@ -88,6 +91,7 @@ class SmallValueSearch:
             return
         whole = self._box()
         cost_per_set = sum(decision.cost_per_set for decision in decisions)
+        # First the largest part that the explorer is sure to finish, and then the whole box, mostly with diagrams.
         if sum(decision.work_to_list for decision in decisions) > work / 2:
             parts = (self._box(top) for top in _TOPS)
             if part := next((box for box in parts if box.count * cost_per_set <= work / 2), None):
@@ -103,19 +107,22 @@ class SmallValueSearch:
             is_checked = all(decision.findings.is_complete for decision in decisions)
         yield from (self._batch(decision, 0) for decision in decisions)
         sets = sum(decision.findings.sets for decision in decisions)
-        if not (is_checked and sets):
+        counts = [values for number, values in box.ranges.items() if not self._value_of(number).positions_in]
+        if not (is_checked and sets and counts):  # positions alone are no "values from 1 to 3"
             return
         try:
             for decision in decisions:
                 spot_check(decision.opened, box, decision.findings, self._plain_summary)
-        except (Differs, OutOfRoom):
+        except Differs as difference:
+            self.doubt = f"small values are not covered, because {difference}"
+            return
+        except OutOfRoom:
             return
         violated = (name for each in decisions for name in (*each.findings.witnesses, *each.findings.undecided))
-        counts = [values for number, values in box.ranges.items() if not self._value_of(number).positions_in]
         self.decided = SmallValues(
             ranges=_ranges_of(box),
-            least=max((values[0] for values in counts), default=1),
-            top=min((values[-1] for values in counts), default=max(_TOPS)),
+            least=max(values[0] for values in counts),
+            top=min(values[-1] for values in counts),
             sets=sets,
             rejected=box.count - sets,
             fixed=self._fixed_numbers(),
@@ -130,7 +137,7 @@ class SmallValueSearch:
             with self._working(work):
                 while (box := self._box()).count > 1 and not self._decisions:
                     try:
-                        programs = opened(build, box, self._budget, self._names).programs
+                        programs = open_box(build, box, self._budget, self._names).programs
                     except NeedsValues as needs:
                         in_the_way = narrowed(needs, build, box, self._budget).parameters
                         self._values = [value for value in self._values if value.name not in in_the_way]
@@ -144,7 +151,7 @@ class SmallValueSearch:
         """Leave the block at a limit. That ``ends_all`` searches, because none can go on from there."""
         before = self.spent
         try:
-            with self._budget.at_most(work, is_quiet=False):
+            with self._budget.limited_to(work):
                 yield
         except (OutOfWork, OutOfRoom):
             if ends_all:

@@ -18,7 +18,7 @@ from model.ranges.program import OpenProgram
 def search_symbolically(
     opened: OpenProgram, box: Box, budget: Budget, findings: Findings, meanwhile: Callable[[], None] = lambda: None
 ) -> None:
-    """Decide ``box``. Raises OutOfRoom, OutOfTime or OutOfWork, and ``findings`` then has only further witnesses.
+    """Decide ``box``. Raises OutOfRoom, OutOfTime or OutOfWork, and ``findings`` then stays incomplete.
 
     ``meanwhile`` is called regularly, and may raise too.
     """

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from model.language.terms.properties import DOES_NOT_APPLY
@@ -26,20 +27,22 @@ class Tally:
     searched: int = 0
     rejected: int = 0
     faulty: Counter[str] = field(default_factory=Counter)
-    uncounted: set[str] = field(default_factory=set)
+    share_unknown: set[str] = field(default_factory=set)
     """The properties whose faulty sets the explorer has met, which does not count them."""
-    undecided: set[str] = field(default_factory=set)
+    cut_by_invalid_step: set[str] = field(default_factory=set)
     partly_trivial: set[str] = field(default_factory=set)
     """The properties that check nothing in some plain check, and may check something in other sets."""
-    by_value: dict[str, str] = field(default_factory=dict)
+    by_value: dict[str, str | None] = field(default_factory=dict)
     """The parameters that one program does not stand for, with the reason if the user can remove it."""
-    without_elements: set[str] = field(default_factory=set)
-    """The tables of the question that have had one value for all elements."""
+    lengths: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
+    """Those that each table of the question has had. It is 1 if all elements had to share a value."""
 
-    def note(self, box: Box, *, is_whole: bool) -> None:
-        """The search turns to ``box``."""
+    def note(self, box: Box, lengths: Mapping[str, int] | None, *, is_whole: bool) -> None:
+        """The search turns to ``box``, whose tables have these ``lengths`` if the spec accepts any."""
         self.sets = box.count if is_whole else None
-        self.without_elements.update(name for name in self.question.tables if name in box.ranges)
+        if lengths is not None:
+            for name in self.question.tables:
+                self.lengths[name].add(lengths.get(name, 1))
 
     def add_set(self, summary: Summary | None) -> None:
         """Count a set that only a plain check covers."""
@@ -48,20 +51,20 @@ class Tally:
         else:
             self.searched += 1
             self.faulty.update(summary.violated)
-            self.uncounted |= summary.undecided
+            self.share_unknown |= summary.undecided
 
     def add(self, findings: Findings) -> None:
         """Count the sets of an open program."""
         self.searched += findings.sets
         self.faulty.update(findings.faulty)
-        self.uncounted |= findings.undecided | (findings.witnesses.keys() - findings.faulty.keys())
-        self.undecided |= findings.undecided
+        self.share_unknown |= findings.undecided | (findings.witnesses.keys() - findings.faulty.keys())
+        self.cut_by_invalid_step |= findings.undecided
 
     def verdict(self, merged: Verdict, plain: PlainChecks, ended_by: str | None) -> Verdict:
         """Turn the ``merged`` verdict of the plain checks into one about all sets."""
         question = self.question
         ranges = {name: range_text(asked) for name, asked in question.ranges.items()}
-        counted = {name: count for name, count in self.faulty.items() if name not in self.uncounted}
+        counted = {name: count for name, count in self.faulty.items() if name not in self.share_unknown}
         covered = Covered(
             ranges=ranges,
             sets=self.sets if ended_by else self.searched + self.rejected,
@@ -69,7 +72,7 @@ class Tally:
             rejected=self.rejected,
             rejection=plain.rejection if self.rejected else None,
             sizes=plain.fixed_sizes,
-            tables=tuple(name for name in question.tables if name not in self.without_elements),
+            lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
             by_value={name: why for name, why in self.by_value.items() if why},
             faulty={} if ended_by else counted,
         )
@@ -89,12 +92,12 @@ class Tally:
         sets = f"{self.searched:,} {'set' if self.searched == 1 else 'sets'} of values"
         if ended_by:
             return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, f"{ended_by}; {sets} searched")
-        if result.name in self.undecided:
+        if result.name in self.cut_by_invalid_step:
             return replace(result, outcome=Outcome.UNKNOWN, how=STOPS_AT_INVALID_STEP)
         if result.how.startswith(CHECKS_NOTHING) and result.name in self.partly_trivial:
             return replace(result, outcome=Outcome.UNKNOWN, how=f"in the sets that were built, it {result.how}")
         if result.how.startswith(NOT_REACHED):
             return replace(result, how=NOT_REACHED + sets)
         if result.outcome is Outcome.HOLDS and result.how != DOES_NOT_APPLY:
-            return replace(result, how=f"in every state of {sets}")
+            return replace(result, how=f"no violation in {sets}")
         return result

@@ -151,6 +151,8 @@ class _Drawing:
             small_ranges=campaign.small_ranges,
         )
         warnings = [Note(violation.warning) for violation in undeclared]
+        if campaign.doubt:
+            warnings.append(Note(campaign.doubt))
         if self._search.crash:
             warnings.append(self._search.crash)
         return replace(verdict, draws=draws, warnings=(*verdict.warnings, *warnings))

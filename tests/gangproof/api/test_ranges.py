@@ -149,6 +149,22 @@ def test_rejected_sets_are_counted_and_named(engine):
         gangproof.check(strict_pool, size=Between(2, 4), quota=1)
 
 
+def test_the_lengths_follow_a_size_that_a_comparison_chooses():
+    def spec(size: tuple[int, ...] = (1, 1), large: int = 0) -> Machine:
+        jobs = 3 if large > 2 else 2
+        return strict_pool(size, quota=3, jobs=jobs)
+
+    covered = gangproof.check(spec, size=Between(1, 3), large=Between(0, 4)).ranges
+    assert (covered.searched, covered.rejected, covered.lengths) == (3 * 9 + 2 * 27, 0, {"size": [2, 3]})
+
+
+def test_a_tuple_that_the_spec_repeats_gets_an_item_for_each_element():
+    def spec(jobs: int = 2, size: tuple[int, ...] = (1, 2)) -> Machine:
+        return pool(jobs, tuple(size[place % len(size)] for place in range(jobs)))
+
+    assert gangproof.check(spec, jobs=4, size=Between(1, 3)).ranges.searched == 81
+
+
 def test_a_crash_in_one_set_is_no_rejection():
     spec = with_property(pool, lambda jobs, size, quota: ([True] * 5)[quota])
     with pytest.raises(UserError, match=r"quota=5.*IndexError"):
@@ -233,7 +249,7 @@ def test_the_range_of_a_variable_is_that_of_its_own_set(engine):
 
 
 def test_a_difference_from_plain_builds_is_unknown(monkeypatch):
-    monkeypatch.setattr(OpenProgram, "endings", lambda self, numbers: iter([(*numbers[:-1], 1)]))
+    monkeypatch.setattr(OpenProgram, "initial_open_cells", lambda self, numbers: iter([(*numbers[:-1], 1)]))
     assert gangproof.check(pool, size=Between(1, 3), quota=Between(1, 4)).outcome is Outcome.UNKNOWN
 
 

@@ -30,7 +30,7 @@ from model.ranges.budget import Budget
 from model.ranges.cases import cases_of
 from model.ranges.explicit import ExplicitSearch
 from model.ranges.findings import Findings, Summary
-from model.ranges.opening import opened
+from model.ranges.opening import open_box
 from model.ranges.symbolic import search_symbolically
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome
 
@@ -180,7 +180,7 @@ def compare(recipe):
     faulty = Counter(name for summary in plain.values() for name in summary.violated)
     has_invalid_steps = "values_in_range" in faulty
 
-    (program,) = opened(spec, BOX, budget).programs
+    (program,) = open_box(spec, BOX, budget).programs
     explicit, symbolic = Findings(cases_of(program, ())), Findings(cases_of(program, ()))
     assert sum(ExplicitSearch(program, budget).search(BOX.nearest_first(), explicit)) == BOX.count
     search_symbolically(program, BOX, budget, symbolic)
