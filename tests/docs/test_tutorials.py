@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import runpy
+from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -27,7 +30,7 @@ def steps() -> dict[str, list[Command | File]]:
 PROMISED = {
     "gangproof check work/design.py": "VIOLATED: no_partial_gang_runs. Step 12 breaks it",
     "gangproof prove work/design.py --any": "HOLDS: 7 properties for any number",
-    "gangproof prove pool.py --any |": "any size >= 0 for each Job",
+    "gangproof prove pool.py --any": "any size >= 0 for each Job",
     "gangproof verify-certificate pool.smt2": "VERIFIED",
     "gangproof check lenient.py --draws": "but not at the default sizes",
     "gangproof check yunikorn queues=two_leaves capacity=3": "is blocked by queue_has_room",
@@ -46,7 +49,8 @@ PROMISED = {
 
 @pytest.mark.parametrize("beginning", PROMISED)
 def test_outputs_support_the_text(steps: dict[str, list[Command | File]], beginning: str) -> None:
-    commands = [s for page in steps.values() for s in page if isinstance(s, Command) and s.line.startswith(beginning)]
+    shown = [s for page in steps.values() for s in page if isinstance(s, Command) and ">" not in s.line]
+    commands = [command for command in shown if command.line.startswith(beginning)]
     assert PROMISED[beginning] in steady(commands[-1].printed)
 
 
@@ -55,6 +59,28 @@ def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str)
     lines = [line for step in steps[page] if isinstance(step, Command) for line in step.printed.splitlines()]
     # An error message is one line, for programs that collect them.
     assert [line for line in lines if len(line) > 80 and not line.startswith("error: ")] == []
+
+
+def review_of(steps: dict[str, list[Command | File]]) -> str:
+    *_, review = (step.text for step in steps["docs/tutorials/review-a-design.md"] if isinstance(step, File))
+    return review
+
+
+def run_review(text: str, folder: Path) -> dict[str, Any]:
+    """Run the tutorial's cells in ``folder``, where they write their comment, and return their variables."""
+    (folder / "review.py").write_text(text, encoding="utf-8")
+    with contextlib.chdir(folder):
+        return runpy.run_path(str(folder / "review.py"))
+
+
+@pytest.mark.extended
+def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command | File]], tmp_path) -> None:
+    second_flaw = "\nflawed = gangproof.check(proposal, only=['quota_never_exceeded'], **ranges)\n"
+    cells = run_review(review_of(steps) + second_flaw, tmp_path)
+    comment = (tmp_path / "comment.md").read_text(encoding="utf-8")
+    assert all(part in comment for part in ("deadlock_free", "| Step |", "is blocked by", "gangproof.check(proposal"))
+    assert "every property, for all 486 sets" in steady(str(cells["after"]))
+    assert "VIOLATED: quota_never_exceeded" in str(cells["flawed"])
 
 
 @pytest.mark.extended(cases=1)
@@ -67,10 +93,8 @@ def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str)
     ],
 )
 def test_the_review_fails_with_a_broken_repair(steps: dict[str, list[Command | File]], right, wrong, tmp_path) -> None:
-    *_, review = (step.text for step in steps["docs/tutorials/review-a-design.md"] if isinstance(step, File))
-    (tmp_path / "review.py").write_text(review.replace(right, wrong), encoding="utf-8")
     with pytest.raises(AssertionError, match="the repair"):
-        runpy.run_path(str(tmp_path / "review.py"))
+        run_review(review_of(steps).replace(right, wrong), tmp_path)
 
 
 # ---- the reader of console blocks itself

@@ -24,8 +24,10 @@ PROMISED = {
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "ray_idle_workers": [
         r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*enabled at times: create\(",
+        r"\*\*`scaling_stops` is violated\*\*.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
         "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
         r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed: HOLDS",
+        "every property, for all 288 sets of size=1..2 workers=2..3 boot_time=1..6 idle_timeout=1..6, with 2 Group",
     ],
     "review_a_proposal": [
         "proposal: HOLDS.*quota_never_exceeded: VIOLATED.*healed: quota_never_exceeded",
