@@ -36,6 +36,7 @@ SUBPAGES = {
     "docs/results/findings": ["/specs/reproducing"],
     "docs/reference/designs": ["/specs/*/README"],
     "docs/reference/schedulers": ["schedulers/*", "/reference/**"],
+    "docs/reference/releases": ["/gangproof/systems/README"],
     "bench/README": ["live/README"],
     "ARCHITECTURE": ["/gangproof/analysis/README"],
     "notebooks/README": ["data/README"],

@@ -266,7 +266,7 @@ def test_every_table_applies_to_the_examples(example):
 
 
 def test_the_docs_list_every_difference():
-    page = (ROOT / "docs/reference/releases.md").read_text()
+    page = (ROOT / "gangproof/systems/README.md").read_text()
     sources = [each.source for system in SYSTEMS if (known := releases_of(system)) for each in known.differences]
     assert [each for each in sources if each.removeprefix("commits ").removeprefix("commit ") not in page] == []
 
