@@ -16,7 +16,7 @@ from types import CodeType, ModuleType
 from typing import Final
 
 from gangproof._owners import PACKAGES, holds_gangproof
-from gangproof._shared_names import FINDER, SHARED, watch_namesakes_in
+from gangproof._shared_names import FINDER, SHARED, WithSubmodules, watch_namesakes_in
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
 """The folder and source of each imported sibling, by its relative path."""
@@ -50,6 +50,10 @@ class SourceOnly(SourceFileLoader):
         return self.source_to_code(self.get_data(self.path), self.path)
 
 
+class _SourceOnlyWithSubmodules(SourceOnly, WithSubmodules):
+    """For a neighbour such as model.py, beside which ``model.errors`` must stay importable."""
+
+
 class _Neighbours:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -62,7 +66,8 @@ class _Neighbours:
             file = Path(found.loader.path)
             is_neighbour = file.with_suffix("").is_relative_to(self._folder / name.partition(".")[0])
             if is_neighbour and not (name.partition(".")[0] in PACKAGES and holds_gangproof(self._folder)):
-                found.loader = SourceOnly(name, str(file))
+                loader = _SourceOnlyWithSubmodules if isinstance(found.loader, WithSubmodules) else SourceOnly
+                found.loader = loader(name, str(file))
                 if name not in PACKAGES:  # the user's model.py must stay, because it holds our submodules too
                     _imported[file.relative_to(self._folder)] = self._folder, file.read_bytes()
                 return found
