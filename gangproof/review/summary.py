@@ -273,6 +273,8 @@ def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[
 def changes_text(changed: Changes, *, verbose: bool = False) -> str:
     """Return the changed settings, their effects, and what may hide others."""
     parts = [f"{counted(len(changed.settings), 'difference')} in the input"]
+    if changed.after.loops:
+        parts[0] = paragraph(f"{parts[0]} (afterwards, {loops_clause(changed.after.loops)})")
     parts += _first_lines([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
     return "\n".join(filter(None, (*parts, effects_text(changed, verbose=verbose), doubts_text(changed))))
 

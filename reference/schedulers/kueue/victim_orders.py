@@ -50,6 +50,8 @@ def other_outcomes(run: Admission, rerun: Callable[[Order], Admission]) -> list[
         loops = tuple(tuple(loop) for loop in other.loops.values() if loop not in run.loops.values())
         if losers or winners or loops:
             found.setdefault((losers, winners, loops), OtherOutcome(slow, losers, winners, loops))
+        if loops and len(other.preemptors) > _MAX_PERMUTED:
+            break  # no order is worse, and it takes many rounds to find each loop
     return list(found.values())
 
 

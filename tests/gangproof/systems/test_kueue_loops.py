@@ -218,3 +218,12 @@ def test_without_priority_sorting_the_victim_of_a_borrower_queues_by_its_evictio
     start(objects, "routine", Evicted="Preempted", Preempted=reason)
     quotas = Commands(tmp_path, objects).json("schedule")["flavors"]
     assert {each["application"] for each in quotas} == {f"default/{first}"}
+
+
+def test_a_comparison_names_the_loop_that_a_change_brings(tmp_path):
+    objects, before = objects_of(RING), tmp_path / "before.yaml"
+    commands = Commands(tmp_path, objects)
+    del named(objects, "ClusterQueue", "a")["spec"]["preemption"]["borrowWithinCohort"]
+    before.write_text(yaml.safe_dump_all(objects))
+    commands.words["review"].insert(0, before)
+    assert "1 eviction loop" in commands.headline("review")
