@@ -99,7 +99,7 @@ def test_a_variation_that_a_spec_function_has_built(check):
 
 def test_a_checkpoint_of_a_variation():
     output = CliRunner().invoke(cli, ["check", "variation.py:no_gate", "--resume", "variation.checkpoint"]).output
-    assert "1,608 distinct states" in output
+    assert "1,608 states" in output
     assert "legacy=true" in output
 
 
