@@ -17,7 +17,7 @@ from model.draws.counterexamples import Finder, Found
 from model.draws.declarations import Declarations, declarations_at
 from model.draws.faults import promises_progress, with_missing_actions
 from model.draws.search_cost import cost_to_build
-from model.draws.shrinking import OutOfWork, lowered, shrunk
+from model.draws.shrinking import OutOfWork, lowered, restored, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
@@ -128,8 +128,10 @@ class DrawnSearch:
         """
         trials = _Shortening(self, found, fault, shortcut, end=self.finder.spent + work)
         halfway = self.finder.spent + work / 2
-        low = lowered(self.space, found.point, lambda point: self.finder.spent < halfway and trials.still_fails(point))
-        best = shrunk(self.space, low if trials.has_shortened else found.point, trials.still_fails)
+        start = restored(self.space, found.point, trials.still_fails) if shortcut else found.point
+        steps = trials.shortest
+        low = lowered(self.space, start, lambda point: self.finder.spent < halfway and trials.still_fails(point))
+        best = shrunk(self.space, low if trials.shortest < steps else start, trials.still_fails)
         with contextlib.suppress(OutOfTime):
             return trials.confirmed(best) or found
         return found
@@ -218,12 +220,7 @@ class _Shortening:
         self._end: Final = end
         self._built: Final = {tuple(found.point.values()): found}
         self._answers: Final = dict.fromkeys(self._built, True)
-        self._shortest = len(fault.trace or ())
-
-    @property
-    def has_shortened(self) -> bool:
-        """Whether some point has a shorter run than the first."""
-        return self._shortest < len(self._fault.trace or ())
+        self.shortest = len(fault.trace or ())
 
     def still_fails(self, point: Point) -> bool:
         """Raises OutOfWork at a limit. The fault then stands, at the best point so far."""
@@ -237,8 +234,8 @@ class _Shortening:
             except OutOfTime:
                 raise OutOfWork from None
             length = min(self._lengths(violations), default=math.inf)
-            self._answers[key] = length <= self._shortest
-            self._shortest = int(min(self._shortest, length))
+            self._answers[key] = length <= self.shortest
+            self.shortest = int(min(self.shortest, length))
         return self._answers[key]
 
     def confirmed(self, point: Point) -> Found | None:

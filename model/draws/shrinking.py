@@ -40,21 +40,44 @@ def lowered(space: Space, failing: Point, still_fails: Callable[[Point], bool]) 
 
     A small gang needs few steps. `shrunk` would not find that, because it prefers the given values.
     """
-    point, widened = failing, space.widened()
+    point = failing
     with contextlib.suppress(OutOfWork):
         for value in space.values:
-            count = value_of(value.length or 1, point)
-            for place in range(count):
-                items = list(itertools.islice(itertools.cycle(items_of(point[value.name])), count))
-                if items[place] > value.least and not value.positions_in:
-                    items[place] = value.least
-                    lower = widened.point({value.name: tuple(items)}, point)
-                    point = lower if still_fails(lower) else point
+            if not value.positions_in:
+                point = _moved(space, point, value, (value.least,), still_fails)
         for size in space.sizes:
             for count in reversed(range(1, value_of(size, point))):
-                if not still_fails(smaller := widened.point({size: count}, point)):
+                if not still_fails(smaller := space.widened().point({size: count}, point)):
                     break
                 point = smaller
+    return point
+
+
+def restored(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:
+    """Give each parameter, and then each number, its given value, as long as the point ``still_fails``.
+
+    It keeps the sizes. `shrunk` changes those first, and for a costly spec it gets no further.
+    """
+    point = failing
+    with contextlib.suppress(OutOfWork):
+        for value in space.values:
+            if still_fails(other := space.widened().point({value.name: space.given[value.name]}, point)):
+                point = other
+        for value in space.values:
+            point = _moved(space, point, value, items_of(space.given[value.name]), still_fails)
+    return point
+
+
+def _moved(
+    space: Space, point: Point, value: Value, targets: Sequence[int], still_fails: Callable[[Point], bool]
+) -> Point:
+    """Set one item of ``value`` after another to its target, if the point then ``still_fails``."""
+    count = value_of(value.length or 1, point)
+    for place, target in zip(range(count), itertools.cycle(targets)):
+        items = list(itertools.islice(itertools.cycle(items_of(point[value.name])), count))
+        items[place] = target
+        if still_fails(other := space.widened().point({value.name: tuple(items)}, point)):
+            point = other
     return point
 
 
