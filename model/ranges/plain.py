@@ -98,7 +98,8 @@ class PlainChecks:
 
     def _reject(self, point: Point, error: Exception) -> None:
         self._budget.spent += _COST_TO_REJECT
-        self.rejection = self.rejection or f"{format_values(point)}: {error}"
+        reason = str(original_error(error)) or str(error)  # an `assert` may have only its line
+        self.rejection = self.rejection or f"{format_values(point)}: {reason}"
 
     def _keep(self, part: ScopeVerdict) -> None:
         verdict = part.verdict
