@@ -7,7 +7,7 @@ rows that take no part.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
@@ -29,7 +29,7 @@ from reference.simulation.traces.values import is_unknown
 
 _OWN_FIELDS: Final = {
     "nodes": r"(on|running_on|(assigned|allocated)_)?_?(node|host)(s|_?names?|_?list)?|running_on",
-    "state": "state|status|phase",
+    "state": "(job_?)?(state|status|phase)|st",
 }
 """The fields that only this module reads, and the names of their columns."""
 
@@ -41,6 +41,17 @@ class CurrentJobs:
     trace: Trace
     running: Mapping[str, Whereabouts] = field(default_factory=dict)
     is_slurm: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Activity:
+    """What the ``columns`` of nodes and states say. By default every row waits."""
+
+    columns: Collection[str] = ()
+    hosts: Mapping[int, str] = field(default_factory=dict)
+    """By line, the list of nodes of each running job."""
+    left_out: Collection[int] = ()
+    warnings: tuple[InputWarning, ...] = ()
 
 
 def names_nodes(file: str, text: str, columns: Mapping[str, str]) -> bool:
@@ -63,40 +74,61 @@ def read_jobs(file: str, text: str, cluster: Cluster, table: NodeTable, columns:
             raise InputError("the fields nodes and state need a table with those columns", "", file)
         return CurrentJobs(trace_of(text))
     sheet, warnings = _without_totals(whole, cluster, mapping)
-    known = {node.name for node in cluster.nodes}
-    nodes = _nodes_column(sheet, columns, known)
-    # Nodes such as 8:gpu=8 have no names, so the column is then likely to be about another cluster.
-    if nodes and not (table.has_names or "nodes" in columns or known & set(sheet.column(nodes).values())):
-        nodes = ""
-    is_current = nodes or "state" in columns or table.states_use or (table.file and not table.is_lenient)
-    state = _column(sheet, "state", columns) if is_current else ""
-    states = _states(sheet, state, nodes)
-    if set(states.values()) == {JobState.ENDED}:  # a history, whose jobs all wait again
-        states, state, nodes = {}, "", ""
-    hosts = sheet.column(nodes) if nodes else {}
-    running = [line for line, own in states.items() if own is JobState.RUNNING]
-    homeless = [line for line in running if _is_blank(hosts.get(line, ""))]
-    if homeless and not table.states_use:
-        raise InputError("the job runs, but names no nodes; add them in a column nodes", "", file, homeless[0])
-    idle = [line for line, own in states.items() if own in (JobState.HELD, JobState.ENDED)]
-    if homeless:
-        warnings += (InputWarning(without_nodes_warning([f"line {line}" for line in homeless]), file),)
-    if idle:
-        warnings += (
-            InputWarning(
-                f"left out {len(idle):,} of {len(states):,} rows, which have ended or are held", file, idle[0]
-            ),
-        )
-    sheet = sheet.without({*idle, *homeless}, {nodes, state} - {""})
+    activity = _activity_of(sheet, cluster, table, columns)
+    sheet = sheet.without(activity.left_out, activity.columns)
     trace = trace_of(text if sheet == whole and sheet.is_csv else sheet.as_csv())
+    whereabouts = _whereabouts(file, trace, activity.hosts)
+    return CurrentJobs(replace(trace, warnings=(*warnings, *activity.warnings, *trace.warnings)), whereabouts)
+
+
+def _activity_of(sheet: Sheet, cluster: Cluster, table: NodeTable, columns: Mapping[str, str]) -> _Activity:
+    """Decide whether the table describes the present. If it does not, all its jobs wait."""
+    known = {node.name for node in cluster.nodes}
+    nodes_column = _nodes_column(sheet, columns, known)
+    hosts = sheet.column(nodes_column) if nodes_column else {}
+    # Nodes such as 8:gpu=8 have no names, so the column is then likely to be about another cluster.
+    if not (table.has_names or "nodes" in columns or known & set(hosts.values())):
+        nodes_column, hosts = "", {}
+    has_file_of_nodes = table.file and not table.is_lenient
+    if not (nodes_column or "state" in columns or table.states_use or has_file_of_nodes):
+        return _Activity()
+    state_column = _column(sheet, "state", columns)
+    states = _states(sheet, state_column, hosts)
+    if set(states.values()) == {JobState.ENDED}:  # a history
+        return _Activity()
+    return _present_activity(sheet.file, states, hosts, table, {nodes_column, state_column} - {""})
+
+
+def _present_activity(
+    file: str, states: Mapping[int, JobState], hosts: Mapping[int, str], table: NodeTable, columns: Collection[str]
+) -> _Activity:
+    running = {line: hosts.get(line, "") for line, state in states.items() if state is JobState.RUNNING}
+    warnings = []
+    if without_nodes := [line for line, cell in running.items() if _is_blank(cell)]:
+        if not table.states_use:
+            raise InputError("the job runs, but names no nodes; add them in a column nodes", "", file, without_nodes[0])
+        warnings.append(InputWarning(without_nodes_warning([f"line {line}" for line in without_nodes]), file))
+    if inactive := [line for line, state in states.items() if state in (JobState.HELD, JobState.ENDED)]:
+        text = f"left out {len(inactive):,} of {len(states):,} rows, which have ended or are held"
+        warnings.append(InputWarning(text, file, inactive[0]))
+    return _Activity(
+        columns=columns,
+        hosts={line: cell for line, cell in running.items() if not _is_blank(cell)},
+        left_out={*without_nodes, *inactive},
+        warnings=tuple(warnings),
+    )
+
+
+def _whereabouts(file: str, trace: Trace, hosts: Mapping[int, str]) -> dict[str, Whereabouts]:
+    """A reader may skip a waiting job with a warning, but a skipped running job would leave its nodes idle."""
     names = dict(zip(trace.lines, (job.name for job in trace.workload.jobs), strict=False))
     whereabouts = {}
-    for line in sheet.rows.keys() & running:
+    for line, cell in hosts.items():
         if line not in names:
             cause = next((f": {own.text.partition(': ')[2]}" for own in trace.warnings if own.line == line), "")
             raise InputError(f"the running job cannot be read{cause}", "", file, line)
-        whereabouts[names[line]] = Whereabouts(line, tuple(hosts_of(hosts[line], file, line)))
-    return CurrentJobs(replace(trace, warnings=(*warnings, *trace.warnings)), whereabouts)
+        whereabouts[names[line]] = Whereabouts(line, tuple(hosts_of(cell, file, line)))
+    return whereabouts
 
 
 def without_nodes_warning(jobs: Sequence[str]) -> str:
@@ -155,14 +187,14 @@ def _nodes_column(sheet: Sheet, columns: Mapping[str, str], known: set[str] | tu
     return "" if is_count else column
 
 
-def _states(sheet: Sheet, state: str, nodes: str) -> dict[int, JobState]:
+def _states(sheet: Sheet, state: str, hosts: Mapping[int, str]) -> dict[int, JobState]:
     words = sheet.column(state) if state else {}
-    hosts = sheet.column(nodes) if nodes else {}
     states = {}
     for line in sheet.rows:
         word = words.get(line, "")
         has_nodes = not _is_blank(hosts.get(line, ""))
-        own = (JobState.RUNNING if has_nodes else JobState.WAITING) if _is_blank(word) else job_state(word)
+        implied = JobState.RUNNING if has_nodes else JobState.WAITING
+        own = implied if _is_blank(word) else job_state(word)
         if own is None:
             raise InputError(
                 f"{state}={word} is not understood; write pending, running, held or completed", "", sheet.file, line

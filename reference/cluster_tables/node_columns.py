@@ -70,7 +70,12 @@ _OF_A_PART: Final = re.compile("(gpu|v)(mem(ory)?|ram)(size)?([gm]i?b)?|(gpu|cpu
 _OF_USE: Final = re.compile(
     "util|usage|load|reserved|pods|jobs|slots|bad|remaining|left|" + "|".join(_ROLE_WORDS.values())
 )
-_OF_STATE: Final = re.compile("state|status|health|cordon|drain|schedul|maint|ready|taint|condition|reserv|avail")
+_OF_STATE: Final = re.compile(
+    "state|status|health|cordon|drain|schedul|maint|ready|taint|condition|reserv|avail|broken|faulty"
+)
+_OF_OCCUPANTS: Final = re.compile(
+    "|".join([_ROLE_WORDS[Role.USED], _ROLE_WORDS[Role.FREE], "inuse|jobs?|pods?|users?"])
+)
 
 
 def meaning_of(column: str) -> Meaning | None:
@@ -136,6 +141,11 @@ def is_like_state(column: str) -> bool:
     return bool(_OF_STATE.search(column.lower()))
 
 
+def is_like_use(column: str) -> bool:
+    """Return whether the name suggests that a text in the column, such as a job's name, means a node in use."""
+    return any(map(_OF_OCCUPANTS.fullmatch, _words(column)))
+
+
 def is_of_a_part(column: str) -> bool:
     """Return whether the column describes a card or a processor, as ``gpu_memory`` does."""
     return bool(_OF_A_PART.fullmatch("".join(_words(column))))
@@ -148,7 +158,10 @@ def likely_field(column: str, stated: Collection[str]) -> str | None:
         return "count"
     usual = resource_column_like(column)
     if not any(map(_OF_USE.match, words)):
-        return usual if usual not in stated else None if is_of_a_part(column) else f"used_{usual}"
+        if usual not in stated:
+            return usual
+        # A second column for a resource gives its use, unless it describes the hardware.
+        return None if is_of_a_part(column) else f"used_{usual}"
     role = next((role for role, known in _ROLE_WORDS.items() if any(re.match(known, word) for word in words)), None)
     usual = usual or next((each for each in ("gpus", "cpus") if each in stated), "gpus")
     return usual if role is Role.TOTAL else f"{(role or Role.USED).value}_{usual}"

@@ -22,6 +22,7 @@ from reference.cluster_tables.node_columns import (
     Meaning,
     Role,
     is_like_state,
+    is_like_use,
     is_of_a_part,
     is_usual,
     likely_field,
@@ -45,6 +46,7 @@ _PLACES: Final = re.compile(
 )
 """Columns whose numbers are plainly names."""
 _SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)")
+_LIST_OF_NAMES: Final = re.compile(r"\[|^[^\s,]+(,[^\s,]+)+$")
 _POOL: Final = re.compile("(?i)pool|partition|cluster|queue|total")
 _FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
 _MOST_GPUS: Final = 16 * DEVICE
@@ -113,7 +115,7 @@ def read_nodes(
 class _Reader:
     def __init__(self, sheet: Sheet, meanings: Mapping[str, Meaning], mapped: Set[str], *, is_lenient: bool) -> None:
         self._sheet = sheet
-        self._meanings = meanings
+        self._meanings = dict(meanings)
         self._mapped = mapped
         self._is_lenient = is_lenient
         self._warnings: dict[str, InputWarning] = {}
@@ -128,6 +130,7 @@ class _Reader:
         sheet, skipped = without_totals(self._sheet, name, amounts, self._is_odd)
         self._sheet = sheet
         self._check_labels()
+        self._resolve_vendors()
         pools = [column for column in sheet.head.columns if _POOL.search(column)]
         if pools and not (name or self._column(Role.COUNT) or self._is_lenient):
             raise self._error(f"with {pools[0]}, a row may add up several nodes; add a column name or count")
@@ -154,6 +157,20 @@ class _Reader:
             is_lenient=self._is_lenient,
         )
 
+    def _resolve_vendors(self) -> None:
+        """``used_gpus`` refers to the GPUs of the table, which may be ``nvidia.com/gpu``."""
+        vendors = [own.key for own in self._meanings.values() if own.role is Role.TOTAL and is_gpu(own.key)]
+        if not vendors or "gpu" in vendors:
+            return
+        for column, meaning in list(self._meanings.items()):
+            if meaning.role not in AMOUNTS or meaning.key != "gpu":
+                continue
+            if len(vendors) == 1:
+                self._meanings[column] = meaning._replace(key=vendors[0])
+            else:
+                self._doubt(column, f"{column} does not say which of {series(vendors)} it counts; keep one of them")
+                self._meanings[column] = Meaning(Role.LABEL, column)
+
     def _column(self, role: Role) -> str:
         return next((column for column, meaning in self._meanings.items() if meaning.role is role), "")
 
@@ -169,6 +186,7 @@ class _Reader:
     def _check_labels(self) -> None:
         stated = resource_columns([m.key for m in self._meanings.values() if m.role in (Role.TOTAL, Role.FREE)])
         stated |= {"count"} if self._column(Role.COUNT) else set()
+        has_use = any(meaning.role in (Role.USED, Role.FREE) for meaning in self._meanings.values())
         numeric = []
         for column in filter(None, self._sheet.head.columns):
             if column in self._meanings:
@@ -184,8 +202,11 @@ class _Reader:
                 self._doubt(column, f"{column}={number} has two amounts; {advice}")
             elif likely or (number and "%" in number):
                 self._doubt(column, _advice(f"{column}={number} looks like an amount", column, likely or "used_gpus"))
-            elif cells and (is_like_state(column) or _has_closed_state(cells)):
+            elif cells and (is_like_state(column) or _are_states(cells)):
                 self._doubt(column, _advice(f"{column}={cells[0]} looks like a state", column, "state"))
+            elif cells and is_like_use(column) and not has_use:
+                advice = f"give the amount in a column used_gpus, or add {_option('label.KEY', column)}"
+                self._doubt(column, f"{column}={shorten(cells[0])} suggests that the node is in use; {advice}")
             elif number and not (_PLACES.fullmatch(column) or is_of_a_part(column)):
                 numeric.append(column)
         if numeric:
@@ -206,7 +227,7 @@ class _Reader:
         name, stated_count = (row.get(self._column(role), "") for role in (Role.NAME, Role.COUNT))
         if not (count := tables.whole_number(stated_count or "1")):
             raise InputError(f"count={stated_count}", "a whole number, 1 or more")
-        names = hosts_of(name, "", line) if "[" in name else [name]
+        names = hosts_of(name, "", line) if _LIST_OF_NAMES.search(name) else [name]
         if len(names) > 1 and stated_count and count != len(names):
             raise InputError(f"{name} names {len(names):,} nodes, but count={count}", "")
         totals = [c for c in row if "total" in c.lower() and c not in self._mapped and c in self._meanings]
@@ -216,9 +237,11 @@ class _Reader:
         if not capacity:
             raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib")
         state = max([NodeState.OPEN, *self._states(row, line)])
-        columns_of_use = [m.key for m in self._meanings.values() if m.role in (Role.USED, Role.FREE)]
-        if state is NodeState.OPEN and any(capacity.get(key) and key not in used for key in columns_of_use):
-            state = NodeState.BUSY  # an empty cell is unknown
+        if state is NodeState.OPEN and self._lacks_use(row, capacity, used):
+            state = NodeState.BUSY
+        if state is NodeState.FULL and used and all(used.get(key, 0) < amount for key, amount in capacity.items()):
+            text = "the node's state says that it is full, but its figures leave room, which counts as free"
+            self._warnings.setdefault(text, InputWarning(text, self._sheet.file, line))
         node = node_with(capacity, dict(self._labels(row)))
         for each in names:
             own = replace(node, name=each, schedulable=state is not NodeState.CLOSED)
@@ -239,7 +262,7 @@ class _Reader:
             if role not in AMOUNTS or is_unknown(text) or text == "<none>":
                 continue
             try:
-                amounts[role, self._resource(resource)] = self._amount(column, text, resource, unit)
+                amounts[role, resource] = self._amount(column, text, resource, unit)
             except InputError as error:
                 remedy = _option(f"{role.value}_memory_gib" if resource == MEMORY else "label.KEY", column)
                 problem = f"{column}: {error.cause}" + ("" if column in self._mapped else f"; or add {remedy}")
@@ -254,18 +277,30 @@ class _Reader:
             raise InputError(f"{text} looks like thousandths; write whole units, and name the column {plural}", "")
         if self._sheet.head.delimiter == ";" and re.fullmatch(r"[1-9][0-9]{0,2}(\.[0-9]{3})+", text):
             raise InputError(f"{text} may have a thousands separator; save plain numbers", "")
+        if is_gpu(resource) and "," in text and self._sheet.head.delimiter != ";":
+            raise InputError(f"{text} may be a list of cards; write their number, or a fraction with a point", "")
         return amount_in(_quantity(text, resource, unit), resource)
 
-    def _resource(self, name: str) -> str:
-        """``used_gpus`` refers to the GPUs of the table, which may be ``nvidia.com/gpu``."""
-        totals = (meaning.key for meaning in self._meanings.values() if meaning.role is Role.TOTAL)
-        vendors = [key for key in totals if is_gpu(key)]
-        return vendors[0] if name == "gpu" and len(vendors) == 1 else name
+    def _lacks_use(self, row: Mapping[str, str], capacity: Mapping[str, int], used: Mapping[str, int]) -> bool:
+        """Return whether a cell is empty that gives the use of the other nodes. It is unknown, and not 0."""
+        resources = [own.key for own in self._meanings.values() if own.role in (Role.USED, Role.FREE)]
+        if resources:
+            return any(capacity.get(resource) and resource not in used for resource in resources)
+        return any(not row.get(column, "").strip("-") for column in self._states_of_use)
+
+    @functools.cached_property
+    def _states_of_use(self) -> list[str]:
+        """The columns with states such as idle. One that only marks the nodes that are down may have empty cells."""
+        columns = [column for column, own in self._meanings.items() if own.role is Role.STATE]
+        of_use = {NodeState.IDLE, NodeState.BUSY, NodeState.FULL}
+        return [column for column in columns if of_use & set(map(node_state, self._sheet.column(column).values()))]
 
     def _states(self, row: Mapping[str, str], line: int) -> Iterator[NodeState]:
-        for column, text in row.items():
-            role = self._meanings[column].role if column in self._meanings else Role.LABEL
-            if role is Role.STATE and (state := node_state(text)) is not None:
+        for column, (role, _, _) in self._meanings.items():
+            if not (text := row.get(column, "")):
+                if role is Role.IS_OPEN:
+                    self._doubt(column, f"{column} is empty; write true or false", line)
+            elif role is Role.STATE and (state := node_state(text)) is not None:
                 yield state
             elif role in (Role.IS_OPEN, Role.IS_CLOSED) and text.lower() in _FLAGS:
                 yield NodeState.OPEN if _FLAGS[text.lower()] == (role is Role.IS_OPEN) else NodeState.CLOSED
@@ -306,9 +341,10 @@ def _quantity(text: str, resource: str, unit: str) -> str:
     return found[1].replace(",", ".") + (own or unit)
 
 
-def _has_closed_state(cells: list[str]) -> bool:
-    states = [node_state(cell) if cell[0].isalpha() else None for cell in cells]
-    return NodeState.CLOSED in states and None not in states
+def _are_states(cells: list[str]) -> bool:
+    """Return whether all cells are states, and one of them limits the room."""
+    states = {node_state(cell) if cell[0].isalpha() else None for cell in cells}
+    return None not in states and not states <= {NodeState.OPEN, NodeState.IDLE}
 
 
 def _advice(problem: str, column: str, likely: str) -> str:

@@ -65,6 +65,7 @@ class _Part:
     piece: Resources
     counts: Counter[str]
     least: Mapping[str, int]
+    """The pieces that each node keeps, so that the job stays on all nodes that it names."""
 
 
 def with_running(
@@ -133,9 +134,8 @@ def _parts(
         for name, amount in gang.task_groups[0].min_resource.items():
             if name != MEMORY:
                 pieces = amount // DEVICE
-                yield _Part(
-                    Resources({name: DEVICE}), _dealt(pieces, hosts), dict.fromkeys(hosts, pieces >= len(hosts))
-                )
+                least = 1 if pieces >= len(hosts) else 0
+                yield _Part(Resources({name: DEVICE}), _dealt(pieces, hosts), dict.fromkeys(hosts, least))
         return
     if sum(group.max_pods for group in gang.task_groups) < len(hosts):
         problem = f"{gang.name} names {len(hosts)} nodes, but has {gang.members} {plural('pod', gang.members)}"
@@ -177,12 +177,19 @@ class _Loads:
                 pass
 
     def _shift_one(self, host: str, limits: Mapping[str, Resources], seen: set[str], chain: int) -> bool:
+        """Move one piece off a ``host`` that exceeds its limit, and return whether that worked.
+
+        If the piece overfills its new node, that node passes on a piece in turn, for at most ``chain`` moves in all.
+        A move that ends in no room is undone. ``seen`` has the nodes that have been tried, so that no chain circles.
+        """
         excess = set(_beyond(self._held[host], limits[host]))
+        if not (excess and chain):
+            return False
 
         def is_within(node: str, part: _Part) -> bool:
             return part.piece.keys().isdisjoint(_beyond(self._held[node], limits[node]))
 
-        for part in self._parts_on[host] if excess and chain else []:
+        for part in self._parts_on[host]:
             if part.counts[host] <= part.least[host] or not any(map(part.piece.amount, excess)):
                 continue
             for other in part.counts:

@@ -5,6 +5,7 @@ A job that waits for a dependency, a hold or a limit would not start on any node
 
 from __future__ import annotations
 
+import functools
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -41,9 +42,12 @@ _SACCT: Final = {
     "NodeList": "NODELIST",
     "ReqTRES": "TRES_ALLOC",
 }
+_EARLIER_ATTEMPTS: Final = frozenset({"REQUEUED", "RESIZING"})
+"""In the accounting, a row with such a state has ended."""
 _FOR_NODES: Final = re.compile("|Resources|Priority|SchedDefer|Nodes required for job.*")
 """The reasons of a job that would start if it got nodes."""
-_ARRAY: Final = re.compile(r"([0-9]+)_\[([0-9]{1,9}(?:[-:,][0-9]{1,9})*)(?:%([0-9]{1,9}))?\]")
+_TASKS: Final = "[0-9]{1,9}(?:-[0-9]{1,9}(?::[1-9][0-9]{0,8})?)?"
+_ARRAY: Final = re.compile(rf"([0-9]+)_\[({_TASKS}(?:,{_TASKS})*)(?:%([0-9]{{1,9}}))?\]")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+][0-9]+)?")
 _DEFAULT_WIDTH: Final = 20
 _MAX_TASKS: Final = 100_000
@@ -84,31 +88,35 @@ def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:
 
 def _sacct(file: str, text: str) -> dict[int, Row]:
     """Return the rows as squeue would print them, or none if all jobs have ended."""
-    rows: dict[int, Row] = {}
+    latest: dict[str, tuple[int, Row]] = {}  # a requeued or resized job has several rows, and exports may overlap
     broken = []
     for line, cells in sacct_rows(file, text):
         if isinstance(cells, int):
             broken.append(line)
-            continue
-        row = {own: "" if is_empty(cells[name]) else cells[name] for name, own in _SACCT.items() if name in cells}
-        if "State" not in cells and {"Start", "End"} <= cells.keys():
-            row["STATE"] = "PENDING" if is_unknown(cells["Start"]) else "RUNNING"
-            row["STATE"] = row["STATE"] if is_unknown(cells["End"]) else "COMPLETED"
-        if cells.get("AllocTRES"):
-            row["TRES_ALLOC"] = cells["AllocTRES"]
-        if "Eligible" in cells:  # sacct's own Reason is not the current one
-            row["REASON"] = "a hold or a dependency" if is_unknown(cells["Eligible"]) else ""
-        if "." not in row["JOBID"]:
-            rows[line] = row
-    if all(
-        job_state(row.get("STATE", "")) not in (JobState.WAITING, JobState.RUNNING) or row["STATE"] == "REQUEUED"
-        for row in rows.values()
-    ):
+        elif "." not in (row := _as_in_squeue(cells))["JOBID"]:  # otherwise it is a step
+            latest[row["JOBID"]] = line, row
+    rows = dict(sorted(latest.values()))
+    states = {row.get("STATE", "") for row in rows.values()} - _EARLIER_ATTEMPTS
+    if {JobState.WAITING, JobState.RUNNING}.isdisjoint(map(job_state, states)):
         return {}
     if broken:
         raise lacking("the row has another number of values than the header", SACCT, file, broken[0])
-    # A requeued job has a row for each attempt, and exports may overlap.
-    return {line: rows[line] for line in sorted({row["JOBID"]: line for line, row in rows.items()}.values())}
+    return rows
+
+
+def _as_in_squeue(cells: Row) -> Row:
+    """sacct's own Reason is not the current one, so a row gets a REASON only if other cells show one."""
+    row = {own: "" if is_empty(cells[name]) else cells[name] for name, own in _SACCT.items() if name in cells}
+    if "State" not in cells and {"Start", "End"} <= cells.keys():
+        row["STATE"] = "PENDING" if is_unknown(cells["Start"]) else "RUNNING"
+        row["STATE"] = row["STATE"] if is_unknown(cells["End"]) else "COMPLETED"
+    if cells.get("AllocTRES"):
+        row["TRES_ALLOC"] = cells["AllocTRES"]
+    if row.get("STATE") == "REQUEUED":  # sacct lists the next attempt as soon as it is eligible
+        row["REASON"] = "their next attempt"
+    elif cells.get("Priority") == "0" or ("Eligible" in cells and is_unknown(cells["Eligible"])):
+        row["REASON"] = "a hold or a dependency"
+    return row
 
 
 class _Queue:
@@ -126,9 +134,10 @@ class _Queue:
         self._left_out = defaultdict[str, list[str]](list)
         """The jobs that take no part, by what they wait for."""
         self._without_nodes: list[str] = []
-        self._shares_nodes = any(row.get("OVER_SUBSCRIBE") == "OK" for row in rows.values())
-        self._holds_whole_nodes: set[bool] = set()
-        """Of the running jobs with OVER_SUBSCRIBE=NO."""
+        self._holds_whole_nodes: list[bool] = []
+        """For each running job with OVER_SUBSCRIBE=NO."""
+        self._maybe_exclusive: list[str] = []
+        self._seen: dict[str, Row] = {}
         started = (row["JOBID"] for row in rows.values() if job_state(row["STATE"]) is JobState.RUNNING)
         self._running_tasks = Counter(name.partition("_")[0] for name in started)
 
@@ -174,7 +183,11 @@ class _Queue:
         if state is JobState.ENDED:
             return
         if not (_JOB_ID.fullmatch(name) or _ARRAY.fullmatch(name)):
+            if "_[" in name:  # Slurm shortens a list of tasks at any width
+                raise InputError(f"the tasks of {name} are cut off; run the command with SLURM_BITSTR_LEN=0", "")
             raise NoJob("the job's ID is cut off", name)
+        if self._seen.setdefault(name, row) is not row:  # as with squeue --priority, for each partition
+            raise NoJob("a job is listed twice", name)
         if state is JobState.RUNNING:
             self._add_running(line, row)
         elif state is JobState.HELD or not _FOR_NODES.fullmatch(row.get("REASON", "")):
@@ -197,26 +210,35 @@ class _Queue:
         self._partitions[name] = row.get("PARTITION", "").lower()
         self._running[name] = Whereabouts(line, hosts, has_totals=True)
         if row.get("OVER_SUBSCRIBE") == "NO":
-            self._holds_whole_nodes.add(self._requests.holds_whole_nodes(row, hosts))
+            self._holds_whole_nodes.append(self._requests.holds_whole_nodes(row, hosts))
 
     def _add_waiting(self, row: Row) -> None:
-        # NO means --exclusive, except in the newest releases, which print it for ordinary jobs too.
-        if row.get("OVER_SUBSCRIBE") == "NO" and all(self._holds_whole_nodes or [self._shares_nodes]):
-            row = {"EXCLUSIVE": "NODE", **row}
+        if row.get("OVER_SUBSCRIBE") == "NO" and "EXCLUSIVE" not in row:
+            if self._marks_only_exclusive_jobs:
+                row = {**row, "EXCLUSIVE": "NODE"}
+            else:
+                self._maybe_exclusive.append(row["JOBID"])
         for name in self._tasks(row["JOBID"]):
             gang, plus, component = name.partition("+")
             groups = [replace(group, name=group.name + plus + component) for group in self._requests.waiting(row, name)]
             self._groups[gang] = [*self._groups.get(gang, []), *groups] if plus else groups
             self._partitions[gang] = row.get("PARTITION", "").lower()
 
+    @functools.cached_property
+    def _marks_only_exclusive_jobs(self) -> bool:
+        """OVER_SUBSCRIBE=NO means --exclusive, except in the newest releases, which print it for ordinary jobs too.
+
+        The running jobs, which are read first, tell these apart. Without them, a job with OK suggests an older release.
+        """
+        if self._holds_whole_nodes:
+            return all(self._holds_whole_nodes)
+        return any(row.get("OVER_SUBSCRIBE") == "OK" for row in self._rows.values())
+
     def _tasks(self, name: str) -> list[str]:
         """Return the tasks of an array such as ``7_[12-47%8]`` that may start now, or else the job itself."""
         if (array := _ARRAY.fullmatch(name)) is None:
             return [name]
-        ranges = []
-        for part in array[2].split(","):
-            first, last, step, *_ = *map(int, re.split("[-:]", part)), 0, 0
-            ranges.append(range(first, max(first, last) + 1, step or 1))
+        ranges = list(map(_task_numbers, array[2].split(",")))
         waiting = sum(map(len, ranges))
         allowed = min(waiting, max(int(array[3]) - self._running_tasks[array[1]], 0)) if array[3] else waiting
         if allowed + len(self._groups) > _MAX_TASKS:
@@ -231,11 +253,23 @@ class _Queue:
             yield f"left out the jobs that wait for {series(causes, 6)}"
         if self._without_nodes:
             yield without_nodes_warning(self._without_nodes)
+        if ended := sum(job_state(row["STATE"]) is JobState.ENDED for row in self._rows.values()):
+            yield f"left out {ended:,} of {len(self._rows):,} jobs, which have ended"
+        if self._maybe_exclusive:
+            jobs = sample(self._maybe_exclusive, 3)
+            yield f"any --exclusive of {jobs} is ignored; if your squeue has the field Exclusive, add it"
         has_waiting = len(self._groups) > len(self._running)
-        if has_waiting and not any("REASON" in row for row in self._rows.values()):
+        if has_waiting and not all("REASON" in row for row in self._rows.values()):
             yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
         if has_waiting and self._requests.ignored:
             yield f"ignoring what only one of the tables states: {series(sorted(self._requests.ignored), 6)}"
+
+
+def _task_numbers(text: str) -> range:
+    """Return the numbers of ``7``, ``2-9`` or ``2-9:3``."""
+    span, _, step = text.partition(":")
+    first, _, last = span.partition("-")
+    return range(int(first), int(last or first) + 1, int(step or 1))
 
 
 def _by_priority(row: Row) -> int:

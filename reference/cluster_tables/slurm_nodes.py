@@ -150,6 +150,9 @@ def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
             used[MEMORY] = min(_number(record, "AllocMem") * _MIB, capacity[MEMORY])
     if "gpu" in capacity and (gpus := _gpus_in_use(record, state)) is not None:
         used["gpu"] = min(gpus * DEVICE, capacity["gpu"])
+    if state is NodeState.FULL and VCORE not in used:
+        # All CPUs are allocated, so GPUs that are not in use take no job either.
+        used |= {VCORE: capacity[VCORE]} if VCORE in capacity else capacity
     labels = {
         PARTITION_LABEL: record.get("Partitions", "").replace("*", ""),
         FEATURES_LABEL: record.get("AvailableFeatures", record.get("Features", "")),
@@ -162,8 +165,9 @@ def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
 def _gpus_in_use(record: _Record, state: NodeState) -> int | None:
     allocated = record.get("AllocTRES", "")
     in_use = gres_of(record.get("GresUsed", ""))
-    for name in GPU_SHARES if state is not NodeState.CLOSED else []:
-        if any(count for (own, _), count in in_use.items() if own == name) or f"gres/{name}" in allocated:
+    for name in GPU_SHARES:
+        is_used = any(count for (own, _), count in in_use.items() if own == name) or f"gres/{name}" in allocated
+        if is_used and state is not NodeState.CLOSED:
             raise InputError(f"{record['NodeName']} has GPUs in use as {name}, which is not modelled; leave it out", "")
     counts = [] if is_empty(record.get("GresUsed", "")) else [gpus_in(in_use)]
     if "gres/gpu" in record.get("CfgTRES", "") and "AllocTRES" in record:

@@ -33,6 +33,8 @@ from reference.simulation.traces.values import NoJob, count
 Row = Mapping[str, str]
 """The cells of a job under the names of squeue. An empty one is the empty string."""
 _PER_UNIT: Final = ("TRES_PER_NODE", "TRES_PER_JOB", "TRES_PER_TASK")
+_OWNERS: Final = frozenset({"USER", "MCS", "TOPO"})
+"""Such a job shares nodes only with certain others."""
 
 
 class NotModelled(Exception):
@@ -64,7 +66,7 @@ class Requests:
         asked = self._totals(row, len(hosts), has_gpus=any(own.amount(self._gpu) for own in capacities))
         stays = _on_hosts(hosts)
         try:
-            rules = stays if row.get("REQ_NODES") else self._rules_of(row)
+            rules = stays if row.get("REQ_NODES") else _without_excluded(self._rules_of(row), row)
         except (NotModelled, InputError):
             rules = stays
         if not all(self._nodes[host].why_not_selected(rules) is None for host in hosts if host in self._nodes):
@@ -77,33 +79,46 @@ class Requests:
         return count(self._tres(row).get("total_cpus") or row.get("CPUS") or "0", "CPUS") * DEVICE >= cpus
 
     def waiting(self, row: Row, name: str) -> tuple[TaskGroup, ...]:
-        """Raises NotModelled too."""
+        """Return the pods of a waiting job: an even share on each of its nodes, unless their count is open.
+
+        Raises NotModelled too.
+        """
         self._check(row, name)
         rules = self._rules_of(row)
         sizes = self._sizes(rules)
         shown = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
-        asked = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
-        sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in asked]
-        largest = {key: most for key in asked if (most := max((size.amount(key) for size in sizes), default=0))}
-        nodes = max([shown, *(-(-asked[key] // most) for key, most in largest.items())])
+        totals = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
+        sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in totals]
+        largest = {key: most for key in totals if (most := max((size.amount(key) for size in sizes), default=0))}
+        nodes = max([shown, *(-(-totals[key] // most) for key, most in largest.items())])
         rules = self._for_count(row, rules, nodes)
-        if per_node := gpus_in(gres_of(row.get("TRES_PER_NODE", ""))):
-            asked = Resources({**asked, self._gpu: per_node * nodes * DEVICE})
-        if row.get("EXCLUSIVE") == "NODE":
-            asked = _with_whole_nodes(asked, nodes, sizes)
-        elif nodes > shown and not per_node:
-            units = (asked.amount(self._gpu) or asked.amount(VCORE)) // DEVICE
-            per_task = gpus_in(gres_of(row.get("TRES_PER_TASK", ""))) or 1
-            return self._groups(asked, max(units // per_task, 1), rules)
+        asked = self._on_nodes(row, totals, nodes, sizes)
+        has_fixed_shares = row.get("EXCLUSIVE") == "NODE" or _gpus_of(row, "TRES_PER_NODE")
+        if nodes > shown and not has_fixed_shares:  # a pod for each task, GPU or CPU
+            units = (totals.amount(self._gpu) or totals.amount(VCORE)) // DEVICE
+            return self._groups(totals, max(units // (_gpus_of(row, "TRES_PER_TASK") or 1), 1), rules)
         groups = self._groups(asked, nodes, rules)
         smallest = groups[-1].min_resource
         if nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items()):
             return groups  # the rule slows the solver down, and these pods cannot share a node anyway
         return tuple(replace(group, neighbours=on_distinct_nodes(name)) for group in groups)
 
+    def _on_nodes(self, row: Row, totals: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
+        """Return the totals of the job once it has this many nodes, which have one of the ``sizes``."""
+        asked = dict(totals)
+        if per_node := _gpus_of(row, "TRES_PER_NODE"):
+            asked[self._gpu] = per_node * nodes * DEVICE
+        if row.get("EXCLUSIVE") == "NODE":
+            asked[VCORE] = _cpus_of_whole_node(sizes) * nodes
+        elif any(size.amount(VCORE) for size in sizes):  # every node of a job gives it a CPU
+            asked[VCORE] = max(totals.amount(VCORE), nodes * DEVICE)
+        return Resources(asked)
+
     def _check(self, row: Row, name: str) -> None:
         if row.get("RESERVATION"):
             raise NotModelled("a reservation")
+        if owners := _OWNERS.intersection([row.get("OVER_SUBSCRIBE"), row.get("EXCLUSIVE")]):
+            raise NotModelled(f"nodes with --exclusive={min(owners).lower()}")
         others = self._other_gres(row)
         if shares := others.intersection(GPU_SHARES):
             raise InputError(f"{name} asks for GPUs as {min(shares)}, which is not modelled; leave it out", "")
@@ -117,7 +132,7 @@ class Requests:
             return _on_hosts(hosts)
         if nodes > 1 and self._spans_partitions(row.get("PARTITION", ""), rules):
             raise NotModelled("several nodes in either of their partitions")
-        return rules
+        return _without_excluded(rules, row)
 
     def _spans_partitions(self, partitions: str, rules: Constraints) -> bool:
         """A job runs within one of its partitions, which ``rules`` ensure only if one has all nodes that they allow."""
@@ -145,7 +160,7 @@ class Requests:
 
     def _totals(self, row: Row, nodes: int, *, has_gpus: bool) -> Resources:
         tres = self._tres(row)
-        per_node, per_job, per_task = (gpus_in(gres_of(row.get(column, ""))) for column in _PER_UNIT)
+        per_node, per_job, per_task = (_gpus_of(row, column) for column in _PER_UNIT)
         tasks = count(row.get("TASKS", ""), "TASKS", 1) if per_task and not (tres and self._tres_has_gpus) else 0
         gpus = count(tres.get("total_gpus", "0"), "gres/gpu") or per_job or max(per_node * nodes, per_task * tasks)
         is_known = gpus or (tres and self._tres_has_gpus) or all(column in row for column in _PER_UNIT)
@@ -213,12 +228,25 @@ class Requests:
         return list({node.capacity for node in self._kinds if node.why_not_selected(rules) is None})
 
 
-def _with_whole_nodes(asked: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
+def _gpus_of(row: Row, column: str) -> int:
+    return gpus_in(gres_of(row.get(column, "")))
+
+
+def _cpus_of_whole_node(sizes: Sequence[Resources]) -> int:
     """An exclusive job gets all CPUs of its nodes."""
     cpus = {size.amount(VCORE) for size in sizes}
     if len(cpus) != 1 or not max(cpus):
         raise NotModelled("whole nodes, whose CPUs differ or are not stated")
-    return Resources({**asked, VCORE: max(cpus) * nodes})
+    return max(cpus)
+
+
+def _without_excluded(rules: Constraints, row: Row) -> Constraints:
+    """Add the job's ``--exclude`` to ``rules``, which have at most one term."""
+    if not (hosts := hosts_of(row.get("EXC_NODES", ""), "", 0)):
+        return rules
+    others = rules.affinity_terms[0] if rules.affinity_terms else ()
+    excluded = Requirement(HOSTNAME, Operator.NOT_IN, tuple(hosts), origin="its excluded nodes")
+    return Constraints(affinity_terms=((*others, excluded),))
 
 
 def _on_hosts(hosts: Sequence[str]) -> Constraints:

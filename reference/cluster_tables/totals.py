@@ -31,21 +31,25 @@ def without_totals(
     numbers = {column: [_number(row.get(column, "")) for row in others] for column in amounts}
     stated = {column: total for column in amounts if (total := _number(last.get(column, "")))}
     # The total of a column may count each pod or each node of a row.
-    weights = [[Fraction(1)] * len(others), *numbers.values()]
+    weights = [[1] * len(others), *numbers.values()]
     sums = [
         column
         for column, total in stated.items()
         if any(total == sum(map(operator.mul, numbers[column], counts)) for counts in weights)
     ]
-    if any(_LABEL.fullmatch(cell) for cell in last.values()) and not any(map(_LABEL.fullmatch, others[-1].values())):
-        is_total = bool(sums) and (len(others) > 1 or len(sums) == len(stated))
-    elif len(others) < 2 or not sums or len(sums) < len(stated):
-        is_total = False
-    else:
+    all_add_up = bool(sums) and len(sums) == len(stated)
+    if any(map(_LABEL.fullmatch, last.values())) and not any(map(_LABEL.fullmatch, others[-1].values())):
+        # One sum confirms a label. Below a single row, one equal cell is too common for that.
+        is_total = bool(sums) if len(others) > 1 else all_add_up
+    elif all_add_up and len(others) > 1:
         lacks_name = not last.get(name) and all(row.get(name) for row in others)
-        proportions = {tuple(number / stated[column] for number in numbers[column]) for column in sums}  # float: exact
-        is_unlikely = len(others) > 2 and len(proportions) > 1
-        is_total = lacks_name or is_unlikely or (len(others) + len(sums) > 3 and is_odd(last))
+        # Columns in the same proportions, such as 8 CPUs for each GPU, are only one coincidence.
+        proportions = {tuple(Fraction(number, stated[column]) for number in numbers[column]) for column in sums}
+        is_beyond_chance = len(others) > 2 and len(proportions) > 1
+        is_smallest_sum = len(others) == 2 and len(sums) == 1  # such as 8, 8 and 16, which even an odd row may be
+        is_total = lacks_name or is_beyond_chance or (is_odd(last) and not is_smallest_sum)
+    else:
+        is_total = False
     if not is_total:
         return sheet, ()
     line = max(sheet.rows)
@@ -53,7 +57,9 @@ def without_totals(
     return sheet.without(lines={line}), (InputWarning(note, sheet.file, line),)
 
 
-def _number(text: str) -> Fraction:
-    """A column has one unit, so the unit does not matter."""
+def _number(text: str) -> int | Fraction:
+    """A column has one unit, so the unit does not matter. Whole numbers add up much faster than fractions."""
     found = re.match(r"[0-9]{1,18}([.,][0-9]{1,9})?", text)
-    return Fraction(found[0].replace(",", ".")) if found else Fraction(0)
+    if found is None:
+        return 0
+    return Fraction(found[0].replace(",", ".")) if found[1] else int(found[0])

@@ -24,6 +24,7 @@ _BARS: Final = re.compile("[|│┃]")
 _RULE: Final = re.compile(r"[\s|:+=─-╿-]*")
 """A line that only draws the table."""
 _FENCE: Final = "```"
+_SHARE: Final = re.compile(r"\s*[0-9.]+ ?/ ?[0-9.]+")
 _WORD: Final = re.compile(r"\S+")
 _PHRASE: Final = re.compile(r"\S+(?: \S+)*")
 
@@ -78,7 +79,7 @@ def read_sheet(file: str, text: str, is_known: Callable[[str], bool], *, may_cut
         head = tables.Header(tuple(_names(header)), number, delimiter)
         cells = {line: cells for line, cells in tables.cells_by_line(file, text, head) if cells != [_FENCE]}
         return Sheet(file, head, cells, is_csv=True)
-    body = dict(_body(lines, number))
+    body = dict(_body(file, lines, number))
     if _BARS.search(header):
         columns, rows = _between_bars(file, header, body, may_cut=may_cut)
     else:
@@ -100,14 +101,27 @@ def _names(header: str) -> list[str]:
     return list(map(_plain, _BARS.split(header))) if _BARS.search(header) else header.split()
 
 
-def _body(lines: Sequence[str], header_line: int) -> Iterator[tuple[int, str]]:
-    """Yield the rows. A line that ends in a colon begins a summary."""
+def _body(file: str, lines: Sequence[str], header_line: int) -> Iterator[tuple[int, str]]:
+    """Yield the rows. Below a rule or an empty line, a line that ends in a colon begins a summary."""
     header = lines[header_line - 1].split()
     for number, line in enumerate(lines[header_line:], header_line + 1):
-        if line.rstrip().endswith(":") and _RULE.fullmatch(lines[number - 2]) and not _RULE.fullmatch(line):
+        if _RULE.fullmatch(line) or line.strip() == _FENCE or line.split() == header:
+            continue
+        if _is_heading(line) and _RULE.fullmatch(lines[number - 2]):
+            if not _is_summary(lines[number - 1 :]):
+                problem = f"rows follow the heading {shorten(line.strip(), 60)!r}"
+                raise InputError(f"{problem}; remove it, and remove them too if they are a summary", "", file, number)
             return
-        if not (_RULE.fullmatch(line) or line.strip() == _FENCE or line.split() == header):
-            yield number, line.expandtabs()
+        yield number, line.expandtabs()
+
+
+def _is_heading(line: str) -> bool:
+    return line.rstrip().endswith(":")
+
+
+def _is_summary(lines: Sequence[str]) -> bool:
+    """Return whether there are only headings, and shares such as ``2/24 (8%)``. Anything else may be a row."""
+    return all(_is_heading(line) or _SHARE.match(line) or _RULE.fullmatch(line.replace(_FENCE, "")) for line in lines)
 
 
 def _between_bars(
@@ -156,25 +170,31 @@ def _aligned(file: str, header: str, body: dict[int, str], *, may_cut: bool) -> 
 
 
 def _by_position(names: Sequence[re.Match[str]], words: Sequence[re.Match[str]]) -> list[str] | None:
-    """Return None unless each cell begins or ends where the name of its column does, or lies around its middle."""
+    """Return the cells of a row, or None if one of them is not aligned with the name of its column."""
     cells: list[list[re.Match[str]]] = [[] for _ in names]
     index = 0
     for word in words:
-        # A phrase that is aligned to the right may begin before its name.
-        phrase = _PHRASE.match(word.string, word.start())
-        begins_cell = word.start() > names[index].end() and word.string[word.start() - 2] == " "
-        end = phrase.end() if phrase and begins_cell else word.end()
-        if index + 1 < len(names) and end > names[index + 1].start():
+        if index + 1 < len(names) and _end_of(word, names[index]) > names[index + 1].start():
             index += 1
-        while index + 1 < len(names) and word.end() > names[index + 1].start():
+        while index + 1 < len(names) and word.end() > names[index + 1].start():  # past empty cells
             index += 1
         cells[index].append(word)
-    for name, cell in zip(names, cells, strict=True):
-        if cell:
-            left, right = cell[0].start() - name.start(), cell[-1].end() - name.end()
-            if left and right and abs(left + right) > 1:
-                return None
+    if not all(_is_aligned(cell, name) for name, cell in zip(names, cells, strict=True) if cell):
+        return None
     return [" ".join(word[0] for word in cell) for cell in cells]
+
+
+def _end_of(word: re.Match[str], name_before: re.Match[str]) -> int:
+    """A phrase that is aligned to the right may begin before its name, so its first word reaches as far as it does."""
+    follows_gap = word.start() > name_before.end() and word.string[word.start() - 2] == " "
+    phrase = _PHRASE.match(word.string, word.start())
+    return phrase.end() if phrase and follows_gap else word.end()
+
+
+def _is_aligned(cell: Sequence[re.Match[str]], name: re.Match[str]) -> bool:
+    """Return whether the words are aligned with the name to the left, to the right or in the middle."""
+    left, right = cell[0].start() - name.start(), cell[-1].end() - name.end()
+    return left == 0 or right == 0 or abs(left + right) <= 1
 
 
 def _full_column(
@@ -183,17 +203,20 @@ def _full_column(
     """Return the column and the word that reach the next column. Slurm pads the header to the full width."""
     if not is_aligned and len(words) == len(names) > 1 and words[1].start() != names[1].start():
         return None  # pasting has lost the alignment
-    for before, name in itertools.pairwise(names):  # a column that is aligned to the right
-        for word in words:
-            if word.span() == (before.end() + 1, name.end()) != name.span() and re.match("gres|gpu:|cpu=", word[0]):
-                return name[0], word[0]
-    ends = [*(name.start() for name in names[1:]), len(header) if header.endswith(" ") else 0]
     by_start = {word.start(): word[0] for word in words}
-    for name, end in zip(names, ends, strict=True):
-        cell = by_start.get(name.start(), "")
-        # In the last column, only lists of resources matter. A long reason is harmless.
-        if 0 < end <= name.start() + len(cell) and (name is not names[-1] or re.match(r"\w+[=:/]", cell)):
-            return name[0], cell[: end - name.start()]
+    for before, name in itertools.pairwise(names):
+        # A full cell that is aligned to the right begins one space after the column before it, and ends with its name.
+        cell = by_start.get(before.end() + 1, "")
+        is_full = before.end() + 1 + len(cell) == name.end() and len(cell) > len(name[0])
+        if is_full and re.match("gres|gpu:|cpu=", cell):
+            return name[0], cell
+    widths = {name: after.start() - name.start() for name, after in itertools.pairwise(names)}
+    # In the last column, only lists of resources matter. A long reason is harmless.
+    if header.endswith(" ") and re.match(r"\w+[=:/]", by_start.get(names[-1].start(), "")):
+        widths[names[-1]] = len(header) - names[-1].start()
+    for name, width in widths.items():
+        if len(cell := by_start.get(name.start(), "")) >= width:
+            return name[0], cell[:width]
     return None
 
 

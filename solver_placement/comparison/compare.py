@@ -257,7 +257,8 @@ def compare(
     found, note = None, "the search was skipped"
     of_packing = None
     if witness:
-        deadline = min(deadline, time.monotonic() + (studies.witness_limit or time_limit))
+        if studies.witness_limit is not None:
+            deadline = min(deadline, time.monotonic() + studies.witness_limit)
         # The first policy that falls short has the first claim to the time.
         short = [result for result in results if result.standing.falls_short]
         losing = short or [result for result in results if result.losses and result.losses.has_loss]
@@ -374,7 +375,9 @@ def _with_same_pods(
         gaps = (replace(own, gap=None) if own.name == "nodes" else own for own in result.objective_gaps)
         return replace(result, objective_gaps=tuple(gaps))
     left = max(deadline - time.monotonic(), 0.0)
-    solution = with_same_pods(yardstick, best, min(left, studies.tie_break_limit or left))
+    if studies.tie_break_limit is not None:
+        left = min(left, studies.tie_break_limit)
+    solution = with_same_pods(yardstick, best, left)
     if solution is best:
         return result
     cluster = yardstick.cluster

@@ -37,16 +37,18 @@ def with_most_gangs(
 ) -> Solution:
     """Like ``Yardstick.solve``. The amount is solved alone first, because its proof matters most."""
     deadline = time.monotonic() + time_limit
-    amount, *nodes = yardstick.objectives
+    amount, *tie_breaks = yardstick.objectives
     best = Yardstick(yardstick.snapshot, yardstick.placement, (amount,)).solve(starts, time_limit=time_limit, **options)
-    if best.refusals or not (nodes or any(map(is_left_out, best.placement.pending.values()))):
+    if best.refusals or not (tie_breaks or any(map(is_left_out, best.placement.pending.values()))):
         return best
     resource = counted_resource(amount) or ""
     cluster, objectives = _gangs_after_amount(yardstick.snapshot, amount, resource)
     known = [Yardstick(cluster, best.placement, objectives), *starts]
-    left = min(max(deadline - time.monotonic(), 0), tie_break_limit or time_limit)
-    found = Yardstick(cluster, yardstick.placement, (*objectives, *nodes)).solve(known, time_limit=left, **options)
-    return _as_answer_to(best, found, resource, counts_nodes=bool(nodes))
+    left = max(deadline - time.monotonic(), 0)
+    if tie_break_limit is not None:
+        left = min(left, tie_break_limit)
+    found = Yardstick(cluster, yardstick.placement, (*objectives, *tie_breaks)).solve(known, time_limit=left, **options)
+    return _as_answer_to(best, found, resource, counts_nodes=bool(tie_breaks))
 
 
 def _gangs_after_amount(cluster: Cluster, amount: str, resource: str) -> tuple[Cluster, tuple[str, ...]]:

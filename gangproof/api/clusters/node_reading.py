@@ -32,8 +32,9 @@ def read_text(path: str) -> tuple[str, str]:
 def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], dict[str, str]]:
     """Return the mapping of the jobs, and that of the nodes."""
     given = dict(columns or {})
-    of_nodes = [field for field in given if str(field).startswith(PREFIX)]
-    return given, {field.removeprefix(PREFIX): given.pop(field) for field in of_nodes}
+    of_jobs = {field: column for field, column in given.items() if not str(field).startswith(PREFIX)}
+    of_nodes = {field.removeprefix(PREFIX): column for field, column in given.items() if field not in of_jobs}
+    return of_jobs, of_nodes
 
 
 def file_of(nodes: Any) -> str | None:

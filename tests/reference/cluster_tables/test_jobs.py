@@ -58,6 +58,11 @@ def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):
         scheduled("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")
 
 
+@pytest.mark.parametrize("column", ["job_state", "ST"])
+def test_a_job_that_has_ended_holds_no_node(scheduled, column):
+    assert free_gpus(scheduled(f"name,gpus,nodes,{column}\na,4,n1,CD\nb,1,,PD\n", "name,gpus\nn1,8\n")) == {"n1": 8}
+
+
 def test_a_total_is_not_moved():
     nodes = [{"name": name, "gpus": 8, "used_gpus": 2} for name in ("n1", "n2")]
     jobs = [{"name": "train", "gpus": 8}]

@@ -38,6 +38,29 @@ def test_the_room_is_what_is_free_on_open_nodes(scheduled, nodes):
     assert free_gpus(scheduled(JOB, nodes)) == {"n1": 5, "n2": 8}
 
 
+@pytest.mark.parametrize(
+    "nodes",
+    [
+        "name,gpus,state\nn1,8,\nn2,8,\nn3,8,down\n",
+        "name,gpus,used_gpus,state,user\nn1,8,0,idle,alice\nn2,8,0,,\n",
+        'name,gpus\n"n1,n2",8\n',
+    ],
+    ids=["only faults are marked", "the figure decides", "names with commas"],
+)
+def test_idle_nodes_are_not_doubted(scheduled, nodes):
+    assert free_gpus(scheduled(JOB, nodes)) == {"n1": 8, "n2": 8}
+
+
+def test_free_gpus_are_those_of_the_vendor(scheduled):
+    result = scheduled("name,gpus,nodes\na,1,n1\nb,1,\n", "name,nvidia.com/gpu,free_gpus\nn1,8,5\n")
+    assert dict(result.snapshot.free_by_node()["n1"]) == {"nvidia.com/gpu": 5000}
+
+
+def test_a_full_node_with_room_gets_a_warning(scheduled):
+    (warning,) = scheduled(JOB, "name,gpus,used_gpus,state\nn1,8,8,full\nn2,8,2,full\n").warnings
+    assert ":3: " in warning
+
+
 def test_a_list_of_names_is_several_nodes(scheduled):
     result = scheduled(JOB, 'name,gpus,memory\n"d-[08-09,11]",4,512 GiB\n')
     assert free_gpus(result) == {"d-08": 4, "d-09": 4, "d-11": 4}
@@ -63,6 +86,15 @@ def test_a_list_of_names_is_several_nodes(scheduled):
         ("name,gpus\nn1,8\nn1,8\n", ":3: two nodes"),
         ("name,gpus\nn[1-999999],8\n", "100,000 nodes"),
         ("name,gpus\n", "no nodes"),
+        ("name,nvidia.com/gpu,used_gpus\nn1,8,0\nn2,8,\n", ":3: it is unknown how many GPUs"),
+        ("name,nvidia.com/gpu,amd.com/gpu,free_gpus\nn1,8,,3\n", "does not say which"),
+        ("name,gpus,state\nn1,8,idle\nn2,8,\n", ":3: it is unknown how many GPUs"),
+        ("name,gpus,ready\nn1,8,true\nn2,8,\n", ":3: ready is empty"),
+        ('name,gpus,used_gpus\nn1,8,"0,1"\n', "list of cards"),
+        ("name,gpus,in_use\nn1,8,yes\n", "nodes.label.in_use"),
+        ("name,gpus,running_jobs\nn1,8,train\nn2,8,\n", "nodes.label.running_jobs"),
+        ("name,gpus,mode\nn1,8,busy\nn2,8,idle\n", "nodes.state=mode"),
+        ("name  gpus\nn1    8\n\nrack 2:\nn2    8\n", ":4: rows follow"),
     ],
 )
 def test_what_is_not_understood_is_refused(scheduled, nodes, cause):

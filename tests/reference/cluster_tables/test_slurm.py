@@ -154,3 +154,68 @@ def test_ended_jobs_of_sacct_take_part_only_alone(scheduled):
     current = scheduled(header + ended + now, "name,gpus\na,8\n")
     assert (current.placement.admitted, free_gpus(current)) == (("3",), {"a": 6})
     assert scheduled(header + ended, "name,gpus\na,8\n").placement.admitted == ("1",)
+
+
+def accounting(*rows):
+    tres = "cpu=1,gres/gpu=2,node=1"
+    lines = (f"{row}|2026-10-03T10:{minute:02}:00|00:30:00|{tres}\n" for minute, row in enumerate(rows))
+    return "JobID|State|Eligible|Priority|Submit|Elapsed|ReqTRES\n" + "".join(lines)
+
+
+ELIGIBLE = "2026-10-03T10:00:00"
+
+
+@pytest.mark.parametrize("earlier", ["RUNNING", "RESIZING", "REQUEUED"])
+def test_the_last_row_of_a_job_decides_whether_sacct_is_a_history(scheduled, earlier):
+    jobs = accounting(f"1|{earlier}|{ELIGIBLE}|5", f"1|COMPLETED|{ELIGIBLE}|5")
+    assert scheduled(jobs, "name,gpus\na,8\n").placement.admitted
+
+
+def test_sacct_shows_holds_but_no_limits(scheduled):
+    waiting = f"1|PENDING|{ELIGIBLE}|5", "2|PENDING|Unknown|5", f"3|PENDING|{ELIGIBLE}|0"
+    result = scheduled(accounting(*waiting, f"4|REQUEUED|{ELIGIBLE}|5", f"5|FAILED|{ELIGIBLE}|5"), node("a"))
+    assert result.placement.admitted == ("1",)
+    assert all(text in " ".join(result.warnings) for text in (SQUEUE, "1 of 5"))
+
+
+@pytest.mark.parametrize(
+    "nodes",
+    [
+        "NODELIST STATE GRES GRES_USED\na alloc gpu:8 gpu:2\n",
+        "NODELIST STATE CPUS GRES GRES_USED\na alloc 64 gpu:8 gpu:2\n",
+        node("a", 2, "ALLOCATED", cpus=64),
+    ],
+    ids=["no CPUs", "no use of CPUs", "use of CPUs"],
+)
+def test_a_node_without_free_cpus_takes_no_job(scheduled, nodes):
+    jobs = "JOBID|ST|NODES|TRES_PER_NODE|NODELIST\n1|PD|1|gres/gpu:1|\n"
+    assert scheduled(jobs, nodes).placement.admitted == ()
+
+
+def with_column(name, *rows):
+    return "".join(f"{row.strip()}|{cell}\n" for row, cell in [(HEADER, name), *rows])
+
+
+@pytest.mark.parametrize(("excluded", "hosts"), [("a1", {"a2": 1}), ("a2", {"a1": 1}), ("a[1-2]", {})])
+def test_a_job_avoids_its_excluded_nodes(scheduled, excluded, hosts):
+    result = scheduled(with_column("EXC_NODES", (job(1, 1), excluded)), node("a1") + node("a2"))
+    assert result.rows[0]["nodes"] == hosts
+
+
+def test_a_job_that_shares_nodes_only_with_its_user_takes_no_part(scheduled):
+    result = scheduled(with_column("OVER_SUBSCRIBE", (job(1, 1), "USER"), (job(2, 1), "OK")), node("a"))
+    assert result.placement.admitted == ("2",)
+
+
+def test_an_exclusive_that_cannot_be_told_gets_a_warning(scheduled):
+    result = scheduled(with_column("OVER_SUBSCRIBE", (job(1, 1), "NO")), node("a"))
+    assert any("Exclusive" in warning for warning in result.warnings)
+
+
+@pytest.mark.parametrize(
+    ("jobs", "cause"),
+    [(job("7_[1,3,5-9,12,...%2]", 1), "SLURM_BITSTR_LEN=0"), (job(1, 1) + job(1, 1, partition="other"), "twice")],
+)
+def test_no_task_or_row_is_lost(scheduled, jobs, cause):
+    with pytest.raises(UserError, match=cause):
+        scheduled(HEADER + jobs, node("a"))
