@@ -38,8 +38,9 @@ from gangproof.errors import UsageError
 from gangproof.files import make_directory
 from gangproof.moves.results import AdvisedPlan
 from gangproof.systems import default_policy, profile_of, run_scheduler, scheduler_of
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import Feature, features
+from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
@@ -47,7 +48,7 @@ from reference.parsing.pipes import pipes_read_once
 from solver_placement.answer import is_left_out
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compaction import compaction as fewest_nodes
-from solver_placement.comparison.compare import Comparison, Contender, PolicyResult, Studies
+from solver_placement.comparison.compare import MANY_NODES, Comparison, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
@@ -68,14 +69,16 @@ if TYPE_CHECKING:
 
 _SETTINGS_SHARE = 0.1
 """The part of the time limit that is kept for the few runs with other settings."""
+_SLOWER_SETTING = 3
+"""With its validation and its ties, the trial of a setting takes about this many times as long as the first run."""
 _LEAST_RUNS = 1
 """However large the input, this many settings are tried if there is time."""
 _PLANNED_GANGS = 3
 """Steps are sought for this many stranded gangs, until one gets some."""
-_MANY_NODES = 100
-"""Above this, the fewest nodes and the smallest case can take all the time that they get."""
+_RUNS_FOR_STEPS = 3
+"""Steps need this many runs of the policy, which cannot be interrupted: before, during and after the evictions."""
 _SIDE_SHARE = 1 / 6
-"""The part of the time limit that each of them then gets. At 2,000 nodes, most end within it."""
+"""The part of the time limit for the fewest nodes, and for the smallest case, on many nodes. At 2,000, most end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,7 +151,7 @@ def _compare_rows(
     witness: bool,
     seeks_steps: bool = True,
 ) -> Compared:
-    deadline = time.monotonic() + time_limit
+    deadline = time.monotonic() + time_limit - studies.spent_seconds
     inputs = {row.label: row.cluster for row in rows}
     rows, caveats, lacking = with_common_rules(rows, (*objectives, *studies.preferences))
     cluster = rows[0].cluster
@@ -163,6 +166,8 @@ def _compare_rows(
         gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
         known = None if lacking or len(rows) > 1 else runners[row.label].whole
         seconds = max(deadline - time.monotonic(), studies.spare_seconds) / len(rows)
+        if len(cluster.nodes) > MANY_NODES and seconds < _RUNS_FOR_STEPS * runners[row.label].seconds:
+            seconds = 0
         plans[row.label] = advise(inputs[row.label], gangs, seconds, row.policy, row.options, known)
 
     contenders = {}
@@ -191,6 +196,9 @@ def _compare_rows(
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
+    if late := [each.name for each in results if each.is_cut_short]:
+        text = f"the time ran out before all losses of {sample(late, 3)} were found; raise --time-limit"
+        caveats.append(Caveat("time limit", text, effects=Effect.NONE))
     own_options = next((row.options for row in rows if is_external(row.policy)), None)
     return Compared(
         cluster,
@@ -212,6 +220,8 @@ class _Runner:
         self._row = row
         self._policy = without_validation(row.policy)  # the comparison reports what the validator refuses
         self.whole: PolicyRun | None = None
+        self.seconds = 0.0
+        """How long the run on the whole input took."""
         self._last: tuple[Cluster, PolicyRun] | None = None
 
     def __call__(self, cluster: Cluster) -> Placement:
@@ -219,7 +229,9 @@ class _Runner:
 
     def _run(self, cluster: Cluster) -> PolicyRun:
         if self.whole is None:
+            began = time.monotonic()
             run = self.whole = run_scheduler(cluster, self._policy, self._row.options)
+            self.seconds = time.monotonic() - began
         else:  # a part needs no caveats
             run = get_policy(self._policy).run(cluster, self._row.options)
         self._last = cluster, run
@@ -321,6 +333,7 @@ def compare(
 
     Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
     """
+    began = time.monotonic()
     policies = listed_policies(policies)
     configs = ray_configs(policies)
     cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
@@ -354,7 +367,7 @@ def compare(
         goals = named or objectives_for(cluster) or fair_objectives(*(row.cluster for row in rows))
         goals = with_resource(goals, snapshot, resource)
         preferences = dict.fromkeys(name for row in rows for name in stated_preferences(row.cluster, goals))
-        side_limit = time_limit * _SIDE_SHARE if len(snapshot.nodes) > _MANY_NODES else None
+        side_limit = time_limit * _SIDE_SHARE if len(snapshot.nodes) > MANY_NODES else None
         studies = Studies(
             list(preferences),
             moves=True,
@@ -364,9 +377,11 @@ def compare(
             tie_break_limit=None if named else side_limit,
             witness_limit=side_limit,
             spare_seconds=time_limit * _SETTINGS_SHARE,
+            # Reading a small input takes only the time of our imports, which must not use up a short limit.
+            spent_seconds=0 if side_limit is None else time.monotonic() - began,
             most_gangs="nodes" not in named,
         )
-        deadline = time.monotonic() + time_limit
+        deadline = time.monotonic() + time_limit - studies.spent_seconds
         is_slurm = isinstance(cluster, JobTable) and cluster.is_slurm
         found = _compare_rows(
             rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness, seeks_steps=not is_slurm
@@ -428,7 +443,7 @@ def _with_settings(
     asked = {row.label: replace(row, cluster=found.clusters[row.label]) for row in rows}
     for result in found.comparison.policies:
         row = asked[result.name]
-        last_start = deadline - result.seconds
+        last_start = deadline - _SLOWER_SETTING * result.seconds
         if result.stranding:
             least = Allowance(last_start, least_runs)
             replays[row.label] = replay_running_pods(row, result.placement, result.stranding.gangs, time_limit, least)

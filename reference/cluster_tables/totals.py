@@ -31,7 +31,7 @@ def without_totals(
     numbers = {column: [_number(row.get(column, "")) for row in others] for column in amounts}
     stated = {column: total for column in amounts if (total := _number(last.get(column, "")))}
     # The total of a column may count each pod or each node of a row.
-    weights = [[1] * len(others), *numbers.values()]
+    weights: list[list[int | Fraction]] = [[1] * len(others), *numbers.values()]
     sums = [
         column
         for column, total in stated.items()

@@ -25,6 +25,11 @@ class Allowance:
     deadline: float
     calls: float = float("inf")
 
+    @property
+    def is_late(self) -> bool:
+        """Whether the deadline has passed."""
+        return time.monotonic() >= self.deadline
+
     def take(self) -> float:
         """Count a call, and return its seconds, or 0 if it may not be made. One hard call leaves time for others."""
         if self.calls < 1:

@@ -42,6 +42,10 @@ from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
 """1/WITNESS_SHARE of the time is reserved for the witness."""
+MANY_NODES = 100
+"""Above this, a study can take all the time that it gets, and even its preparation takes long."""
+_GRACE_SECONDS = 5
+"""After a slow policy or optimum, the studies still get this long. That is enough for a small input."""
 _STUDY_SHARE = 4
 """Ties, preferences, moves and regrets each get at most this part of the time that is left."""
 
@@ -74,6 +78,8 @@ class Studies:
     witness_limit: float | None = None
     spare_seconds: float = 0
     """What the studies leave of the time limit for the caller. The optimum does not get less for that."""
+    spent_seconds: float = field(default=0, kw_only=True)
+    """What the caller has already used of the time limit."""
     most_gangs: bool = False
     """Whether the number of gangs breaks the ties of the objective ``amount``, before any ``nodes``."""
 
@@ -119,11 +125,13 @@ class PolicyResult:
     doubts: Mapping[str, str] = field(default_factory=dict, kw_only=True)
     """By gang, why the real scheduler may decide otherwise than its model."""
     losses: Losses | None = field(default=None, kw_only=True)
-    """What better packing would avoid. None for an invalid placement."""
+    """What better packing would avoid. None for an invalid placement, and if no time was left."""
     busy_nodes: tuple[int, int] = field(default=(0, 0), kw_only=True)
     """The nodes with running or new pods, under the policy and under the best placement."""
     stranding: Stranding | None = field(default=None, kw_only=True)
     """Set if gangs wait only because of where the running pods are."""
+    is_cut_short: bool = field(default=False, kw_only=True)
+    """Whether ``losses`` or ``stranding`` is missing for lack of time."""
     same_pods: SamePodsOptimum | None = field(default=None, kw_only=True, repr=False)
     """Set if the optimum can be better only in nodes, and leaves out pods that the policy starts."""
 
@@ -218,13 +226,13 @@ def compare(
 
     Policies that evict different pods, or that have other quotas in ``contenders``, are each measured against their
     own optimum; ``solution`` is that of the first.
-    ``time_limit`` is in seconds, for everything; a policy is not interrupted, and the optimum and the losses each
-    have at least a third of the time. Raises what ``solve`` raises, and Unsound if a valid placement is beyond the
-    solver's bound.
+    ``time_limit`` is in seconds, for everything; a policy is not interrupted, the optimum has at least a third of the
+    time, and the losses have a few seconds. Raises what ``solve`` raises, and Unsound if a valid placement is beyond
+    the solver's bound.
     """
     check_sizes(cluster.applications)
-    deadline = time.monotonic() + time_limit
     studies = studies or Studies()
+    deadline = time.monotonic() + time_limit - studies.spent_seconds
     names = with_resource(objectives, cluster, studies.resource) or DEFAULT
     studies = replace(studies, resource=studies.resource or counted_resource(*names))
     known = {name: (contenders or {}).get(name) or Contender(cluster) for name in policies}
@@ -236,21 +244,27 @@ def compare(
     solution, *others = (optima.of(question, seconds, most_gangs=studies.most_gangs) for question in questions)
     refused = tuple(str(violation) for best in (solution, *others) for violation in best.refusals)
     deadline -= studies.spare_seconds
-    results: list[PolicyResult] = []
-    for name, yardstick in yardsticks.items():
-        best = optima.of(yardstick, seconds)
-        result = _result(name, runs[name], yardstick, best)
-        if results and not is_same_question(cluster, known[name].cluster):
+    last_start = max(deadline, time.monotonic() + min(time_limit / 3, _GRACE_SECONDS))
+    # Every policy needs its gap, so the studies share what is left after those.
+    results = [_result(name, runs[name], own, optima.of(own, seconds)) for name, own in yardsticks.items()]
+    overrun = 0.0  # of the previous policy: building a question to the solver cannot be interrupted
+    for index, (name, yardstick) in enumerate(yardsticks.items()):
+        result, best = results[index], optima.of(yardstick, seconds)
+        if index and not is_same_question(cluster, known[name].cluster):
             result = replace(result, own_optimum=best)
         if not result.refusals:
             result = _with_same_pods(result, yardstick, best, studies, _share(deadline))
-            share = (deadline - time.monotonic()) / (len(yardsticks) - len(results))
-            now = time.monotonic()
-            least = time_limit / 3 / len(yardsticks)  # a slow policy or optimum must not leave the losses without time
-            allowance = Allowance(now + max(share, least), calls_within(cluster, time_limit))
-            result = _with_losses(result, policies[name], known[name], yardstick, best, studies, allowance)
-            result = _studied(result, known[name], yardstick, optima, studies, now + share)
-        results.append(result)
+            now, remaining = time.monotonic(), len(results) - index
+            allowance = Allowance(
+                now + max((last_start - now) / remaining - overrun, 0), calls_within(cluster, time_limit)
+            )
+            if index and now > last_start and len(cluster.nodes) > MANY_NODES:
+                result = replace(result, is_cut_short=studies.losses)
+            else:
+                result = _with_losses(result, policies[name], known[name], yardstick, best, studies, allowance)
+            result = _studied(result, known[name], yardstick, optima, studies, now + (deadline - now) / remaining)
+            overrun = max(time.monotonic() - allowance.deadline, 0)
+        results[index] = result
     moves = None
     if studies.moves and results and results[0].standing.proven and not results[0].refusals:
         moves = helpful_moves(cluster, results[0].placement, solution, names, _share(deadline) - time.monotonic())
@@ -305,7 +319,8 @@ def _with_losses(
         for_losses = replace(allowance, deadline=allowance.deadline - (_share(allowance.deadline) - time.monotonic()))
         losses = search.losses(best, policy, for_losses, explains=studies.regrets)
     if losses and not result.placement.moves:
-        result = replace(result, stranding=StrandingSearch(search, losses, hopeless).stranding(allowance))
+        stranded = StrandingSearch(search, losses, hopeless)
+        result = replace(result, stranding=stranded.stranding(allowance), is_cut_short=stranded.is_cut_short)
     if result.stranding:
         contender.on_stranding(result.stranding)
     if not has_regrets:

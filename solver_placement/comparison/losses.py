@@ -6,7 +6,6 @@
 # float: seconds only
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -165,8 +164,7 @@ class LossSearch:
             own = for_the_others if has_first else for_the_first
             answers[gang] = self._fitting.fits(gang, self.rules.turns(gang), own)
             if answers[gang] and self._order.is_assumed and gang not in certain:
-                is_late = time.monotonic() > allowance.deadline
-                answers[gang] = None if is_late else self._fails_without_later_gangs(policy, gang)
+                answers[gang] = None if allowance.is_late else self._fails_without_later_gangs(policy, gang)
             has_first = has_first or bool(answers[gang])
         return answers
 

@@ -141,6 +141,8 @@ class _MoveSearch:
         """Only the pods on a few nodes may move, and the policy's new pods stay where it puts them."""
         from solver_placement.explain import settled
 
+        if self._allowance.is_late:  # on a large cluster, the question alone takes seconds
+            return MovePlan()
         cluster, start = self._question(asked)
         if start is None:
             return MovePlan()

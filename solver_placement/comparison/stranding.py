@@ -56,6 +56,8 @@ class StrandingSearch:
         self._hopeless = hopeless
         self._idle = IdleRoom(search.repacking)
         self._fits_without_pods: dict[Hashable, bool] = {}
+        self.is_cut_short = False
+        """Whether ``stranding`` has returned None for lack of time."""
 
     def stranding(self, allowance: Allowance) -> Stranding | None:
         """Return None if no gang is known to wait because of where the running pods are."""
@@ -77,6 +79,7 @@ class StrandingSearch:
         # If a gang fits alone, only a plan shows that the running pods are in its way, and not the new ones.
         gangs = [gang for gang in gangs if gang in plan.gangs or self._lacks_room_alone(gang)]
         if not gangs:
+            self.is_cut_short = allowance.is_late and not plan.is_exhausted
             return None
         first = repacking.gangs[gangs[0]]
         return Stranding(

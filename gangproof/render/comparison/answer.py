@@ -65,6 +65,8 @@ def answer(subject: Subject) -> Finding:
 def _of_placement(subject: Subject) -> Finding:
     result = subject.result
     if (losses := result.losses) is None:
+        if result.is_cut_short:
+            return Finding(["That is not known, because the time ran out; raise --time-limit."])
         return Finding([f"That is not known, because the placement of {result.name} failed validation."])
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
@@ -78,6 +80,8 @@ def _of_placement(subject: Subject) -> Finding:
     if tie_loss := tie_loss_text(result):
         lost = f"Nothing if ties between nodes are broken by name, but {result.name} breaks them at random."
         return Finding([lost], [tie_loss])
+    if result.is_cut_short:
+        return Finding(["No loss was found, but running pods may fragment the nodes; raise --time-limit."])
     return _without_lost_gangs(subject, losses)
 
 

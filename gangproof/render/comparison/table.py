@@ -150,6 +150,7 @@ def loss_table(report: ComparisonReport) -> Rows:
         if losses := result.losses:
             passed_over = counted(len(losses.passed_over), "gang") + " or more" * bool(losses.undecided)
             stranded = counted(len(result.stranding.gangs) if result.stranding else 0, "gang")
+            stranded += " or more" * result.is_cut_short
             held_back = counted(len(losses.held_back), "gang")
             rows.append([result.name, stranded, loss_range(losses.packing), passed_over, held_back])
     head = ["policy", "stranded", "packing loss", "passed over", "held back"]

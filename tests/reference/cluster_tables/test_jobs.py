@@ -63,6 +63,20 @@ def test_a_job_that_has_ended_holds_no_node(scheduled, column):
     assert free_gpus(scheduled(f"name,gpus,nodes,{column}\na,4,n1,CD\nb,1,,PD\n", "name,gpus\nn1,8\n")) == {"n1": 8}
 
 
+def test_without_time_no_policy_is_cleared_of_fragmentation():
+    nodes = [{"name": f"n{number}", "gpus": 8} for number in range(120)]
+    jobs = [{"name": f"on-{node['name']}", "gpus": 2, "node": node["name"]} for node in nodes[1:]]
+    jobs += [{"name": name, "gpus": 8} for name in ("first", "second")]
+    in_time = gangproof.compare(jobs, "first-fit", nodes=nodes)
+    assert in_time.comparison.policies[0].stranding.gangs == ("second",)
+    late = gangproof.compare(jobs, ["first-fit", "best-fit"], nodes=nodes, time_limit=0.001)
+    assert all(result.is_cut_short for result in late.comparison.policies)
+    assert "time limit" in [caveat.subject for caveat in late.caveats]
+    assert "Nothing" not in str(late)
+    assert "time ran out" in late._repr_html_()
+    assert "time ran out" in str(gangproof.to_json(late))
+
+
 def test_a_total_is_not_moved():
     nodes = [{"name": name, "gpus": 8, "used_gpus": 2} for name in ("n1", "n2")]
     jobs = [{"name": "train", "gpus": 8}]

@@ -26,8 +26,11 @@ from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import Solution, compare, solve
 from solver_placement.classes.problem import Unsound
+from solver_placement.comparison.most_gangs import with_most_gangs
 from solver_placement.comparison.shrink import passes, without_idle_queues
 from solver_placement.comparison.witness import Search, find_witness, weight_of
+from solver_placement.comparison.yardstick import Yardstick
+from solver_placement.objectives.amount import with_resource
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.brute_force import best
 
@@ -180,3 +183,17 @@ def test_a_good_placement_above_the_bound_is_a_fault_of_the_solver(monkeypatch: 
     best_known = solve(crowded(), time_limit=20).placement
     with pytest.raises(Unsound, match="known has weight 51, which passes validation, but the solver's bound is 50"):
         compare(crowded(), {"known": lambda _: best_known}, time_limit=20)
+
+
+def test_a_limit_of_0_leaves_the_tie_break_no_time(monkeypatch: pytest.MonkeyPatch) -> None:
+    limits = []
+    plain_solve = Yardstick.solve
+
+    def recording(self, starts, *, time_limit, **options):
+        limits.append(time_limit)
+        return plain_solve(self, starts, time_limit=time_limit, **options)
+
+    monkeypatch.setattr(Yardstick, "solve", recording)
+    yardstick = Yardstick(crowded(), yunikorn(crowded()), with_resource(("amount", "nodes"), crowded(), None))
+    assert not with_most_gangs(yardstick, [yardstick], time_limit=30, tie_break_limit=0).refusals
+    assert limits == [30, 0]
