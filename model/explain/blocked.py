@@ -1,7 +1,8 @@
 """Finds what a stuck or looping run waits for: the call of each action that comes closest to firing, and what stops it.
 
 The closest is one for an element that makes the run a violation, since another may be allowed to wait. Among those it
-is one whose turn it is, so that only an amount or a rank stops it.
+is one whose turn it is, so that only an amount or a rank stops it. A call is *out of turn* if a guard such as
+``phase[a] == ACCEPTED`` is false. A guard such as ``used() + size[a] <= quota`` is a *decision* instead.
 """
 
 from __future__ import annotations
@@ -31,6 +32,11 @@ class Distance(NamedTuple):
     """Minus the number of conditions that hold."""
     gap: float
 
+    @property
+    def kind(self) -> tuple[bool, bool]:
+        """Calls of one kind are told together."""
+        return self.is_about_others, self.is_out_of_turn
+
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Blocked:
@@ -54,8 +60,10 @@ def blocked(
     sorts = {sort for sort, _ in blamed}
 
     def is_about_others(instance: Instance) -> bool:
-        first = dict(reversed([*zip((s.domain for s in instance.action.symbols), instance.values, strict=True)]))
-        return any(pair not in blamed for pair in first.items() if pair[0] in sorts)
+        first_arguments: dict[object, int] = {}
+        for symbol, value in zip(instance.action.symbols, instance.values, strict=True):
+            first_arguments.setdefault(symbol.domain, value)
+        return any((sort, value) not in blamed for sort, value in first_arguments.items() if sort in sorts)
 
     found = []
     for _, calls in itertools.groupby(instances, lambda instance: instance.action):

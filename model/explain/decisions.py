@@ -94,7 +94,7 @@ class _Step:
 
     def _explain(self, current: Pass, env: Environment, reasoner: Reasoner, part: Part) -> None:
         for block in self._instance.action.blocks:
-            if block.stage is current.stage and self._is_new(block, current):
+            if block.stage is current.stage and self._mark_as_read(block, current):
                 part.facts += self._block(block, env, reasoner, part)
         for update in current.updates:
             if (pick := self._pick_of(update)) is not None:
@@ -102,8 +102,8 @@ class _Step:
             elif not update.is_copy:
                 part.facts += self._write(update, env, reasoner)
 
-    def _is_new(self, block: Block, current: Pass) -> bool:
-        """A block is listed in each stage that it spans. Its condition is read in the first."""
+    def _mark_as_read(self, block: Block, current: Pass) -> bool:
+        """Return whether it is new. A block is listed in each stage that it spans, but is read only in the first."""
         first = next(other for other in self._instance.action.blocks if other.at == block.at)
         depth = len(first.stage.symbols) if first.stage else 0
         key = block.at, tuple(itertools.islice(current.turn.items(), depth))

@@ -257,7 +257,8 @@ class Endings:
         """Tell the closest calls. If an amount stops one, those whose turn it is not would only distract."""
         lines = []
         is_loop = start is not None and start < self._last
-        for call in [call for call in calls if call.distance[:2] == calls[0].distance[:2]][:_MAX_BLOCKED]:
+        as_close = [call for call in calls if call.distance.kind == calls[0].distance.kind]
+        for call in as_close[:_MAX_BLOCKED]:
             subject = self._semantics.call(call.instance)
             if call.distance.is_out_of_turn:
                 texts = (fact.text + ("" if is_loop else self._since(fact)) for fact in call.obstacles)
@@ -285,7 +286,11 @@ class Endings:
         relation = fact.relation
         left_values, right_values = (set(values) for _, values in sides)
         # Draw the side that belongs to the column's state, or else the one that changes.
-        if is_right_after if is_left_after != is_right_after else len(left_values) == 1 < len(right_values):
+        if is_left_after != is_right_after:
+            draws_right_side = is_right_after
+        else:
+            draws_right_side = len(left_values) == 1 and len(right_values) > 1
+        if draws_right_side:
             sides, relation = sides[::-1], relation.translate(str.maketrans("<>", "><"))
         return Quantity(*sides[0], relation, *sides[1], violated_at=-2 if is_step and not spans_a_step else -1)
 

@@ -18,6 +18,8 @@ from typing import Final
 from model.json_types import StoryJson
 from model.trace import Reason
 
+_NO_BREAK = "\0"
+"""It stands for a space at which a line should not end. No text of a spec has it."""
 _UNBROKEN: Final = re.compile(r"(?<=\w)[(\[][^()\[\]]{,30}[)\]]| = \S+(?: [<>!=]=? \S+)?")
 """Short brackets, and a name with its value. A line does not end inside them."""
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
@@ -77,7 +79,9 @@ class Story:
         )
         for sort in self.constants:
             for names, values in sort.rows:
-                entries = ", ".join(f"{name}\0{value}" for name, value in zip(sort.columns, values, strict=True))
+                entries = ", ".join(
+                    f"{name}{_NO_BREAK}{value}" for name, value in zip(sort.columns, values, strict=True)
+                )
                 yield from (
                     _filled(entries, f"  {names:<{left}}  ", width)
                     if len(names) <= left
@@ -168,12 +172,12 @@ def _filled(text: str, first: str, width: int) -> list[str]:
     """Wrap ``text`` after the prefix ``first``. Further lines are indented by two more."""
     indent = " " * (len(first) + 2)
     lines = [first]
-    for phrase in _UNBROKEN.sub(lambda match: match[0].replace(" ", "\0"), text).split(" "):
-        for word in phrase.split("\0") if len(indent) + len(phrase) > width else [phrase]:
+    for phrase in _UNBROKEN.sub(lambda match: match[0].replace(" ", _NO_BREAK), text).split(" "):
+        for word in phrase.split(_NO_BREAK) if len(indent) + len(phrase) > width else [phrase]:
             if lines == [first]:
                 lines[0] += word
             elif len(lines[-1]) + 1 + len(word) <= width:
                 lines[-1] += f" {word}"
             else:
                 lines.append(indent + word)
-    return [line.replace("\0", " ") for line in lines]
+    return [line.replace(_NO_BREAK, " ") for line in lines]

@@ -68,7 +68,7 @@ class Teller:
         last, start = len(self._trace), self._trace.loop_start
         if start is not None and start < last:
             steps = range(start + 1, last + 1)
-            rows, loop = [self._folded(1, start)] if start else [], self._rows(steps, steps, steps)
+            rows, loop = [self._folded(1, start)] if start else [], self._rows(steps, explained=steps, described=steps)
         else:
             steps = range(1, last + 1)
             explained = [last] if explains_last else []

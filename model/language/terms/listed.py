@@ -60,12 +60,13 @@ def _required(symbol: Symbol, condition: Expr, wanted: bool) -> tuple[int, ...]:
 
 def _parts(condition: Expr, wanted: bool, op: str) -> Iterator[tuple[Expr, bool]]:
     """Split "``condition`` is ``wanted``" into statements of that form, which are joined by ``op``."""
+    dual = "|" if op == "&" else "&"  # by De Morgan's laws, it joins the parts of a false condition
     todo = [(condition, wanted)]
     while todo:
         part, truth = todo.pop()
         if isinstance(part, Op) and part.op == "~":
             todo.append((part.args[0], not truth))
-        elif isinstance(part, Op) and part.op in ("&", "|") and (part.op == op) == truth:
+        elif isinstance(part, Op) and part.op == (op if truth else dual):
             todo += [(operand, truth) for operand in part.args]
         else:
             yield part, truth
