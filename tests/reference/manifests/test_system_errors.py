@@ -158,6 +158,9 @@ def test_refused_with_place_and_reason(text: str, place: str, says: str, tmp_pat
     assert shown.isprintable()
 
 
+POD_OF_G = (
+    "---\n{kind: Pod, metadata: {name: p, annotations: {scheduling.k8s.io/group-name: g}}, spec: {containers: [{}]}}\n"
+)
 # the text after the node; why gangs are on hold; the number of findings
 UNTIDY = [
     (KQ + "spec: {parentQueue: p}\n", [], 1),
@@ -167,8 +170,9 @@ UNTIDY = [
     (f"{KG}spec: {{queue: q}}\n---\n{VQ}", [], 0),
     (VJ + "spec: {queue: x, tasks: [{replicas: 1, " + POD + "}]}\n---\n" + VQ, ["MISSING_QUEUE"], 1),
     (VQ + "spec: {parent: up}\n", [], 1),
-    (VG + "spec: {minTaskMember: {w: 1}}\n---\n{kind: Pod, metadata: {name: p, annotations: {scheduling.k8s.io/group-name: "
-     "g}}, spec: {containers: [{}]}}\n", ["SHORT_OF_PODS"], 0),
+    (VG + "spec: {minMember: 1, minTaskMember: {w: 1}}\n" + POD_OF_G, ["SHORT_OF_PODS"], 0),
+    # An absent minMember is 0, and Volcano ignores the minima of tasks if their sum exceeds it.
+    (VG + "spec: {minTaskMember: {w: 1}}\n" + POD_OF_G, [], 0),
     (QUEUES + "partitions: [{name: default, queues: [{name: root}]}]\n", [], 0),
     (KW + "spec: {queueName: lq, podSets: []}\n", ["MISSING_QUEUE"], 1),
     (LQ + "---\n" + KW + "spec: {queueName: lq, podSets: []}\n", ["MISSING_QUEUE"], 1),
