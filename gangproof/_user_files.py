@@ -50,7 +50,7 @@ class SourceOnly(SourceFileLoader):
         return self.source_to_code(self.get_data(self.path), self.path)
 
 
-class _SourceOnlyWithSubmodules(SourceOnly, WithSubmodules):
+class _SourceOnlyWithSubmodules(SourceOnly, WithSubmodules):  # type: ignore[misc]  # the stubs of their base disagree
     """For a neighbour such as model.py, beside which ``model.errors`` must stay importable."""
 
 
