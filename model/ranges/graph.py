@@ -84,8 +84,7 @@ class StateGraph:
         states = {0: self.diagrams.sets}
         for cell, one_of in enumerate(choices[: -len(opened.cells)]):
             if cell in opened.starts:
-                nodes = map(opened.grounder.term, opened.starts[cell])
-                values = [pair for node in nodes for pair in self._evaluation.values(node, 0, cell)]
+                values = [pair for node in opened.start_nodes[cell] for pair in self._evaluation.values(node, 0, cell)]
             else:
                 values = [(Const(value).raw, ~self.none) for value in one_of.values]
             states = self._assigned(states, cell, values)

@@ -7,17 +7,20 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from model.language import Expr, Lookup, Machine
+from model.language import Expr, Lookup, Machine, Op
 from model.language.terms.open_values import DIVISIONS, Open, is_number, is_open, names_in_term, term_of
 from model.language.terms.sizes import Names, Term
 from model.language.terms.variables import Scalar, VariableBase
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph, Node, parts
 from model.lowering.grounding import Environment, Grounder, applied
 from model.lowering.intervals import Facts
 from model.lowering.lower import Lowering, Write
 from model.parameters.points import value_of
 from model.prove.any_size.family.regions import Region
 from model.ranges.box import Box, Numbers, parameter_of
+
+_DIVISOR: Final = "it is a divisor"
+"""A ground program divides only by constants."""
 
 
 class NeedsValues(Exception):
@@ -61,6 +64,7 @@ class OpenProgram:
         }
         """The terms of the values with which each of these cells may start."""
         self.grounder: Final = _OpenGrounder(self.machine, self.cells)
+        self.start_nodes: Final = {cell: list(map(self.grounder.term, terms)) for cell, terms in self.starts.items()}
         self.program: Final = _OpenLowering(self.machine, self.grounder).program()
         self.in_region: Final = self.program.graph.both(map(self.grounder.term, region))
 
@@ -97,7 +101,7 @@ def _node(graph: Graph, numbers: Mapping[str, Node], term: Term) -> Node:
     if sign in ("max", "min"):
         return graph.greatest(*operands) if sign == "max" else graph.least(*operands)
     if sign in DIVISIONS and operands[1].op != "const":
-        raise NeedsValues(names_in_term(right), "it is a divisor")
+        raise NeedsValues(names_in_term(right), _DIVISOR)
     return applied(graph, sign, operands)
 
 
@@ -163,6 +167,10 @@ class _OpenGrounder(Grounder):
         return _node(self.graph, self._numbers, term)
 
     def _build(self, expr: Expr, env: Environment, after: bool) -> Node:
+        if isinstance(expr, Op) and expr.op in DIVISIONS:
+            divisor = set(parts([self.ground(expr.args[1], env, after)]))
+            if numbers := [number for number, node in self._numbers.items() if node.op == "cell" and node in divisor]:
+                raise NeedsValues(numbers, _DIVISOR)
         if not isinstance(expr, Lookup):
             return super()._build(expr, env, after)
         entry = self.term(term_of(expr.table.values[self.position(expr.indices, env)]))

@@ -16,6 +16,8 @@ from model.language.data.base import Derived, sorts_of, variable_over
 from model.language.data.elements import ElementArray, ElementScalar, declare_element
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import Const, Expr, Symbol, lift
+from model.language.terms.open_values import BOUNDS, Open
+from model.language.terms.sizes import within
 from model.language.terms.sorts import Sort, is_sort
 from model.language.terms.types import Domain, EnumType, check_value_domain, describe_domain, domain_type
 from model.language.terms.variables import Scalar, Variable
@@ -67,9 +69,16 @@ class RecordType:
             raise SpecError(
                 f"{use}: {field} takes {domain_type(domain)}, found {expr!r}, which is {expr.type}", where()
             )
-        if isinstance(domain, range) and isinstance(expr, Const) and expr.raw not in domain:
+        if isinstance(domain, range) and _is_outside(value, expr, domain):
             raise SpecError(f"{use}: {field} lies within {describe_domain(domain)}, found {expr!r}", where())
         return expr
+
+
+def _is_outside(value: object, expr: Expr, domain: range) -> bool:
+    """Whether ``value`` is a number outside ``domain``. A check of ranges must refuse what a plain build refuses."""
+    if type(value) is Open and BOUNDS.get() is not None:
+        return not within((value,), domain.start, domain.stop - 1)
+    return isinstance(expr, Const) and expr.raw not in domain
 
 
 def record(**fields: Any) -> RecordType:
