@@ -70,6 +70,10 @@ class SmallValues:
     """Further sets, which the spec does not accept."""
     fixed: Mapping[str, object]
     """The numbers other than sizes that have kept their values."""
+    derived: tuple[str, ...] = ()
+    """Those that the spec has computed from the others."""
+    shared: tuple[str, ...] = ()
+    """The parameters that may be a tuple, but have had one value for all elements."""
     violated: tuple[str, ...]
     """The properties that do not hold in all sets. Such a violation may be a known one, or no fault."""
 
@@ -83,7 +87,12 @@ class SmallValues:
         """The sets, for a sentence such as "It holds for ..."."""
         accepted = " that the spec accepts" if self.rejected else ""
         fixed = " ".join(assignment(name, value) for name, value in self.fixed.items())
-        kept = f", but with {fixed} unchanged" if fixed else ""
+        limits = [f"{fixed} unchanged"] if fixed else []
+        if self.derived:
+            limits.append(f"{listed(self.derived)} derived from the others")
+        if self.shared:
+            limits.append(f"one value of {listed(self.shared)} for all elements")
+        kept = f", but with {', and '.join(limits)}" if limits else ""
         return f"all values from {self.least} to {self.top}{accepted} at your sizes{kept}"
 
     def to_json(self) -> SmallValuesJson:

@@ -65,6 +65,10 @@ class Space:
     switches: Mapping[str, Switch] = field(default_factory=dict)
     off: tuple[str, ...] = ()
     """The numbers that stay 0 unless they are ``switches``, such as ``failures=0``."""
+    kept: tuple[str, ...] = ()
+    """The other numbers that set no size and are not drawn: those that the user has given, and empty tuples."""
+    derived: tuple[str, ...] = ()
+    """Those whose default the spec computes from other parameters."""
 
     @property
     def names(self) -> set[str]:
@@ -150,6 +154,9 @@ def space_of(
 
     values.sort(key=lambda value: max(items_of(given[value.name])))
     lengths = {**tied, **{value.name: value.length for value in values if value.length}}
+    drawn = {*sizes, *switches, *(value.name for value in values)}
+    not_drawn = [name for name, value in given.items() if name not in drawn and is_numeric(value)]
+    derived = tuple(name for name in not_drawn if name in computed and name not in fixed)
     return Space(
         given,
         sizes=tuple(name for name in sizes if name not in kept),
@@ -157,6 +164,8 @@ def space_of(
         lengths=lengths,
         switches={name: switch for name, switch in switches.items() if name in own and switch.others},
         off=tuple(name for name in switches if type(given[name]) is int),
+        kept=tuple(name for name in not_drawn if name not in derived),
+        derived=derived,
     )
 
 

@@ -126,6 +126,7 @@ class SmallValueSearch:
             sets=sets,
             rejected=box.count - sets,
             fixed=self._fixed_numbers(),
+            derived=self._space.derived,
             violated=tuple(dict.fromkeys(violated)),
         )
 
@@ -176,7 +177,7 @@ class SmallValueSearch:
     def _fixed_numbers(self) -> dict[str, object]:
         space = self._space
         others = [value.name for value in space.values if value not in self._values]
-        return {name: space.given[name] for name in (*others, *space.off)}
+        return {name: space.given[name] for name in (*others, *space.off, *space.kept)}
 
     def _batch(self, decision: Decision, count: int) -> Batch:
         box, widened = decision.opened.box, self._space.widened()

@@ -15,7 +15,7 @@ from gangproof._owners import owner_of
 from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
 from model.deadline import Deadline, OutOfTime
-from model.drawn import Draws, UndeclaredViolation
+from model.drawn import Draws, SmallValues, UndeclaredViolation
 from model.draws.campaign import Campaign, Fault, further_fault
 from model.draws.counterexamples import Finder, Found
 from model.draws.faults import with_missing_actions
@@ -28,6 +28,7 @@ from model.proof import Search
 from model.verdict import Outcome, ScopeVerdict, Verdict, changed, leading_violation
 from specs._support.families import ordinary_family
 from specs._support.forwarding import may_derive_defaults
+from specs._support.parameters import parameters_of
 
 _MAX_STATES: Final = 20_000
 """At one drawn set. Many small searches find more faults than a few large ones."""
@@ -147,7 +148,7 @@ class _Drawing:
             screened=campaign.screened,
             ran_out_of=None if counted else campaign.ran_out_of,
             undeclared=undeclared,
-            small_values=None if counted else campaign.decided,
+            small_values=None if counted or campaign.decided is None else self._with_shared(campaign.decided),
             small_ranges=campaign.small_ranges,
         )
         warnings = [Note(violation.warning) for violation in undeclared]
@@ -156,6 +157,12 @@ class _Drawing:
         if self._search.crash:
             warnings.append(self._search.crash)
         return replace(verdict, draws=draws, warnings=(*verdict.warnings, *warnings))
+
+    def _with_shared(self, small: SmallValues) -> SmallValues:
+        """Name the parameters that take a tuple, but for which the draws have found no length."""
+        tuples = {parameter.name for parameter in parameters_of(self._instance.function) if tuple in parameter.kinds}
+        shared = (name for name in small.ranges if name in tuples and name not in self._search.space.lengths)
+        return replace(small, shared=tuple(shared))
 
     def _keeps_no_state(self) -> bool:
         from model.prove.any_size.family.kept_state import kept_state

@@ -194,6 +194,32 @@ def test_green_draws_cover_every_small_value_and_say_what_stayed_fixed(edited, c
     assert (small["fixed"], small["violated"]) == (["percent"], [])
 
 
+def test_small_values_name_a_given_number_but_no_given_size(edited):
+    result = gangproof.check(edited(), draws=10, jobs=3, quota=5)
+    assert result.draws.small_values.fixed == {"quota": 5}
+    assert "quota=5 unchanged" in headline(result)
+
+
+def test_small_values_name_a_derived_default(edited):
+    variation = """
+import gangproof
+
+def roomy(**sizes) -> Machine:
+    return gangproof.vary(pool, **{"quota": sizes.get("size", 3) + 1, **sizes})
+"""
+    spec = edited(ONE_SIZE, ("    return m\n", f"    return m\n{variation}"))
+    result = gangproof.check(f"{spec}:roomy", draws=10)
+    assert (list(result.draws.small_values.ranges), result.draws.small_values.derived) == (["size"], ("quota",))
+    assert "quota derived" in headline(result)
+
+
+def test_small_values_name_a_table_whose_elements_share_a_value(edited):
+    rows = "size if isinstance(size, int) else [size[3 * j + 2] for j in range(jobs)]"
+    check = "    if not isinstance(size, int) and len(size) != 3 * jobs:\n        raise ValueError\n"
+    spec = edited(("    need = ", f"{check}    need = "), ("Job, size)", f"Job, {rows})"))
+    assert "one value of size" in headline(gangproof.check(spec, draws=10))
+
+
 RARE = "(need[j] == 2) & (sum_(need[k] for k in Job) == 15) & (sum_(pods[k] for k in Job) == 1) & (quota == 2)"
 
 
