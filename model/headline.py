@@ -204,9 +204,17 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
     if verdict.draws is not None:
         yield from _remarks_on_draws(verdict, verdict.draws, in_python)
     if verdict.ranges is not None:
+        yield from _remarks_on_goals(verdict)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
     elif verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
+
+
+def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
+    """One set decides a ``sometimes`` property, although the headline is about all."""
+    goals = [p.name for p in verdict.properties if p.kind == "sometimes" and p.outcome is Outcome.HOLDS]
+    if goals and verdict.outcome is Outcome.HOLDS:
+        yield f"{listed_briefly(goals)} can happen in some sets, but maybe not in all."
 
 
 def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterator[str]:
@@ -217,6 +225,7 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
     if verdict.outcome is Outcome.VIOLATED:
         return
     if draws.small_values is not None and not draws.small_values.violated:
+        yield from _remarks_on_goals(verdict)
         yield f"Other sizes and values were only sampled, in {_sets(_sampled(verdict, draws))}."
     elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
         yield f"{_advice_on_ranges(draws)}."

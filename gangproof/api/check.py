@@ -168,6 +168,8 @@ def check(
         budget = Budget(Deadline(time_limit, stop), tell, max_memory=memory, max_states=max_states, threads=threads)
         verdict = check_ranges(ranged, explore, budget, names)
         machines = [part.machine for part in verdict.scopes]
+        if verdict.coverage.complete:  # the defaults may have a property that no set of the ranges has
+            check_properties(machines[0], names, *machines)
     elif by_scope:
         parts = explore_scopes(by_scope, explore, time_limit=time_limit, stop_at_first=stop_at_first, stop=stop)
         verdict = merged(list(parts))

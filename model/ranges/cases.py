@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Container, Hashable
 
 from model.explore.coverage.audit import entry_conditions
-from model.language import PropertyKind
+from model.language import Machine, PropertyKind
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.lowering.ground import Node, parts
 from model.lowering.lower import EventKind
@@ -31,6 +31,18 @@ def exercised_by(part: ScopeVerdict) -> set[Hashable]:
         *(("property", result.name) for result in verdict.properties if not _lacks_a_case(result)),
         *entered_blocks(part),
     }
+
+
+def parts_of(machine: Machine) -> set[Hashable]:
+    """The keys of `cases_of` for the actions and the properties."""
+    actions = (("action", action.name) for action in machine.actions)
+    return {*actions, *(("property", claim.name) for claim in machine.properties)}
+
+
+def required_by(machine: Machine) -> set[Hashable]:
+    """Those of its `parts_of` that ``machine`` does not excuse."""
+    actions = (("action", action.name) for action in machine.actions if action.must_fire)
+    return {*actions, *(("property", claim.name) for claim in machine.properties if claim.must_apply)}
 
 
 def cases_of(opened: OpenProgram, exercised: Container[Hashable]) -> dict[Hashable, Case]:

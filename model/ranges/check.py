@@ -10,8 +10,9 @@ covers the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another co
 
 from __future__ import annotations
 
+import itertools
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence, Set
 from typing import Final
 
 from gangproof.errors import UsageError
@@ -19,7 +20,7 @@ from model.deadline import OutOfTime
 from model.merging import deciding, merged
 from model.ranges.box import Box, Numbers, parameter_of
 from model.ranges.budget import Budget, OutOfRoom, OutOfWork
-from model.ranges.cases import cases_of, set_to_try
+from model.ranges.cases import cases_of, parts_of, set_to_try
 from model.ranges.deciding import AFTER_A_FAULT, Decision
 from model.ranges.findings import Findings
 from model.ranges.lengths import default_lengths, lengths_of
@@ -33,6 +34,8 @@ from model.verdict import CHECKS_NOTHING, Verdict
 
 _MAX_PLAIN: Final = 4
 """So few sets are checked one by one, because one program and its spot checks would cost more."""
+_TO_FIND_EXCUSES: Final = 1.0
+"""In units of `search_cost`. That is about a hundred builds of a small spec."""
 _AFTER_A_VIOLATION: Final = "stopped after a violation"
 
 
@@ -48,6 +51,7 @@ class RangeCheck:
         self._plain: Final = PlainChecks(question, explore, budget)
         self._tally: Final = Tally(question)
         self._by_value: Final = self._tally.by_value
+        self._work_on_excuses = 0.0
 
     def run(self, unexplored: Callable[[str], Verdict]) -> Verdict:
         """Return the verdict, or that of ``unexplored`` if a limit comes before the first set.
@@ -139,6 +143,8 @@ class RangeCheck:
         if missing and not found.rejects_some:
             raise Differs(box.point(box.centre))
         self._tally.rejected += missing
+        if found.has_by_size:  # otherwise all sets of a program have the same excuses
+            self._check_excuses(box, {key for program in found.programs for key in parts_of(program.machine)})
 
     def _decide(self, program: OpenProgram) -> int:
         """Search ``program``, check plainly what that finds, and return the number of its sets."""
@@ -168,12 +174,27 @@ class RangeCheck:
         for key, numbers in findings.with_case.items():
             if key not in plain.exercised:
                 plain.check(box.point(numbers))
-            if key not in plain.exercised:
+            if key in plain.exercised:
+                continue
+            if (goal := plain.excused_goals.get(key)) is None:
                 raise Differs(box.point(numbers))
+            self._tally.reached_where_excused.add(goal)
         for result in deciding(result for part in plain.parts for result in part.verdict.properties):
             if result.how.startswith(CHECKS_NOTHING) and (other := set_to_try(program, result.name)):
                 plain.check(box.point(other))
                 self._tally.partly_trivial.add(result.name)
+
+    def _check_excuses(self, box: Box, cases: Set[Hashable]) -> None:
+        """Try a few sets for one that does not excuse a case that no set has. Only a build can tell."""
+        plain = self._plain
+        for numbers in itertools.chain([box.lowest], box.in_random_order()):
+            excused = cases - plain.exercised - plain.required
+            if not excused or self._work_on_excuses > _TO_FIND_EXCUSES:
+                return
+            before = self._budget.spent
+            if plain.requires_any(box.point(numbers), excused):
+                plain.check(box.point(numbers))
+            self._work_on_excuses += self._budget.spent - before
 
     def _confirm(self, box: Box, witnesses: Mapping[str, Numbers]) -> None:
         """All are checked first, so that a wrong one cannot hide the others."""

@@ -36,6 +36,8 @@ class Opened:
 
     programs: Sequence[OpenProgram]
     rejected: Sequence[Numbers]
+    has_by_size: bool
+    """Whether `by_size` has read an open number, perhaps for an excuse."""
 
     @property
     def rejects_some(self) -> bool:
@@ -48,7 +50,8 @@ def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) 
     regions = _RegionsOfBox(box, budget.deadline)
     accepting: list[tuple[Machine, Region, Numbers]] = []
     rejected = []
-    for path in _paths(build, box, regions, budget):
+    found = _paths(build, box, regions, budget)
+    for path in found:
         member = regions.nearest(path.region)
         if path.machine is not None:
             accepting.append((path.machine, path.region, member))
@@ -60,7 +63,8 @@ def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) 
         programs = [OpenProgram(machine, box, region, member, names) for machine, region, member in accepting]
     except SpecError as error:  # over the whole box it is too large, or may overflow
         raise NeedsValues(box.open_numbers, str(error)) from None
-    return Opened(sorted(programs, key=lambda program: box.distance(program.nearest)), rejected)
+    programs.sort(key=lambda program: box.distance(program.nearest))
+    return Opened(programs, rejected, has_by_size=any(path.record.has_by_size for path in found))
 
 
 def narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> NeedsValues:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Hashable
+from collections.abc import Callable, Hashable, Set
 from typing import Any, Final
 
 from gangproof.errors import UsageError
@@ -17,7 +17,7 @@ from model.parameters.rejections import is_crash, original_error
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items
 from model.ranges.budget import Budget, OutOfRoom
-from model.ranges.cases import exercised_by
+from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.question import Question
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict, Verdict
@@ -38,6 +38,10 @@ class PlainChecks:
         self._recent: Final[dict[Hashable, Summary | None]] = {}
         self._sizes: Final[defaultdict[str, set[int]]] = defaultdict(set)
         self.exercised: Final[set[Hashable]] = set()
+        self.required: Final[set[Hashable]] = set()
+        """The cases that some set does not excuse."""
+        self.excused_goals: Final[dict[Hashable, str]] = {}
+        """The names of the goals that some set leaves out, by the key of their case."""
         self.rejection: str | None = None
         """The first set that the spec has rejected, and why."""
         self.fault_at: float | None = None
@@ -63,6 +67,13 @@ class PlainChecks:
                 self._recent.clear()
             self._recent[key] = self._checked(point, is_witness)
         return self._recent[key]
+
+    def requires_any(self, point: Point, cases: Set[Hashable]) -> bool:
+        """Whether the spec accepts the set ``point``, and does not excuse all these ``cases`` there."""
+        if (machine := self._built(point)) is None:
+            return False
+        self._budget.spend(cost_to_build(machine))
+        return not cases.isdisjoint(required_by(machine))
 
     def _checked(self, point: Point, is_witness: bool) -> Summary | None:
         budget, deadline = self._budget, self._budget.deadline
@@ -109,6 +120,8 @@ class PlainChecks:
         for sort, declared in part.machine.sorts.items():
             self._sizes[sort.__name__].add(declared.size)
         self.exercised.update(exercised_by(part))
+        self.required.update(required_by(part.machine))
+        self.excused_goals.update({("property", goal.name): goal.name for goal in part.machine.omitted_goals})
         if self.fault_at is None and _has_fault(verdict):
             self.fault_at = self._budget.spent
 

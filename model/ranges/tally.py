@@ -32,6 +32,8 @@ class Tally:
     cut_by_invalid_step: set[str] = field(default_factory=set)
     partly_trivial: set[str] = field(default_factory=set)
     """The properties that check nothing in some plain check, and may check something in other sets."""
+    reached_where_excused: set[str] = field(default_factory=set)
+    """The goals that some set reaches, although its plain check leaves them out."""
     by_value: dict[str, str | None] = field(default_factory=dict)
     """The parameters that one program does not stand for, with the reason if the user can remove it."""
     lengths: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
@@ -95,7 +97,10 @@ class Tally:
         if result.name in self.cut_by_invalid_step:
             return replace(result, outcome=Outcome.UNKNOWN, how=STOPS_AT_INVALID_STEP)
         if result.how.startswith(CHECKS_NOTHING) and result.name in self.partly_trivial:
-            return replace(result, outcome=Outcome.UNKNOWN, how=f"in the sets that were built, it {result.how}")
+            how = f"in the sets that were built, it {result.how}"
+            return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, how)
+        if result.how.startswith(NOT_REACHED) and result.name in self.reached_where_excused:
+            return replace(result, outcome=Outcome.UNKNOWN, how="reached in a set that excuses it, and maybe in others")
         if result.how.startswith(NOT_REACHED):
             return replace(result, how=NOT_REACHED + sets)
         if result.outcome is Outcome.HOLDS and result.how != DOES_NOT_APPLY:

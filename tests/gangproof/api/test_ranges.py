@@ -14,7 +14,8 @@ import gangproof
 from gangproof import Between, Outcome, UserError
 from gangproof.cli import run
 from gangproof.testing import assert_holds
-from model.language import Machine, Sort, all_, by_size, implies, ite, require, sum_, when
+from model.language import Machine, Sort, all_, by_size, implies, ite, record, require, sum_, when
+from model.ranges import check as range_check
 from model.ranges import deciding
 from model.ranges.program import OpenProgram
 from tests.helpers.gangproof.command_line import answer
@@ -130,6 +131,139 @@ READINGS = {
 def test_no_value_is_skipped_however_python_reads_it(condition):
     result = gangproof.check(with_property(pool, condition), size=Between(1, 2), quota=Between(2, 9))
     assert (result.ranges.searched, result.ranges.faulty) == (32, {"extra": 4})
+
+
+@pytest.fixture
+def no_spot_checks(monkeypatch):
+    """So that a lucky sample cannot hide a wrong program."""
+    monkeypatch.setattr(range_check, "spot_check", lambda *_: None)
+
+
+def with_parts(declare):
+    """A counter from 0 to 9, and what ``declare`` adds to it."""
+
+    def spec(parts: int = 1, amount: int = 1) -> Machine:
+        m = Machine("counter")
+        count = m.scalar("count", range(10), 0)
+
+        @m.action
+        def step():
+            count.next = (count + 1) % 10
+
+        declare(m, count, parts, amount)
+        return m
+
+    return spec
+
+
+def check_counter(declare, **options):
+    return gangproof.check(with_parts(declare), parts=Between(1, 4), amount=Between(1, 3), **options)
+
+
+def quotient_of_the_state(m, count, parts, amount):  # intended
+    @m.always
+    def claim():
+        return (count != 9) | (count // parts + 10 * amount != 23)
+
+
+def remainder_of_two_parameters(m, count, parts, amount):  # intended
+    @m.always
+    def claim():
+        return count != 100 * ((amount + 3) % parts - 2) + 10 * (amount - 2)
+
+
+def quotient_at_the_start(m, count, parts, amount):  # intended
+    start = m.scalar("start", range(10), 9 // parts)
+
+    @m.always
+    def claim():
+        return start + 10 * amount != 23
+
+
+@pytest.mark.parametrize("declare", [quotient_of_the_state, remainder_of_two_parameters, quotient_at_the_start])
+def test_a_range_may_be_a_divisor(engine, no_spot_checks, declare):
+    result = check_counter(declare)
+    assert result.ranges.faulty == {"claim": 1}
+    assert result.scope_of(result["claim"]).scope.parameters == {"parts": 3, "amount": 2}
+
+
+def field_out_of_range(m, count, parts, amount):  # intended
+    line = m.channel("line", record(units=range(6)), 1)
+
+    @m.action
+    def send():
+        require(line.is_empty(), ~line.has(units=parts * (5 - parts)))
+        line.send(units=amount)
+
+
+def range_with_a_step(m, count, parts, amount):  # intended
+    m.scalar("other", by_size(lambda: range(0, 5, parts)), 0)
+
+
+def table_of_another_length(m, count, parts, amount):  # intended
+    m.sort(Job, 2)
+    m.constant("need", Job, by_size(lambda: [amount] * (parts + 1)))
+
+
+@pytest.mark.parametrize("declare", [field_out_of_range, range_with_a_step, table_of_another_length])
+def test_a_set_that_the_language_refuses_is_not_said_to_hold(no_spot_checks, declare):
+    with pytest.raises(UserError, match="parts=2"):
+        check_counter(declare)
+
+
+def test_one_set_without_an_excuse_makes_it_vacuous(engine, no_spot_checks):
+    def declare(m, count, parts, amount):
+        @m.action
+        def reset():
+            require(count > 9)
+            count.next = 0
+
+        m.excuse(reset, unless=by_size(lambda: (parts, amount) == (3, 2)))
+
+    assert check_counter(declare).never_fired == ("reset",)
+
+
+@pytest.mark.parametrize(("is_ever_required", "outcome"), [(False, Outcome.HOLDS), (True, Outcome.UNKNOWN)])
+def test_a_goal_may_be_reached_where_it_is_excused(engine, is_ever_required, outcome):
+    def declare(m, count, parts, amount):
+        @m.sometimes
+        def goal():
+            return count == 12 - parts * amount
+
+        m.excuse(goal, unless=by_size(lambda: is_ever_required and parts * amount < 3))
+
+    result = check_counter(declare)
+    assert (result.outcome, result["deadlock_free"].outcome) == (outcome, Outcome.HOLDS)
+
+
+def test_a_goal_that_is_trivial_in_some_sets_gets_an_answer(no_spot_checks):
+    def declare(m, count, parts, amount):
+        @m.sometimes
+        def goal():
+            return count == (parts - 1) * (amount - 1)
+
+    assert check_counter(declare).outcome in (Outcome.HOLDS, Outcome.UNKNOWN)
+
+
+def test_only_refuses_a_property_that_no_set_has():
+    def declare(m, count, parts, amount):
+        if parts == 1:
+
+            @m.always
+            def small():
+                return count < 5
+
+    with pytest.raises(UserError, match="small"):
+        gangproof.check(with_parts(declare), parts=Between(2, 9), only="small")
+
+
+def test_a_goal_is_not_said_to_be_reached_in_every_set():
+    def declare(m, count, parts, amount):
+        @m.sometimes
+        def goal():
+            return count == parts * amount
+
+    assert "goal can happen in some sets" in " ".join(str(check_counter(declare)).split())
 
 
 def strict_pool(size: tuple[int, ...] = (1, 1), quota: int = 3, jobs: int = 2) -> Machine:
