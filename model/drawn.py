@@ -101,6 +101,8 @@ class SmallValues:
             "sets": self.sets,
             "rejected": self.rejected,
             "fixed": list(self.fixed),
+            "derived": list(self.derived),
+            "shared": list(self.shared),
             "violated": list(self.violated),
         }
 

@@ -294,13 +294,16 @@ class RangesJson(TypedDict):
 class SmallValuesJson(TypedDict):
     """Every set of the ranges was searched at the given sizes, apart from those that the spec has rejected.
 
-    fixed names the other numbers, which kept their values. Each property holds in all sets, unless it is in violated.
+    Of the other numbers, those in fixed kept their values, and the spec computed those in derived. Each table in shared
+    had one value for all elements. Each property holds in all sets, unless it is in violated.
     """
 
     ranges: dict[str, str]
     sets: int
     rejected: int
     fixed: list[str]
+    derived: list[str]
+    shared: list[str]
     violated: list[str]
 
 

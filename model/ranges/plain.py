@@ -37,6 +37,9 @@ class PlainChecks:
         """Of the sets with equal results, the nearest one. There may be millions."""
         self._recent: Final[dict[Hashable, Summary | None]] = {}
         self._sizes: Final[defaultdict[str, set[int]]] = defaultdict(set)
+        self._first_values: Final[dict[str, object]] = {}
+        self.varied: Final[set[str]] = set()
+        """The parameters that have had several values. A derived default may follow a range."""
         self.exercised: Final[set[Hashable]] = set()
         self.required: Final[set[Hashable]] = set()
         """The cases that some set does not excuse."""
@@ -119,6 +122,9 @@ class PlainChecks:
         self._kept[key] = min(self._kept.get(key, part), part, key=self._distance)
         for sort, declared in part.machine.sorts.items():
             self._sizes[sort.__name__].add(declared.size)
+        for name, value in verdict.parameters.items():
+            if self._first_values.setdefault(name, value) != value:
+                self.varied.add(name)
         self.exercised.update(exercised_by(part))
         self.required.update(required_by(part.machine))
         self.excused_goals.update({("property", goal.name): goal.name for goal in part.machine.omitted_goals})

@@ -78,9 +78,11 @@ class Tally:
             by_value={name: why for name, why in self.by_value.items() if why},
             faulty={} if ended_by else counted,
         )
+        parameters = {**merged.parameters, **ranges}
+        derived = plain.varied - ranges.keys()
         verdict = replace(
             without_blocks(merged) if ended_by else merged,
-            parameters={**merged.parameters, **ranges},
+            parameters={name: value for name, value in parameters.items() if name not in derived},
             properties=tuple(self._for_all_sets(result, ended_by) for result in merged.properties),
             left_out=tuple(self._for_all_sets(result, "it was left out") for result in merged.left_out),
             ranges=covered,

@@ -266,6 +266,14 @@ def test_a_goal_is_not_said_to_be_reached_in_every_set():
     assert "goal can happen in some sets" in " ".join(str(check_counter(declare)).split())
 
 
+def test_a_default_that_follows_a_range_is_not_given_as_one_value():
+    def roomy(**sizes) -> Machine:
+        return gangproof.vary(pool, **{"quota": sizes.get("slack", 0) + 1, **sizes})
+
+    parameters = gangproof.check(roomy, slack=Between(0, 5)).parameters
+    assert (parameters["slack"], parameters["jobs"], "quota" in parameters) == ("0..5", 2, False)
+
+
 def strict_pool(size: tuple[int, ...] = (1, 1), quota: int = 3, jobs: int = 2) -> Machine:
     if len(size) != jobs:
         raise ValueError("one size for each job")
