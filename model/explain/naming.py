@@ -13,7 +13,7 @@ from types import CodeType, FunctionType
 from typing import Final
 
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Share, Symbol
-from model.language.printing.helpers import HelperWording, not_passed
+from model.language.printing.helpers import HelperWording, is_opaque, not_passed
 from model.language.printing.wording import ATOM
 from model.language.python.origins import Call, Site
 from model.language.python.source import source_of
@@ -120,7 +120,10 @@ class Naming(HelperWording):
         return f"{call.code.co_name}({', '.join(filter(None, given))})"
 
     def _symbols_in(self, value: object) -> list[Symbol]:
-        """Return the elements that the text of a function shows."""
+        """Return the elements that the text of a function or a container shows."""
+        if isinstance(value, tuple | list | dict):
+            items = value.values() if isinstance(value, dict) else value
+            return [symbol for item in items for symbol in self._symbols_in(item)]
         if isinstance(value, FunctionType) and (made := _maker(value)):
             return [symbol for held in made[1] for symbol in self._symbols_in(held)]
         return [value] if isinstance(value, Symbol) else []
@@ -132,6 +135,11 @@ class Naming(HelperWording):
             source = source_of(value.__code__)
             text = ast.unparse(node) if source and (node := source.function(value.__code__)) else "..."
             return text if len(text) <= _MAX_LAMBDA else "..."
+        if isinstance(value, dict) and is_opaque(value):
+            return "{" + ", ".join(f"{key}: {self._argument(item, result, env)}" for key, item in value.items()) + "}"
+        if isinstance(value, tuple | list) and is_opaque(value):
+            items = ", ".join(self._argument(item, result, env) for item in value)
+            return f"({items})" if isinstance(value, tuple) else f"[{items}]"
         if isinstance(value, ComputedElement):
             symbol = bound_symbol(value._sort)
             if (bound := self._only_case(value._holds(symbol), (symbol,), env)) is not None:

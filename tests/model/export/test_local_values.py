@@ -397,11 +397,17 @@ def test_let_is_proved_for_any_size():
 @pytest.mark.parametrize(
     ("helper", "call", "shown", "wrong"),
     [
-        ("pass", "_used(team_of[j])", "_used(team_of[job2]) = 2", "_used(job"),
+        ("pass", "_used(team_of[j])", "_used(team2) = 2", "_used(job"),
         ("def load(i):\n    return _used(team_of[i])", "load(j)", "load(job2) = 2", "_used(job"),
         ("def load(i):\n    i = team_of[i]\n    return _used(i)", "load(j)", "= 2", "load(team"),
         ("def load(i, n):\n    n += 1\n    return _used(team_of[i]) * n", "load(j, 0)", "= 2", "load(job2, 1"),
-        ("def load(pair):\n    return _used(team_of[pair[0]])", "load((j, 0))", "_used(team_of[job2]) = 2", "load(job"),
+        ("def load(pair):\n    return _used(team_of[pair[0]])", "load((j, 0))", "load((job2, 0)) = 2", "load(job"),
+        (
+            "def load(of):\n    return _used(team_of[of['job']])",
+            "load({'job': j})",
+            "load({job: job2}) = 2",
+            "load(job",
+        ),
         ("def load(x):\n    return 2 - x", "load(free) * ite(is_spot[j], 1, 0)", "load(free)", "load()"),
     ],
 )
