@@ -8,7 +8,7 @@ from typing import Any, Final, Literal
 
 from model.extent import listed
 from model.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
-from model.verdict import assignment
+from model.parameters.points import format_values
 
 MAX_NAMES: Final = 3
 
@@ -34,7 +34,7 @@ class UndeclaredViolation:
     @property
     def cause(self) -> str:
         """The undeclared values, as on a command line."""
-        return " ".join(assignment(name, value) for name, value in self.parameters.items() if name in self.needs)
+        return format_values({name: value for name, value in self.parameters.items() if name in self.needs})
 
     @property
     def effect(self) -> str:
@@ -46,7 +46,7 @@ class UndeclaredViolation:
     @property
     def finding(self) -> str:
         """What is violated, and where."""
-        values = " ".join(assignment(name, value) for name, value in self.parameters.items())
+        values = format_values(self.parameters)
         return f"{', '.join(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated with {values}"
 
     @property
@@ -86,7 +86,7 @@ class SmallValues:
     def extent(self) -> str:
         """The sets, for a sentence such as "It holds for ..."."""
         accepted = " that the spec accepts" if self.rejected else ""
-        fixed = " ".join(assignment(name, value) for name, value in self.fixed.items())
+        fixed = format_values(self.fixed)
         limits = [f"{fixed} unchanged"] if fixed else []
         if self.derived:
             limits.append(f"{listed(self.derived)} derived from the others")

@@ -8,7 +8,8 @@ from model.drawn import Draws, UndeclaredViolation, listed_briefly
 from model.extent import listed
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.main_properties import why_unprovable
-from model.ranges.covered import Covered
+from model.parameters.points import format_values
+from model.ranges.covered import Covered, in_sets
 from model.trace import in_steps
 from model.verdict import (
     AS_WRITTEN,
@@ -80,7 +81,7 @@ def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) ->
     """Say where the fault is, or else how much was covered. A violation that does not count comes last."""
     text = ""
     if told is not None and (part := verdict.scope_of(told)) is not None:
-        sizes = " ".join(assignment(name, value) for name, value in part.verdict.changed_parameters.items())
+        sizes = format_values(part.verdict.changed_parameters)
         text = f" at {sizes}" if sizes else ""
         if any(p.name == told.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
             text += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
@@ -109,9 +110,9 @@ def _holding_in_draws(verdict: Verdict, draws: Draws) -> str:
     if small is not None and not small.violated:
         return f", for {small.extent}"
     if sampled < _FEW_SETS:
-        text = f", but only in {_sets(sampled)} of sizes and values"
+        text = f", but only in {in_sets(sampled)} of sizes and values"
     else:
-        text = f", in a sample of {_sets(sampled)} of sizes and values"
+        text = f", in a sample of {in_sets(sampled)} of sizes and values"
     if small is not None:
         return f"{text}. All but {listed(small.violated)} hold for {small.extent}"
     return f"{text}. {_advice_on_ranges(draws)}" if sampled < _FEW_SETS and draws.small_ranges else text
@@ -122,7 +123,7 @@ def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
     already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
     if small is not None and already_violated.issuperset(small.violated):
         return f"for {small.extent}"
-    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {_sets(sampled)} of sizes and values"
+    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {in_sets(sampled)} of sizes and values"
 
 
 def _sampled(verdict: Verdict, draws: Draws) -> int:
@@ -130,8 +131,7 @@ def _sampled(verdict: Verdict, draws: Draws) -> int:
 
 
 def _advice_on_ranges(draws: Draws) -> str:
-    ranges = " ".join(f"{name}={values}" for name, values in draws.small_ranges.items())
-    return f"To cover every small value, give {ranges} in place of the draws"
+    return f"To cover every small value, give {format_values(draws.small_ranges)} in place of the draws"
 
 
 def _undeclared_text(violations: Sequence[UndeclaredViolation]) -> str:
@@ -143,10 +143,6 @@ def _undeclared_text(violations: Sequence[UndeclaredViolation]) -> str:
     is_one = len(violations) == 1 and len(violations[0].needs) == 1
     values = "that value, so the verdict ignores it" if is_one else "those values, so the verdict ignores them"
     return f"With {findings}; your spec does not declare {values}"
-
-
-def _sets(count: int) -> str:
-    return f"{count:,} {'set' if count == 1 else 'sets'}"
 
 
 def holding_text(verdict: Verdict) -> str:
@@ -226,7 +222,7 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
         return
     if draws.small_values is not None and not draws.small_values.violated:
         yield from _remarks_on_goals(verdict)
-        yield f"Other sizes and values were only sampled, in {_sets(_sampled(verdict, draws))}."
+        yield f"Other sizes and values were only sampled, in {in_sets(_sampled(verdict, draws))}."
     elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
         yield f"{_advice_on_ranges(draws)}."
     if draws.ran_out_of == "work":
@@ -238,12 +234,10 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
 
 def draws_statistics(draws: Draws) -> str:
     """Return what each way of searching has covered, for ``--verbose``."""
-    text = (
-        f"Drawn and built: {_sets(draws.explored)}, {draws.cut_short:,} cut short. Screened: {_sets(draws.screened)}."
-    )
+    text = f"Drawn and built: {in_sets(draws.explored)}, {draws.cut_short:,} cut short."
+    text += f" Screened: {in_sets(draws.screened)}."
     if (small := draws.small_values) is not None:
-        ranges = " ".join(f"{name}={values}" for name, values in small.ranges.items())
-        text += f" Decided: all {_sets(small.sets)} of {ranges}."
+        text += f" Decided: all {in_sets(small.sets)} of {format_values(small.ranges)}."
     return text
 
 
@@ -254,11 +248,7 @@ def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
         if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
             yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
     elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
-        covered = (
-            f"{len(verdict.scopes)} declared {'set' if len(verdict.scopes) == 1 else 'sets'}"
-            if verdict.scopes
-            else "one set"
-        )
+        covered = in_sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
         yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
 
 

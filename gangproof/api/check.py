@@ -195,9 +195,10 @@ def check(
     written = saving.path if saving and saving.written is not None else None
     verdict = replace(verdict, about=subject_of(built), strict=strict, warnings=(*verdict.warnings, *notes))
     main = {claim.name: claim for scoped in (built, *machines) for claim in main_properties(scoped, names)}
-    for name, why in () if verdict.scopes else untested_limits(built).items():
-        if name in main and verdict[name].outcome is Outcome.HOLDS:
-            main[name] = replace(main[name], sentence=f"{main[name].sentence} {why}")
+    if not verdict.scopes:
+        for name, why in untested_limits(built).items():
+            if name in main and verdict[name].outcome is Outcome.HOLDS:
+                main[name] = replace(main[name], sentence=f"{main[name].sentence} {why}")
     verdict = replace(verdict, main=tuple(main.values()), see_also=remark_on_code(built))
     verdict = replace(verdict, inherited_violations=inherited_violations(built, verdict))
     if draws:

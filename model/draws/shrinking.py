@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from model.draws.running import find
 from model.draws.space import Space, Value
 from model.parameters.points import Point, value_of
-from model.parameters.tuples import items_of
+from model.parameters.tuples import fitted, items_of
 
 T = TypeVar("T")
 
@@ -74,7 +74,7 @@ def _moved(
     """Set one item of ``value`` after another to its target, if the point then ``still_fails``."""
     count = value_of(value.length or 1, point)
     for place, target in zip(range(count), itertools.cycle(targets)):
-        items = list(itertools.islice(itertools.cycle(items_of(point[value.name])), count))
+        items = list(fitted(point[value.name], count))
         items[place] = target
         if still_fails(other := space.widened().point({value.name: tuple(items)}, point)):
             point = other

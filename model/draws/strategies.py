@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
@@ -11,7 +10,7 @@ from hypothesis import strategies as st
 from model.draws.running import distinct_points
 from model.draws.space import Space, Value
 from model.parameters.points import Point, value_of
-from model.parameters.tuples import items_of
+from model.parameters.tuples import fitted
 
 _SCALES: Final = (3, 2, 4, 3, 6, 12)
 """The greatest free number of a point. Small ones are more frequent, because their searches are complete."""
@@ -42,7 +41,7 @@ def _points(draw: st.DrawFn, space: Space, numbers: Sequence[int]) -> Point:
         is_unequal = value.length is not None and draw(st.sampled_from([False, True, True, True]))
         count = value_of(value.length, sized) if value.length and is_unequal else 1
         items = []
-        for given in itertools.islice(itertools.cycle(items_of(sized[value.name])), count):
+        for given in fitted(sized[value.name], count):
             if value.positions_in:
                 items.append(draw(st.integers(0, value_of(value.positions_in, sized) - 1)))
             elif is_near:

@@ -26,6 +26,11 @@ def items_of(value: int | tuple[int, ...]) -> tuple[int, ...]:
     return value if isinstance(value, tuple) else (value,)
 
 
+def fitted(value: int | tuple[int, ...], count: int) -> tuple[int, ...]:
+    """The numbers of ``value``, repeated or cut to ``count`` items."""
+    return tuple(itertools.islice(itertools.cycle(items_of(value)), max(count, 0)))
+
+
 def is_numeric(value: Any) -> bool:
     """Whether a parameter's value is a number, or a tuple of numbers."""
     return all(type(item) is int for item in items_of(value))
@@ -36,7 +41,7 @@ def changed(point: Point, changes: Point, lengths: Lengths) -> dict[str, Any]:
     found = {name: changes.get(name, value) for name, value in point.items()}
     for name, length in lengths.items():
         count = changes[length] if isinstance(length, str) and length in changes else value_of(length, point)
-        found[name] = tuple(itertools.islice(itertools.cycle(items_of(found[name])), max(count, 0)))
+        found[name] = fitted(found[name], count)
     return found
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import itertools
 import math
 import random
 from collections.abc import Container, Iterator, Mapping, Sequence
@@ -11,7 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
 from model.parameters.points import Point
-from model.parameters.tuples import items_of
+from model.parameters.tuples import fitted, items_of
 
 Numbers: TypeAlias = tuple[int, ...]
 """One set: a value for each number of a box, in the order of its ``ranges``."""
@@ -139,4 +138,4 @@ def parameter_of(number: str) -> str:
 
 def default_items(default: int | Numbers | None, count: int) -> Numbers:
     """The default of each of ``count`` elements. A tuple of another length is repeated or cut."""
-    return tuple(itertools.islice(itertools.cycle(items_of(default or 0)), count))
+    return fitted(default or 0, count)

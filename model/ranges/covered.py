@@ -7,6 +7,13 @@ from dataclasses import dataclass, field
 
 from model.extent import listed
 from model.json_types import RangesJson
+from model.parameters.points import format_values
+
+
+def in_sets(count: int, kind: str = "") -> str:
+    """A number of sets, as in "1 set" or "1,200 declared sets"."""
+    noun = "set" if count == 1 else "sets"
+    return f"{count:,} {kind} {noun}" if kind else f"{count:,} {noun}"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,7 +42,7 @@ class Covered:
     @property
     def ranges_text(self) -> str:
         """The ranges, as on a command line."""
-        return " ".join(f"{name}={asked}" for name, asked in self.ranges.items())
+        return format_values(self.ranges)
 
     @property
     def extent(self) -> str:
@@ -74,7 +81,7 @@ class Covered:
             yield f"All elements share one value of {listed(shared)}. For several, give a range for each: 1..3,1..3."
         if self.rejected:
             example = f", such as {self.rejection}" if self.rejection else ", or they have no initial state"
-            yield f"The spec rejects {self.rejected:,} {'set' if self.rejected == 1 else 'sets'}{example}"
+            yield f"The spec rejects {in_sets(self.rejected)}{example}"
 
     def to_json(self) -> RangesJson:
         return {

@@ -136,7 +136,7 @@ class SmallValueSearch:
             self._decisions = []
             build = self._search.finder.build
             with self._working(work):
-                while (box := self._box()).count > 1 and not self._decisions:
+                while (box := self._box()).count > 1:
                     try:
                         programs = open_box(build, box, self._budget, self._names).programs
                     except NeedsValues as needs:

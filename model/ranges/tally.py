@@ -10,7 +10,7 @@ from model.language.terms.properties import DOES_NOT_APPLY
 from model.merging import without_blocks
 from model.ranges.between import range_text
 from model.ranges.box import Box
-from model.ranges.covered import Covered
+from model.ranges.covered import Covered, in_sets
 from model.ranges.findings import Findings, Summary
 from model.ranges.plain import PlainChecks
 from model.ranges.question import Question
@@ -93,7 +93,7 @@ class Tally:
         is_reached = result.kind == "sometimes" and result.outcome is Outcome.HOLDS
         if result.outcome is Outcome.VIOLATED or is_reached:  # one set decides these
             return result
-        sets = f"{self.searched:,} {'set' if self.searched == 1 else 'sets'} of values"
+        sets = f"{in_sets(self.searched)} of values"
         if ended_by:
             return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, f"{ended_by}; {sets} searched")
         if result.name in self.cut_by_invalid_step:
