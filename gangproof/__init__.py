@@ -88,7 +88,7 @@ if TYPE_CHECKING:
     from reference.framework.context import Context, History
     from reference.schedulers.packing.scored import by_score
 
-__version__ = "0.10.0"
+__version__ = "0.11.0"
 
 _aliases.install()
 _shared_names.install()
