@@ -164,7 +164,7 @@ def check(
     started = time.monotonic()
     tell = draw_progress or (lambda _: None)
     if ranged is not None:
-        from model.ranges.budget import Budget
+        from model.parameters.budget import Budget
 
         budget = Budget(Deadline(time_limit, stop), tell, max_memory=memory, max_states=max_states, threads=threads)
         verdict = check_ranges(ranged, explore, budget, names)

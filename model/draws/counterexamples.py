@@ -11,17 +11,17 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from model.deadline import Deadline
-from model.draws.search_cost import SearchCost, cost_to_build
 from model.explore import Exploration, simulate
 from model.explore.walks.walks import batch_size
 from model.language import Machine, SpecError
+from model.parameters.cost import SearchCost, cost_to_build
 from model.parameters.points import Build, Point, built, format_values
 from model.parameters.tuples import items_of
 from model.proof import Search
 from model.verdict import PropertyVerdict, traced_violations
 
 _STATES_PER_UNIT: Final = 65_000
-"""A point with a limit of this many states may cost one unit of `search_cost`."""
+"""A point with a limit of this many states may cost one unit of `parameters.cost`."""
 _POINTS_PER_CALL: Final = 4
 """The budget of a call, in points that use up their own. It delays a proof that succeeds later."""
 _MAX_TO_COMPILE: Final = 5.0
@@ -59,7 +59,7 @@ class Found:
 class Finder:
     """Searches the machines of ``build``. ``searches`` says where `search` has, relative to ``given``.
 
-    ``spent`` is the work so far, in units of `search_cost`.
+    ``spent`` is the work so far, in units of `parameters.cost`.
     """
 
     def __init__(

@@ -13,8 +13,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from model.draws.declarations import Tables
-from model.draws.search_cost import SearchCost
 from model.explore import Exploration
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
@@ -22,6 +20,8 @@ from model.language import Expr, Lookup, Machine, PropertyKind, Read
 from model.language.machine.relinking import Relinker
 from model.language.terms.variables import Scalar, Variable
 from model.lowering.lower import lower
+from model.parameters.cost import SearchCost
+from model.parameters.declarations import Tables
 from model.verdict import PropertyVerdict, Verdict
 
 MAX_POINTS: Final = 128

@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from model.draws import examples, uniform
-from model.draws.declarations import Declarations, Tables
 from model.draws.faults import with_missing_actions
 from model.draws.screen import MAX_POINTS, Screen, point_of
 from model.draws.search import DrawnSearch, Shortcut, in_turns
 from model.language import Machine, SpecError
+from model.parameters.declarations import Declarations, Tables
 from model.parameters.points import Point, value_of
 from model.verdict import PropertyVerdict, Verdict, traced_violations
 

@@ -14,9 +14,7 @@ from typing import Final, TypeVar
 from model.deadline import OutOfTime
 from model.draws import examples
 from model.draws.counterexamples import Finder, Found
-from model.draws.declarations import Declarations, declarations_at
 from model.draws.faults import promises_progress, with_missing_actions
-from model.draws.search_cost import cost_to_build
 from model.draws.shrinking import OutOfWork, lowered, restored, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
@@ -26,6 +24,8 @@ from model.extent import listed
 from model.language import Machine, PropertyKind, SpecError
 from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN
+from model.parameters.cost import cost_to_build
+from model.parameters.declarations import Declarations, declarations_at
 from model.parameters.points import Point, format_values
 from model.parameters.rejections import is_crash, original_error
 from model.verdict import PropertyVerdict
@@ -35,7 +35,7 @@ T = TypeVar("T")
 _COST_TO_DECLARE: Final = 0.0025
 """To draw a point, and to call the spec's function until it has its tables or has rejected them.
 
-Like all costs here it is in units of `search_cost`. It ends the search of a spec that rejects nearly everything."""
+Like all costs here it is in units of `parameters.cost`. It ends the search of a spec that rejects nearly everything."""
 WORK_TO_SHRINK: Final = 3.0
 """About fifty points of a spec of one page."""
 _FIRST_EXAMPLES: Final = 7

@@ -7,9 +7,9 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from model.draws.search_cost import SearchCost
 from model.draws.thresholds import numbers_in_source
 from model.language import Machine
+from model.parameters.cost import SearchCost
 from model.parameters.points import Build, Point, built, followers, resized_sorts, value_of
 from model.parameters.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
 

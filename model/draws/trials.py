@@ -11,9 +11,9 @@ from typing import Any, Final
 
 from model.deadline import OutOfTime
 from model.draws.counterexamples import Finder
-from model.draws.declarations import declarations_at, is_tested_early
-from model.draws.search_cost import cost_to_build
 from model.language import Machine
+from model.parameters.cost import cost_to_build
+from model.parameters.declarations import declarations_at, is_tested_early
 
 
 class Trials:

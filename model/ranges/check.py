@@ -18,8 +18,8 @@ from typing import Final
 from gangproof.errors import UsageError
 from model.deadline import OutOfTime
 from model.merging import deciding, merged
+from model.parameters.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.box import Box, Numbers, parameter_of
-from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.cases import cases_of, set_to_try
 from model.ranges.deciding import AFTER_A_FAULT, Decision
 from model.ranges.findings import Findings

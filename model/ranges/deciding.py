@@ -13,15 +13,15 @@ import math
 from typing import Final
 
 from model.language import SpecError
+from model.parameters.budget import Budget, OutOfRoom
 from model.ranges.box import Box
-from model.ranges.budget import Budget, OutOfRoom
 from model.ranges.explicit import ExplicitSearch
 from model.ranges.findings import Findings
 from model.ranges.program import OpenProgram
 from model.ranges.symbolic import search_symbolically
 
 _TO_SAMPLE: Final = 0.5
-"""In units of `search_cost`, like all work here."""
+"""In units of `parameters.cost`, like all work here."""
 _CHEAP: Final = 3.0
 """The diagrams of a real design rarely need less."""
 _EXPLORERS_SHARE: Final = 0.25

@@ -10,8 +10,8 @@ from typing import Final
 
 from model.explore.search.memory import available_memory
 from model.lowering.ground import Node
+from model.parameters.budget import Budget, OutOfRoom
 from model.ranges.box import Box, Numbers
-from model.ranges.budget import Budget, OutOfRoom
 from model.ranges.circuit import Circuit, Sets
 from model.ranges.program import OpenProgram
 

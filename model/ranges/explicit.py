@@ -10,7 +10,6 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.draws.search_cost import SearchCost
 from model.explore import Exploration
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
@@ -19,8 +18,9 @@ from model.explore.search.search import Found, Search
 from model.explore.traces.recover import Recovery
 from model.language import SpecError
 from model.lowering.ground import Node
+from model.parameters.budget import Budget, OutOfRoom, OutOfWork
+from model.parameters.cost import SearchCost
 from model.ranges.box import Box, Numbers, parameter_of
-from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.findings import Findings, Summary
 from model.ranges.program import OpenProgram
 from model.semantics import Fault

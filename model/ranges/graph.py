@@ -10,7 +10,7 @@ from typing import Final, NamedTuple, TypeAlias
 from model.language import Const
 from model.lowering.ground import Node
 from model.lowering.lower import BUILT_IN_EVENTS, Instance
-from model.ranges.budget import Budget, OutOfRoom
+from model.parameters.budget import Budget, OutOfRoom
 from model.ranges.circuit import Sets
 from model.ranges.diagrams import Diagrams
 from model.ranges.evaluation import Evaluation

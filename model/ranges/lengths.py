@@ -17,8 +17,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from model.deadline import Deadline
-from model.draws.declarations import Declarations, declarations_at, declarations_of, is_tested_early
 from model.language import Machine
+from model.parameters.declarations import Declarations, declarations_at, declarations_of, is_tested_early
 from model.parameters.points import Point, built
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items

@@ -8,15 +8,15 @@ from dataclasses import dataclass
 from typing import Any, Final
 
 from model.deadline import Deadline, OutOfTime
-from model.draws.search_cost import cost_to_build
 from model.language import Machine, SpecError
 from model.language.terms.open_values import BOUNDS, names_in_term
 from model.language.terms.sizes import Term
+from model.parameters.budget import Budget, OutOfWork
+from model.parameters.cost import cost_to_build
 from model.parameters.points import Build, built
 from model.prove.any_size.family.paths import Path, UnsupportedUse, paths
 from model.prove.any_size.family.regions import Region, Regions
 from model.ranges.box import Box, Numbers, parameter_of
-from model.ranges.budget import Budget, OutOfWork
 from model.ranges.cases import parts_of, required_by
 from model.ranges.program import NeedsValues, OpenProgram, bounds_of
 

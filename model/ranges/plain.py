@@ -7,16 +7,16 @@ from collections.abc import Callable, Hashable, Set
 from typing import Any, Final
 
 from gangproof.errors import UsageError
-from model.draws.search_cost import SearchCost, cost_to_build
 from model.explore.search.initial import NO_INITIAL_STATE
 from model.language import Machine, SpecError
 from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
+from model.parameters.budget import Budget, OutOfRoom
+from model.parameters.cost import SearchCost, cost_to_build
 from model.parameters.points import Point, format_values
 from model.parameters.rejections import is_crash, original_error
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items
-from model.ranges.budget import Budget, OutOfRoom
 from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.question import Question

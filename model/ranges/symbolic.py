@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from model.parameters.budget import Budget, OutOfRoom
 from model.ranges.box import Box, Numbers
-from model.ranges.budget import Budget, OutOfRoom
 from model.ranges.circuit import Sets
 from model.ranges.diagrams import OUT_OF_MEMORY, Diagrams
 from model.ranges.fairness import Fairness

@@ -13,9 +13,9 @@ from gangproof.errors import UserError
 from model.explore.explorer import unexplored
 from model.language import Machine
 from model.language.printing.describe import describe
+from model.parameters.budget import Budget
 from model.parameters.points import RELOADING, Build, Reload
 from model.prove.any_size.family.kept_state import kept_state
-from model.ranges.budget import Budget
 from model.ranges.check import RangeCheck
 from model.ranges.question import Question
 from model.verdict import Verdict

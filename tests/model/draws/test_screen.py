@@ -5,10 +5,10 @@ import itertools
 import pytest
 
 import gangproof
-from model.draws.declarations import declarations_at
 from model.draws.screen import Screen, point_of
 from model.explore import explore
 from model.language import Machine, Sort, all_, in_order, ite, local, one_of, require, sum_, when
+from model.parameters.declarations import declarations_at
 from model.verdict import Outcome
 
 pytestmark = pytest.mark.extended

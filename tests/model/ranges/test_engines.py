@@ -25,8 +25,8 @@ from model.language import (
     weak,
     when,
 )
+from model.parameters.budget import Budget
 from model.ranges.box import Box
-from model.ranges.budget import Budget
 from model.ranges.cases import cases_of
 from model.ranges.explicit import ExplicitSearch
 from model.ranges.findings import Findings, Summary

@@ -21,7 +21,7 @@ class OutOfRoom(Exception):
 
 @dataclass
 class Budget:
-    """``spent`` is the work so far, in the units of `model.draws.search_cost`, which are about seconds.
+    """``spent`` is the work so far, in the units of `model.parameters.cost`, which are about seconds.
 
     Choices depend on work and never on the clock, so an answer does not depend on the load.
     """

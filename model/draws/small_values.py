@@ -17,9 +17,9 @@ from model.draws.screening import Batch, Suspect
 from model.draws.search import DrawnSearch
 from model.draws.space import MAX_COUNTED, Space, Value
 from model.language.terms.properties import BUILT_IN
+from model.parameters.budget import Budget, OutOfRoom, OutOfWork
 from model.parameters.points import Point, value_of
 from model.ranges.box import Box, parameter_of
-from model.ranges.budget import Budget, OutOfRoom, OutOfWork
 from model.ranges.deciding import Decision
 from model.ranges.findings import Findings, Summary
 from model.ranges.opening import narrowed, open_box
@@ -29,7 +29,7 @@ from model.ranges.spot_checks import Differs, spot_check
 _TOPS: Final = (3, 2)
 """Beyond 3, the diagrams of a real design rarely end."""
 _TO_OPEN: Final = 8.0
-"""In units of `search_cost`. A variation of a large design needs half of this."""
+"""In units of `parameters.cost`. A variation of a large design needs half of this."""
 _PER_BATCH: Final = 0.3
 _PER_SET: Final = 4.0
 """If one set costs more, the box is out of reach."""
