@@ -125,7 +125,7 @@ def command(
         if placements or page:
             raise UsageError("--placements and --html cannot be combined with --worst-case; use them on its file")
         return _search_worst_case(paths, output, as_json, **options)
-    from gangproof.api.compare import ComparisonReport
+    from gangproof.api.comparison.report import ComparisonReport
     from gangproof.render.comparison.screen import shown_warnings
 
     if page is not None:

@@ -10,7 +10,7 @@ from gangproof.render.text import paragraph
 
 TEXTS: Final = {
     # By result type. Names keep the other commands' engines unloaded.
-    "gangproof.api.compare.ComparisonReport": "render.comparison.screen:comparison_text",
+    "gangproof.api.comparison.report.ComparisonReport": "render.comparison.screen:comparison_text",
     "gangproof.api.comparison.launches.LaunchComparison": "render.launches:comparison_text",
     "gangproof.api.comparison.over_time.ComparedOverTime": "render.over_time:over_time_text",
     "gangproof.api.comparison.worst_case.WorstCase": "render.worst_case:worst_case_text",

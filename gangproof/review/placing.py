@@ -7,8 +7,9 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from gangproof.api.compare import Compared, compare_policies
+from gangproof.api.compare import compare_policies
 from gangproof.api.comparison.dropped_rules import DroppedRule
+from gangproof.api.comparison.report import Compared
 from gangproof.moves.results import AdvisedPlan
 from gangproof.render import launches
 from gangproof.render.comparison.answer import answer

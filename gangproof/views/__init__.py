@@ -20,7 +20,7 @@ from gangproof.views.blocks import Block, opening, to_html, to_text, warnings
 VIEWS: Final = {
     # By result type or its base class: the view, by default in this package. Names keep other engines unloaded.
     "gangproof.api.comparison.allocation.AllocationCurves": "allocation:curves",
-    "gangproof.api.compare.ComparisonReport": "comparison:comparison",
+    "gangproof.api.comparison.report.ComparisonReport": "comparison:comparison",
     "gangproof.api.conform.Conformed": "specs:conformance",
     "gangproof.api.explain.Explained": "specs:explanation",
     "gangproof.api.export.Exported": "specs:export",

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Final
 
-from gangproof.api.compare import ComparisonReport
+from gangproof.api.comparison.report import ComparisonReport
 from gangproof.moves.results import AdvisedPlan
 from gangproof.render.comparison.answer import MAX_EXPLAINED_POLICIES, answer, explained_policies
 from gangproof.render.comparison.details import (

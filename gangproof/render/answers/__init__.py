@@ -15,7 +15,7 @@ from gangproof.render.answers.views import plain
 WRITERS: Final = {
     # By result type: the schema, and the writer, by default in this package. Names keep other engines unloaded.
     "gangproof.api.check.Checked": ("check", "specs:check_answer"),
-    "gangproof.api.compare.ComparisonReport": ("compare", "compare:COMPARE"),
+    "gangproof.api.comparison.report.ComparisonReport": ("compare", "compare:COMPARE"),
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),

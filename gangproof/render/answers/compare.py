@@ -22,7 +22,7 @@ from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Regret
 
 if TYPE_CHECKING:
-    from gangproof.api.compare import ComparisonReport
+    from gangproof.api.comparison.report import ComparisonReport
 
 
 class _Policy(NamedTuple):

@@ -12,7 +12,7 @@ from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.stranding import Stranding
 
 if TYPE_CHECKING:
-    from gangproof.api.compare import Compared
+    from gangproof.api.comparison.report import Compared
 
 
 class Stranded(NamedTuple):

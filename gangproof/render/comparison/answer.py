@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.api.compare import Compared
+from gangproof.api.comparison.report import Compared
 from gangproof.render.amounts import amount_text
 from gangproof.render.comparison.finding import Change, Finding, Subject, verb
 from gangproof.render.comparison.settings import setting_change

@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from gangproof.api.compare import ComparisonReport
+from gangproof.api.comparison.report import ComparisonReport
 from gangproof.render.amounts import show_limit
 from gangproof.render.comparison.answer import explained_policies
 from gangproof.render.comparison.table import Rows, objective_table, optima

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from gangproof.api.compare import Compared
+from gangproof.api.comparison.report import Compared
 from gangproof.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series

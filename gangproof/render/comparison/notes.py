@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from gangproof.api.compare import Compared, ComparisonReport
 from gangproof.api.comparison.dropped_rules import DroppedRule
+from gangproof.api.comparison.report import Compared, ComparisonReport
 from gangproof.render.comparison.finding import Subject, verb
 from gangproof.render.gap import doubt_text, open_preferences, preference_losses, tie_loss_text, untried_ties_text
 from gangproof.render.placement import caveat_lines, doubts_first

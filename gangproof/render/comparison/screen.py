@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.api.compare import ComparisonReport
+from gangproof.api.comparison.report import ComparisonReport
 from gangproof.render.comparison.answer import distinct_answers
 from gangproof.render.comparison.details import details, placements_text
 from gangproof.render.comparison.finding import Finding

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from gangproof.api.clusters.about import DESIGN, DESIGN_POLICY
-from gangproof.api.compare import ComparisonReport
+from gangproof.api.comparison.report import ComparisonReport
 from gangproof.api.comparison.rows import amount_started
 from gangproof.render.amounts import amount_text, resource_noun
 from gangproof.render.losses import loss_range
