@@ -189,7 +189,9 @@ class _Linter:
 
     def _undersized(self) -> Iterator[Finding]:
         settings, gangs = self._cluster.settings.yunikorn, self._gangs
-        for each in settings.undersized if settings else ():
+        if not settings:
+            return
+        for each in settings.undersized:
             groups = gangs[each.gang].definition.task_groups if each.gang in gangs else ()
             for group in (group for group in groups if group.name == each.task_group):
                 over = ", ".join(

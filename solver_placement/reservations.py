@@ -41,7 +41,9 @@ def with_reservations(cluster: Cluster, reserved: Iterable[FlavorAssignment], re
 def reservation_caveats(cluster: Cluster, released: Collection[str] = ()) -> Iterator[Caveat]:
     """Name the Workloads for which the optimum has more freedom than Kueue."""
     waiting = {app.name for app in cluster.applications}
-    for each in cluster.settings.kueue.workloads if cluster.settings.kueue else ():
+    if not cluster.settings.kueue:
+        return
+    for each in cluster.settings.kueue.workloads:
         if each.name in released:
             yield Caveat(
                 "preemption",

@@ -199,7 +199,9 @@ class Arrivals:
             below = [g for g in shapes if f"{g.queue}.".startswith(f"{queue.name}.")]
             if below and queue.max_applications:
                 model.add(sum(gangs[g.name] for g in below) <= queue.max_applications)
-            for name, left in self._left(queue.name, queue.maximum).items() if below else ():
+            if not below:
+                continue
+            for name, left in self._left(queue.name, queue.maximum).items():
                 unit = _unit(name)
                 charged = (
                     (gangs[g.name] * own.max_pods if self.reserves_whole_gangs else pods[g.name, own])
@@ -218,14 +220,17 @@ class Arrivals:
         group: TaskGroup,
     ) -> Iterator[IntVar]:
         """Yield a literal for each way in which the group's next pod may be refused. Each implies what that takes."""
-        for queue in () if self.reserves_whole_gangs else self.idle.queues.path(gang.queue):
-            below = [(g, own) for g in shapes if f"{g.queue}.".startswith(f"{queue.name}.") for own in g.task_groups]
-            for name, left in self._left(queue.name, queue.maximum).items():
-                if request := group.pod_resource.amount(name):
-                    unit, is_full = _unit(name), model.new_bool_var("")
-                    used = sum(pods[g.name, own] * -(-own.pod_resource.amount(name) // unit) for g, own in below)
-                    model.add(used > (left - request) // unit).only_enforce_if(is_full)
-                    yield is_full
+        if not self.reserves_whole_gangs:
+            for queue in self.idle.queues.path(gang.queue):
+                below = [
+                    (g, own) for g in shapes if f"{g.queue}.".startswith(f"{queue.name}.") for own in g.task_groups
+                ]
+                for name, left in self._left(queue.name, queue.maximum).items():
+                    if request := group.pod_resource.amount(name):
+                        unit, is_full = _unit(name), model.new_bool_var("")
+                        used = sum(pods[g.name, own] * -(-own.pod_resource.amount(name) // unit) for g, own in below)
+                        model.add(used > (left - request) // unit).only_enforce_if(is_full)
+                        yield is_full
         for nodes in self.node_sets(gang, group):
             names = {node.name for node in nodes}
             rivals = [

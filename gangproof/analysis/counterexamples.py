@@ -59,7 +59,9 @@ def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budge
     try:
         candidates = {name for name in names if analysis.alone(name, runs.budget).has_started(name)}
         for first in timers:
-            for later in past_timeouts(runs, state, first.gang) if freed != candidates else ():
+            if freed == candidates:
+                break
+            for later in past_timeouts(runs, state, first.gang):
                 freed.update(filter(later.has_started, candidates))
                 failing.update(candidates & later.failed.keys())
     except Exhausted:

@@ -176,7 +176,9 @@ class Facts:
             return
         old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
         overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
-        for name in self._relying_on(overdue, old, budget) if overdue else ():
+        if not overdue:
+            return
+        for name in self._relying_on(overdue, old, budget):
             late = name if name in overdue else overdue[0]
             text = f"the evictions that would make room for {late} have not happened in {ages[late]} s"
             yield Caveat(

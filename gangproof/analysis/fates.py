@@ -108,9 +108,10 @@ class Starts(Fates):
         hopeful = [name for name in names if name not in self.bad and name not in self.doubtful]
         self.decided |= set(hopeful) - facts.may_wait(budget, solve=hopeful if with_solver else ()).keys()
         self.rule_out(budget)
-        for name in names if facts.cluster.release else ():
-            if (good := self.good.get(name)) and any(each.preemptor == name for each in good.evictions):
-                facts.alone(name, budget)  # adds the caveats of the release, if the gang needs those evictions
+        if facts.cluster.release:
+            for name in names:
+                if (good := self.good.get(name)) and any(each.preemptor == name for each in good.evictions):
+                    facts.alone(name, budget)  # adds the caveats of the release, if the gang needs those evictions
 
     def rule_out(self, budget: Budget) -> None:
         """Try to prove that the gangs which have started in no run so far cannot. Raises Exhausted."""

@@ -120,8 +120,9 @@ class Inquiry(ABC):
             yield from region.explore(self, is_relevant, budget)
             return
         if attempt is Attempt.SAMPLE_RUNS:
-            for sample in () if region.transitions.any_arrival else region.sample(self.facts.sample_runs, budget):
-                yield from sample.nodes
+            if not region.transitions.any_arrival:
+                for sample in region.sample(self.facts.sample_runs, budget):
+                    yield from sample.nodes
             return
         for strategy in self.strategies(region, attempt):
             yield from region.follow(self, strategy, is_relevant, budget)

@@ -39,8 +39,10 @@ def losses(model: Model, victims: Collection[str], *, is_drain: bool) -> Losses:
 
 def racing_jobs(model: Model, lost: Collection[str]) -> tuple[frozenset[str], ...]:
     """Return the gangs and single pods of each job in ``lost`` whose operator may replace its pods instead."""
+    if not lost:
+        return ()
     jobs: dict[str, set[str]] = {}
-    for name, (gangs, others) in model.snapshot.members.items() if lost else ():
+    for name, (gangs, others) in model.snapshot.members.items():
         controllers = {g.name: g.status.controller for g in gangs} | {pod.name: pod.controller for pod in others}
         if any(each and each.may_miss_loss for each in controllers.values()):
             jobs.setdefault(model.workloads[name].job or name, set()).update(controllers)

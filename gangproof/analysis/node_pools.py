@@ -79,8 +79,9 @@ class _Supply:
     def _short(self, *, with_pools: bool) -> list[TaskGroup]:
         """Return the groups that lack room, unless the gang can do without their missing pods."""
         gang, fit = self._gang, dict(self._room)
-        for group in gang.task_groups if with_pools else ():
-            fit[group.name] += sum(pool.slots(group, self._idle) for pool in self._pools)
+        if with_pools:
+            for group in gang.task_groups:
+                fit[group.name] += sum(pool.slots(group, self._idle) for pool in self._pools)
         if sum(min(fit[group.name], group.max_pods) for group in gang.task_groups) < required_pods(gang):
             return [group for group in gang.task_groups if fit[group.name] < group.max_pods]
         return [group for group in gang.task_groups if fit[group.name] < group.min_member and not gang.composites]

@@ -46,8 +46,9 @@ def quota_races(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
             f"the controllers of {sample(rivals)} race for ResourceQuota {quota.name}, so this start is only one "
             "outcome; explain-pending covers the others"
         )
-        for name in sorted(racing.intersection(run.placement.admitted)) if rivals[1:] else ():
-            yield Caveat("quota race", text, name)
+        if len(rivals) > 1:
+            for name in sorted(racing.intersection(run.placement.admitted)):
+                yield Caveat("quota race", text, name)
 
 
 def controller_doubts(

@@ -190,10 +190,11 @@ def gangs_keep_minimum(analysis: Analysis, budget: Budget) -> Result:
     assert rules is not None
     if already := counterexamples.already_below(analysis):
         return Result.violated(question, already)
-    for name, gang in gangs.items() if analysis.model.scheduler.has_admission else ():
-        hold = gang.status.hold
-        if hold and hold.code is ReasonCode.SHORT_OF_PODS and gang.status.holds_quota and gang.status.minimum > 1:
-            raise Exhausted(f"{name} is admitted but lacks pods, and those that exist may run without the others")
+    if analysis.model.scheduler.has_admission:
+        for name, gang in gangs.items():
+            hold = gang.status.hold
+            if hold and hold.code is ReasonCode.SHORT_OF_PODS and gang.status.holds_quota and gang.status.minimum > 1:
+                raise Exhausted(f"{name} is admitted but lacks pods, and those that exist may run without the others")
     inquiry = _Minimum(analysis, rules, budget)
     if inquiry.suspects:
         return inquiry.answer(budget, "each Soft gang completes if the running work finishes before its timeout")
@@ -355,7 +356,9 @@ class _Quota(_Invariant):
         return (run.in_turn(*start, run.waves(wave), run.finish(run.together)) for wave, start in starts)
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
-        for each in exceeded(self.analysis.model.cluster_of(found.state)) if found.state.is_idle else ():
+        if not found.state.is_idle:
+            return None
+        for each in exceeded(self.analysis.model.cluster_of(found.state)):
             text = f"the configured plugins allow a run in which {each.summary}"
             return replace(each, summary=text, steps=found.state.steps, in_snapshot=False)
         return None

@@ -42,8 +42,9 @@ def likely_runs(facts: Facts, region: Region, gangs: Sequence[str], blockers: Co
             counts = _all_but_one([known[name] for name in names], largest_first)
             placed = run.place(counts, takes_turns=takes_turns)
             yield run.in_turn(run.drain(), run.waves(services), run.submit(names), placed, rounds)
-    for name in gangs[:MAX_EXPLORED_GANGS] if gangs[1:] else ():
-        yield run.in_turn(run.drain(), run.waves([name], gangs), rounds)
+    if len(gangs) > 1:
+        for name in gangs[:MAX_EXPLORED_GANGS]:
+            yield run.in_turn(run.drain(), run.waves([name], gangs), rounds)
 
 
 def guided_runs(facts: Facts, region: Region) -> Iterator[Phase]:

@@ -226,12 +226,14 @@ class Support:
         return self._lifting_caveat(name, reason, is_hopeless=is_hopeless) or self._affinity_to_other_work(name)
 
     def _held_blocker(self, name: str, reason: Reason) -> str:
-        for other, hold in self._holds.items() if reason.code in _BEHIND_OTHERS else ():
-            if "check" in hold.details and self._gangs[other].holds_quota:
-                return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
-        for other, hold in self._holds.items() if "after" in reason.details else ():
-            if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
-                return f"its pods are created only after those of {other}, which is on hold: {hold}"
+        if reason.code in _BEHIND_OTHERS:
+            for other, hold in self._holds.items():
+                if "check" in hold.details and self._gangs[other].holds_quota:
+                    return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
+        if "after" in reason.details:
+            for other, hold in self._holds.items():
+                if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
+                    return f"its pods are created only after those of {other}, which is on hold: {hold}"
         return ""
 
     @cached_property
@@ -277,7 +279,9 @@ class Support:
         """Pods tolerate an unreachable node for five minutes by default."""
         nodes = self._cluster.nodes
         lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
-        for pod in self._cluster.running if lost else ():
+        if not lost:
+            return
+        for pod in self._cluster.running:
             gang = self._gangs.get(pod.application)
             if pod.node in lost and gang and gang.definition.is_gang and gang.minimum > 1 and not pod.is_terminating:
                 yield f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"

@@ -60,12 +60,13 @@ def _with_database(
         return arguments | {"time_limit": max(arguments["time_limit"] - (time.monotonic() - started), 0)}
 
     obsolete = []
-    for run in sorted(database.fetch(key)) if reuses else []:
-        replayed = _replayed(spec, driver, with_time_left(), run)
-        if replayed is not None and replayed.failure:
-            return replayed
-        if replayed is None or replayed or replayed.is_obsolete:
-            obsolete.append(run)
+    if reuses:
+        for run in sorted(database.fetch(key)):
+            replayed = _replayed(spec, driver, with_time_left(), run)
+            if replayed is not None and replayed.failure:
+                return replayed
+            if replayed is None or replayed or replayed.is_obsolete:
+                obsolete.append(run)
     result = fuzz_driver(spec, driver, **with_time_left())
     for run in obsolete:  # only now, because an error in the user's files also makes an entry look damaged
         database.delete(key, run)

@@ -73,12 +73,13 @@ class Search:
         self.check_time()
         with closing(self.driver.fresh()) if is_fresh else nullcontext(self.driver) as driver:
             run = Run(self.words, driver, seed)
-            for call in () if run.kind else choose(run):
-                self.check_time()
-                if call in run.offers:
-                    run.send(call)
-                if run.kind:  # before the time limit can discard it
-                    break
+            if not run.kind:
+                for call in choose(run):
+                    self.check_time()
+                    if call in run.offers:
+                        run.send(call)
+                    if run.kind:  # before the time limit can discard it
+                        break
         return run
 
     def _repeats(self, failure: Run, *, is_fresh: bool) -> Iterator[bool]:

@@ -97,8 +97,9 @@ class Shrinker:
 
     def _without_pairs(self) -> Iterator[list[Call]]:
         inputs = self.best.inputs
-        for pair in itertools.combinations(range(len(inputs)), 2) if len(inputs) <= 25 else ():
-            yield [call for at, call in enumerate(inputs) if at not in pair]
+        if len(inputs) <= 25:
+            for pair in itertools.combinations(range(len(inputs)), 2):
+                yield [call for at, call in enumerate(inputs) if at not in pair]
 
     def _accepts(self, inputs: list[Call]) -> bool:
         if len(inputs) >= len(self.best.exchanges):

@@ -72,10 +72,11 @@ class Steering:
     def note(self, run: Run, before: Candidates, call: Call, *, is_declined: bool) -> None:
         """Learn from the latest input of any run."""
         keys = self._situations.keys(call, before)
-        for key in keys if len(self._sent) < _MOST_KEYS else ():
-            self._sent[key] += 1
-            if self._sent[key] >= self.round:
-                self._settled.add(key)
+        if len(self._sent) < _MOST_KEYS:
+            for key in keys:
+                self._sent[key] += 1
+                if self._sent[key] >= self.round:
+                    self._settled.add(key)
         if is_declined:
             self._setbacks.miss_on_the_way(keys[-1])  # without a subject, a plan has the key of the scalars
             self._setbacks.add(str(call[0]))

@@ -92,7 +92,9 @@ class Documents:
         edits, index = list(edits), self.collection.index
         deleted = filter(None, (self.object_of(each) for each in edits if each.value is DELETED))
         gone = {each.number: each for each in deleted if each.kind == "Pod"}
-        for quota in index.of(CORE, "ResourceQuota") if gone else ():
+        if not gone:
+            return edits
+        for quota in index.of(CORE, "ResourceQuota"):
             pods = [read_pod(each.field, each.number) for each in gone.values() if each.namespace == quota.namespace]
             edits += [assign(quota.status, ("used", key), left) for key, left in used_without(quota, pods).items()]
         return edits

@@ -136,7 +136,9 @@ class Rollout:
         """Yield the snapshot, with each memory that its scheduler may have."""
         first = self._versions[0]
         yield Moment(first.model.initial)
-        for state in first.runs.initial_states() if first.model.scheduler.no_memory is not None else ():
+        if first.model.scheduler.no_memory is None:
+            return
+        for state in first.runs.initial_states():
             after = first.model.next_state(replace(state, decisions=()), Action(Event.CYCLE))
             if not after.decisions and not state.absent:
                 yield Moment(after)

@@ -315,7 +315,9 @@ class _Search:
         if inner._trials.obstacle(goal) is None:
             return []
         fixes = inner.solve(goal).offered
-        for own in (inner._trial_of[each.changes] for each in fixes) if fixes and not fixes[0].risk.is_costly else ():
+        if not fixes or fixes[0].risk.is_costly:
+            return found
+        for own in (inner._trial_of[each.changes] for each in fixes):
             if isinstance(whole := trials.run(own.changes), Trial) and self._meets(goal, whole):
                 whole.part = own if part.is_independent else None
                 found.append(whole)

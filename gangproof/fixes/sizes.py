@@ -66,11 +66,12 @@ def smallest(trials: Trials, values: Values, is_enough: Callable[[Trial], bool])
         levels = {i: values[i][0].at(values[i][1]).risk.level for i in used()}
         for level in sorted(set(levels.values()), reverse=True):
             drop([i for i in levels if levels[i] == level])
-        for i in used() if len(used()) <= splittable else ():
-            if values[i][1] <= _FEW_STEPS:  # alternatives, of which a later one need not include the earlier
-                any(accepts({i: step}) for step in range(values[i][1]))
-            elif not accepts({i: 0}):
-                bisect.bisect_left(range(1, values[i][1]), True, key=partial(accepts_step, i))
+        if len(used()) <= splittable:
+            for i in used():
+                if values[i][1] <= _FEW_STEPS:  # alternatives, of which a later one need not include the earlier
+                    any(accepts({i: step}) for step in range(values[i][1]))
+                elif not accepts({i: 0}):
+                    bisect.bisect_left(range(1, values[i][1]), True, key=partial(accepts_step, i))
     except OutOfTime:
         pass  # what was accepted so far is verified, and the next trial ends the search
     return values, best

@@ -118,9 +118,10 @@ class _Writer:
     def _evictions(self, batch: Evicted, *, is_first: bool) -> Iterator[str]:
         ending = set[str]()
         for pod in batch.pods:
-            for budget in () if is_first else self._bound.budgets_of(pod):
-                name = budget.name.partition("/")[2]
-                yield self._waits.until("condition=DisruptionAllowed", "-n", pod.namespace, f"pdb/{name}")
+            if not is_first:
+                for budget in self._bound.budgets_of(pod):
+                    name = budget.name.partition("/")[2]
+                    yield self._waits.until("condition=DisruptionAllowed", "-n", pod.namespace, f"pdb/{name}")
             work = self._bound.work_of(pod)
             command = self._eviction(pod)
             # After an earlier eviction, the controller may have deleted this pod already.

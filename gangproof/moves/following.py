@@ -189,7 +189,9 @@ class Following:
 
     def _preemption(self, point: Progress, after: State) -> Failure | None:
         """Pods that have only just been bound may be preempted, but the plan must not cost any others."""
-        for eviction in after.evictions[len(point.state.evictions) :] if point.batches else ():
+        if not point.batches:
+            return None
+        for eviction in after.evictions[len(point.state.evictions) :]:
             victim = point.state.pods.get(eviction.victim)
             gang = point.state.gangs.get(victim.application) if victim else None
             if eviction.preemptor and (eviction.victim in self._bound.by_name or (gang and gang.losses)):

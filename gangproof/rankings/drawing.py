@@ -97,8 +97,9 @@ def _flavor_choices(cluster: Cluster, shapes: Container[str]) -> dict[str, list[
         choices = []
         for narrowed, choice in quota.choices(gang):
             usage = _Usage()
-            for group in gang.task_groups if choice else ():
-                usage.update({key: amount * group.min_member for key, amount in choice[group.name].charge})
+            if choice:
+                for group in gang.task_groups:
+                    usage.update({key: amount * group.min_member for key, amount in choice[group.name].charge})
             if not usage or quota.tree[gang.queue].fits(usage):
                 choices.append((narrowed, usage))
         found[gang.name] = choices or [(gang, _Usage())]

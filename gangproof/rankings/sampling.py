@@ -151,8 +151,9 @@ def _selected_keys(cluster: Cluster) -> Iterator[str]:
         yield from dict(rules.node_selector)
         for term in (*rules.affinity_terms, *(term for _, term in rules.preferred_terms)):
             yield from (requirement.key for requirement in term)
-    for flavor in cluster.settings.kueue.flavors if cluster.settings.kueue else ():
-        yield from dict(flavor.node_labels)
+    if cluster.settings.kueue:
+        for flavor in cluster.settings.kueue.flavors:
+            yield from dict(flavor.node_labels)
 
 
 def _hopeless(row: Row, shapes: Sequence[str]) -> Iterator[tuple[str, str]]:

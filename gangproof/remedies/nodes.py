@@ -51,8 +51,9 @@ def unmet_labels(node: Node, group: TaskGroup) -> dict[str, str]:
     """Return the labels that the group's selector and its first affinity term ask for, and that the node lacks."""
     rules = group.constraints
     wanted = {key: value for key, value in rules.node_selector if node.labels.get(key) != value}
-    if not any(all(each.matches(node.labels) for each in term) for term in rules.affinity_terms):
-        for each in rules.affinity_terms[0] if rules.affinity_terms else ():
+    terms = rules.affinity_terms
+    if terms and not any(all(each.matches(node.labels) for each in term) for term in terms):
+        for each in terms[0]:
             if each.operator in (Operator.IN, Operator.EXISTS) and not each.matches(node.labels):
                 wanted[each.key] = each.values[0] if each.values else "true"
     return wanted
@@ -122,8 +123,9 @@ def taints(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:
     """Yield the removal of each taint that keeps the groups off their nodes. That opens the nodes to all pods."""
     by_key: dict[str, dict[str, None]] = {}
     for group, node in itertools.product(groups, scope.cluster.nodes):
-        for taint in untolerated(node, group) if slots(node, group) and not unmet_labels(node, group) else ():
-            by_key.setdefault(taint.key, {})[node.name] = None
+        if slots(node, group) and not unmet_labels(node, group):
+            for taint in untolerated(node, group):
+                by_key.setdefault(taint.key, {})[node.name] = None
 
     def change(key: str, count: int) -> Change:
         names, fields = list(by_key[key])[:count], scope.source.collection.node_fields

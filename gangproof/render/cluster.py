@@ -70,11 +70,12 @@ def _limits(queue: Queue, cluster: Cluster) -> Iterator[str]:
         who = ", ".join([*(f"user {name}" for name in limit.users), *(f"group {name}" for name in limit.groups)])
         applications = f"maxapplications {limit.applications}" if limit.applications else ""
         yield f"for {who}: {', '.join(filter(None, [_amounts(limit.resources), applications]))}"
-    for spec in cluster.settings.kueue.queues if cluster.settings.kueue else ():
-        for quota in (each for group in spec.resource_groups for each in group.flavors if spec.name == queue.name):
-            yield _amounts(quota.nominal, f"flavor {quota.flavor}: ")
-            yield _amounts(quota.borrowing_limit, "borrows at most ")
-            yield _amounts(quota.lending_limit, "lends at most ")
+    if cluster.settings.kueue:
+        for spec in cluster.settings.kueue.queues:
+            for quota in (each for group in spec.resource_groups for each in group.flavors if spec.name == queue.name):
+                yield _amounts(quota.nominal, f"flavor {quota.flavor}: ")
+                yield _amounts(quota.borrowing_limit, "borrows at most ")
+                yield _amounts(quota.lending_limit, "lends at most ")
 
 
 def _gang(app: Application) -> Iterator[str]:

@@ -19,10 +19,11 @@ def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
 
 def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:
     settings = now.cluster.settings.volcano
-    for each in settings.pod_groups if settings else ():
-        why = now.placement.pending.get(each.name, "") if each.awaits_enqueue else ""
-        if Reason.of(why).details.get("refused_by") == "enqueue":
-            yield each.name, "Volcano enqueues it, and enqueue counts only the existing nodes"
+    if settings:
+        for each in settings.pod_groups:
+            why = now.placement.pending.get(each.name, "") if each.awaits_enqueue else ""
+            if Reason.of(why).details.get("refused_by") == "enqueue":
+                yield each.name, "Volcano enqueues it, and enqueue counts only the existing nodes"
 
 
 def _not_admitted(now: Prediction) -> Iterator[tuple[str, str]]:

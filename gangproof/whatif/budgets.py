@@ -24,12 +24,13 @@ def drain_budgets(source: Source, nodes: Collection[str]) -> DrainBudgets:
     budgets = source.cluster.disruption_budgets
     evictions = Counter[str]()
     refusing = set[str]()
-    for pod in source.collection.pods if budgets else ():
-        if pod.is_bound and pod.node in nodes and pod.full_name not in source.daemons:
-            labels = {**pod.labels.raw, NAMESPACE: pod.namespace}
-            own = guarding_budgets(budgets, pod.full_name, labels, is_terminating=pod.is_terminating)
-            evictions.update(budget.name for budget in own)
-            # The API evicts no pod that has two budgets, whatever they allow.
-            refusing.update(budget.name for budget in own if not budget.allowed or len(own) > 1)
+    if budgets:
+        for pod in source.collection.pods:
+            if pod.is_bound and pod.node in nodes and pod.full_name not in source.daemons:
+                labels = {**pod.labels.raw, NAMESPACE: pod.namespace}
+                own = guarding_budgets(budgets, pod.full_name, labels, is_terminating=pod.is_terminating)
+                evictions.update(budget.name for budget in own)
+                # The API evicts no pod that has two budgets, whatever they allow.
+                refusing.update(budget.name for budget in own if not budget.allowed or len(own) > 1)
     delaying = {budget.name for budget in budgets if evictions[budget.name] > budget.allowed}
     return DrainBudgets(tuple(sorted(refusing)), tuple(sorted(delaying - refusing)))

@@ -163,7 +163,9 @@ class _Changes:
         """Return the input and the result, both for the scheduler of the submitted gangs, and those gangs."""
         after = self._with_reactions(self._source) if isinstance(self._source, Source) else self._assembled(named)
         gangs = _gangs_of(after, self._submitted)
-        for system in System if self._submitted and not gangs and named is None else ():
+        if not self._submitted or gangs or named is not None:
+            return self._source, after, gangs
+        for system in System:
             with contextlib.suppress(InputError):  # the manifest may be for another of the cluster's schedulers
                 if system is not System.RAY and (gangs := _gangs_of(other := self._assembled(system), self._submitted)):
                     return self._source.edited(()).assembled(system), other, gangs

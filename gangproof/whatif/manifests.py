@@ -47,13 +47,14 @@ _DIFF = re.compile(rb"^(diff --git |--- \S.*\n\+\+\+ |@@ -\d)", re.MULTILINE)
 def read_manifests(paths: Sequence[str], *, are_patches: bool = False) -> list[Field]:
     """Return the documents of these files and folders. Raises InputError if there are none."""
     found = []
-    for path, _ in find_files(paths) if paths else ():
-        data = read_bytes(path)
-        if are_patches and _DIFF.search(data):
-            raise UsageError(
-                f"`patches` takes no diff: apply {path} to a copy, and run `gangproof review BEFORE AFTER`"
-            )
-        found += read_documents(path, data)
+    if paths:
+        for path, _ in find_files(paths):
+            data = read_bytes(path)
+            if are_patches and _DIFF.search(data):
+                raise UsageError(
+                    f"`patches` takes no diff: apply {path} to a copy, and run `gangproof review BEFORE AFTER`"
+                )
+            found += read_documents(path, data)
     if paths and not any(map(objects_in, found)):
         raise InputError("there is no manifest or patch in it", "", paths[0])
     return found

@@ -85,7 +85,9 @@ class Finder:
         ``max_states``, the limit at one point. No point is searched twice for a property."""
         left = set(properties)
         end = self.spent + _POINTS_PER_CALL * max_states / _STATES_PER_UNIT
-        for point in points if left else ():
+        if not left:
+            return
+        for point in points:
             self.deadline.check()
             if any(point == known and (names is None or names >= left) for known, names in self._visited):
                 continue
@@ -93,10 +95,11 @@ class Finder:
             machine = built(self.build, point)
             self.spent += cost_to_build(machine) if machine else 0
             earlier = len(self.searches)
-            for found in self.visit(machine, point, left, max_states) if machine else ():
-                self.searches[earlier:] = [found.search]  # that of the walks includes the one before it
-                left.difference_update(found.violated)
-                yield found
+            if machine:
+                for found in self.visit(machine, point, left, max_states):
+                    self.searches[earlier:] = [found.search]  # that of the walks includes the one before it
+                    left.difference_update(found.violated)
+                    yield found
             if not left or self.spent >= end:
                 return
 

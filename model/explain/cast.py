@@ -30,8 +30,9 @@ def constants_of(machine: Machine, involved: Collection[tuple[object, int]]) -> 
         tables = (table for table in machine.tables if table.sorts[:1] == (sort,))
         columns = dict(column for table in tables for column in _columns(machine, table))
         groups: dict[tuple[str, ...], list[int]] = {}
-        for raw in range(declared.size) if columns else ():
-            groups.setdefault(tuple(column[raw] for column in columns.values()), []).append(raw)
+        if columns:
+            for raw in range(declared.size):
+                groups.setdefault(tuple(column[raw] for column in columns.values()), []).append(raw)
         wanted = sorted(groups, key=lambda values: not any((sort, raw) in involved for raw in groups[values]))
         kept = wanted[:_MAX_ROWS]
         rows = tuple((_names(declared.names, raws), values) for values, raws in groups.items() if values in kept)

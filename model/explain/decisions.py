@@ -134,7 +134,9 @@ class _Step:
 
     def _pick_of(self, update: Update) -> Pick | None:
         """Return the loop for which ``update`` computes the place of each element."""
-        for stage in self._instance.action.later_stages if update.variable.is_local else ():
+        if not update.variable.is_local:
+            return None
+        for stage in self._instance.action.later_stages:
             for pick in stage.picks:
                 match pick.has_turn:
                     case Op(args=(Read(variable=places), _)) if places is update.variable:

@@ -427,7 +427,9 @@ class Reasoner:
             return f" {expr.relation} ".join(self.orders.value_text(share, env) for share in expr.shares)
         is_candidate, is_best = expr.args
         assert isinstance(is_best, Quantified)
-        for inner in self.bindings(is_best, env) if self.value(is_candidate, env) else ():
+        if not self.value(is_candidate, env):
+            return None
+        for inner in self.bindings(is_best, env):
             if not self.value(is_best.body, inner):
                 sides = []
                 for element, key in zip((expr.element, *is_best.symbols), expr.keys, strict=True):
@@ -445,7 +447,9 @@ class Reasoner:
 
 def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) -> Iterator[tuple[Reason, Fact]]:
     """Yield the facts as indented lines, each with the fact that it states. Those about constants are left out."""
-    for fact in facts if depth <= _MAX_DEPTH else ():
+    if depth > _MAX_DEPTH:
+        return
+    for fact in facts:
         if fact.is_constant and fact.kind is not Kind.AMOUNT:
             continue
         text, is_after = fact.text, fact.reasoner.is_later
@@ -454,8 +458,9 @@ def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) ->
             text = text if fact.text == text else f"{text}: {fact.text}"
         yield Reason(depth, f"afterwards, {text}" if is_after and not is_later else text), fact
         yield from reasons(fact.below, depth + 1, is_later=is_after)
-        for line in fact.reasoner.terms_text(fact) if depth < _MAX_DEPTH else ():
-            yield Reason(depth + 1, line), replace(fact, kind=Kind.MORE)
+        if depth < _MAX_DEPTH:
+            for line in fact.reasoner.terms_text(fact):
+                yield Reason(depth + 1, line), replace(fact, kind=Kind.MORE)
 
 
 def _cut(text: str) -> str:

@@ -72,8 +72,9 @@ class WhyNot(Displayed):
 def _reasons(part: Part, depth: int) -> Iterator[tuple[int, str]]:
     values = f": {part.compared}" if part.compared not in (None, part.text) else ""
     yield depth, f"{part.text} is {show(part.value)}{values}"
-    for each in part.parts if depth + 1 < _DEPTH and (isinstance(part.value, bool) and not values) else ():
-        yield from _reasons(each, depth + 1)
+    if depth + 1 < _DEPTH and isinstance(part.value, bool) and not values:
+        for each in part.parts:
+            yield from _reasons(each, depth + 1)
 
 
 class _Interpreter(Semantics):

@@ -202,7 +202,9 @@ class Teller:
     def _stale(self, fact: Fact, number: int) -> Iterator[str]:
         """Name a tied key that reads only what no step has changed yet. The flaw may be that it is out of date."""
         machine = self._semantics.machine
-        for key in fact.order.ties if fact.order and self._trace.loop_start is None else ():
+        if not fact.order or self._trace.loop_start is not None:
+            return
+        for key in fact.order.ties:
             read = {part.variable for part in walk(key.expr) if isinstance(part, Read)}
             cells = [i for i, cell in enumerate(self._semantics.cells) if any(cell.variable is v for v in read)]
             if cells and all(state[i] == self._states[0][i] for state in self._states[:number] for i in cells):

@@ -97,8 +97,9 @@ def _features_beyond(cluster: Cluster, known: frozenset[Feature]) -> frozenset[F
 
 def gang_features(app: Application) -> Iterator[Feature]:
     """Yield the features that a gang uses, possibly with repeats."""
-    for near in app.all_topology if app.topology or app.composites else ():
-        yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
+    if app.topology or app.composites:
+        for near in app.all_topology:
+            yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
     for group in app.task_groups:
         for near in group.topology:
             yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
@@ -191,9 +192,10 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
     """Like ``reduce_to``, with a caveat for each gang that uses a dropped feature, or one for the whole cluster."""
     lost = _lost(_features_beyond(cluster, known), known)
     users: dict[Feature, list[str]] = {feature: [] for feature in Feature if feature in lost}
-    for app in cluster.applications if lost else ():
-        for feature in lost.intersection(gang_features(app)):
-            users[feature].append(app.name)
+    if lost:
+        for app in cluster.applications:
+            for feature in lost.intersection(gang_features(app)):
+                users[feature].append(app.name)
     if Feature.POD_AFFINITY in lost and repelling_terms(cluster):
         users[Feature.POD_AFFINITY] = []
     if Feature.COMPOSITE in lost:

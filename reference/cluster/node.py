@@ -231,7 +231,9 @@ class Node(_Available):
         # an empty term matches no node (Kubernetes: "empty or null term matches no objects")
         if terms and not any(term and all(r.matches(self.labels) for r in term) for term in terms):
             return constraints
-        for taint in () if ignores_taints else self.taints:
+        if ignores_taints:
+            return None
+        for taint in self.taints:
             if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
                 continue
             if not any(t.tolerates(taint) for t in constraints.tolerations):

@@ -153,10 +153,11 @@ def _in_chosen_domains(
     for topology, names in scopes:
         labels = next((node_labels[name] for name in names if name in node_labels), {})
         domain = {(key, labels[key]) for near in topology if near.required for key in near.keys if key in labels}
-        for name in groups.keys() & names if domain else ():
-            own = groups[name].constraints
-            pinned = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
-            groups[name] = replace(groups[name], constraints=pinned)
+        if domain:
+            for name in groups.keys() & names:
+                own = groups[name].constraints
+                pinned = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
+                groups[name] = replace(groups[name], constraints=pinned)
     return tuple(groups.values())
 
 

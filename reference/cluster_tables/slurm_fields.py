@@ -37,7 +37,9 @@ def is_empty(cell: str) -> bool:
 def gres_of(text: str) -> Counter[tuple[str, str]]:
     """Return the counts by name and type of a list such as ``gpu:a100:4(S:0-1),shard:16``. Raises NoJob."""
     counts = Counter[tuple[str, str]]()
-    for entry in [] if is_empty(text) else re.sub(r"\([^()]*\)", "", text.lower()).split(","):
+    if is_empty(text):
+        return counts
+    for entry in re.sub(r"\([^()]*\)", "", text.lower()).split(","):
         if (found := _GRES.fullmatch(entry)) is None:
             raise NoJob("a list of GRES is cut off or not understood", text)
         counts[found["name"], found["type"] or ""] += int(found["count"] or 1)

@@ -61,7 +61,8 @@ class LoopDetector:
         if start is None and self._repeats[placement] <= _MAX_REPEATS:
             return state
         looping = frozenset[str]().union(*self._evicted[len(self._evicted) // 2 if start is None else start :])
-        for name in sorted(looping) if start is None else ():
-            text = f"{name} is in an eviction loop, which a controller may end after more than {_MAX_REPEATS} turns"
-            self._caveats[Caveat.of(CaveatCode.EVICTION_OUTCOME, text, name, effects=Effect.FREES_ROOM)] = None
+        if start is None:
+            for name in sorted(looping):
+                text = f"{name} is in an eviction loop, which a controller may end after more than {_MAX_REPEATS} turns"
+                self._caveats[Caveat.of(CaveatCode.EVICTION_OUTCOME, text, name, effects=Effect.FREES_ROOM)] = None
         return replace(state, is_idle=True, looping=looping)

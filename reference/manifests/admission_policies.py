@@ -57,9 +57,10 @@ class _Policy:
         effects = Effect.NONE
         if self._own.rules and self._own.may_select_namespace(namespace, labels):
             bindings = [binding for binding in self._bindings if binding.may_select_namespace(namespace, labels)]
-            for request in filter(self._own.may_match, requests) if bindings else ():
-                if any(binding.may_match(request) for binding in bindings):
-                    effects |= request.effects
+            if bindings:
+                for request in filter(self._own.may_match, requests):
+                    if any(binding.may_match(request) for binding in bindings):
+                        effects |= request.effects
         return effects
 
 

@@ -73,7 +73,9 @@ def _system_of(document: Field) -> System:
 
 def _system_in(config_map: Field) -> System | None:
     """Leave out YuniKorn's ConfigMap, which also holds the settings of its shim."""
-    for key, text in section(config_map, "data").members() if isinstance(config_map.peek("data"), dict) else ():
+    if not isinstance(config_map.peek("data"), dict):
+        return None
+    for key, text in section(config_map, "data").members():
         if key.startswith("volcano-scheduler") and key.endswith(".conf"):
             return System.VOLCANO
         if isinstance(text.value, str) and f"{CONFIGURATION_GROUP}/" in text.value:

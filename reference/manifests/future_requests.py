@@ -208,9 +208,10 @@ class FutureRequests:
             return None
         keys = {key for pod in self._pods for key in pod.labels.raw}
         keys.update(key for group in self._gang.definition.task_groups for key in group.neighbours.label_map)
-        for workload in self._workloads if self._keys else ():
-            for owner in (workload.source, *workload.embedded):
-                keys.update(_label_keys(owner.field.value))
+        if self._keys:
+            for workload in self._workloads:
+                for owner in (workload.source, *workload.embedded):
+                    keys.update(_label_keys(owner.field.value))
         if self._source is not None:
             keys.update(texts(self._source.get("metadata"), "labels").raw)
         return self._labels({}, keys)

@@ -177,8 +177,9 @@ def _assembled(
         return read_cluster(collection, system)
     from reference.manifests.openb import read_gangs, read_nodes
 
-    for node, row in read_nodes(node_table, shared_gpus) if node_table else ():
-        collection.add_node(node, row)
+    if node_table:
+        for node, row in read_nodes(node_table, shared_gpus):
+            collection.add_node(node, row)
     cluster = read_cluster(collection, system)
     if pod_table is None:
         return cluster

@@ -25,7 +25,9 @@ def rename_schedulers(index: Index) -> None:
             if known.value not in SCHEDULER_NAMES:
                 raise known.error(f"one of {', '.join(SCHEDULER_NAMES)}")
             names[custom] = known.string()
-    for kind in ((CORE, "Pod"), *ADAPTERS, *SUPPORTING_KINDS) if names else ():
+    if not names:
+        return
+    for kind in ((CORE, "Pod"), *ADAPTERS, *SUPPORTING_KINDS):
         for each in index.of(*kind):
             if (spec := _renamed(each.spec.value, names)) != each.spec.value:
                 index.replace(replace(each, field=patched(each.field, spec=spec)))

@@ -189,11 +189,12 @@ def _unknown_configuration(builder: ClusterBuilder) -> str:
 
 def _on_known_nodes(collection: Contents) -> list[Pod]:
     pods = collection.read_pods()
-    for pod in pods if collection.nodes else ():
-        if pod.is_bound and pod.node not in collection.nodes:
-            pod.state = PodState.LOST
-            text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
-            collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
+    if collection.nodes:
+        for pod in pods:
+            if pod.is_bound and pod.node not in collection.nodes:
+                pod.state = PodState.LOST
+                text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
+                collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
     mark_tainted(pods, collection.nodes, collection.notices)
     # A node with a real kubelet always runs system pods.
     namespaces = {pod.namespace for pod in pods if pod.is_bound}

@@ -49,9 +49,10 @@ def _prune_pod(spec: Any, status: Any) -> None:
         if command:
             container.update(command)
     for volume in _listed(spec, "volumes"):
-        for source in volume if type(volume) is dict else ():
-            if source in _LOCAL_VOLUMES:
-                volume[source] = {}
+        if type(volume) is dict:
+            for source in volume:
+                if source in _LOCAL_VOLUMES:
+                    volume[source] = {}
     for container in _listed(status, "containerStatuses", "initContainerStatuses"):
         _drop(container, _CONTAINER_STATUS)
         match container:
@@ -66,9 +67,10 @@ def _prune_pod(spec: Any, status: Any) -> None:
 
 def _listed(parent: Any, *keys: str) -> list[Any]:
     found = []
-    for key in keys if type(parent) is dict else ():
-        if key in parent and type(parent[key]) is list:
-            found += parent[key]
+    if type(parent) is dict:
+        for key in keys:
+            if key in parent and type(parent[key]) is list:
+                found += parent[key]
     return found
 
 

@@ -156,8 +156,9 @@ class Gangs:
         except ValueError as error:
             raise SchedulerError(f"{self.scheduler.name} at {self.now} ms: {error}") from None
         self.progress = self.now
-        for pod in pods if self.fleet else ():
-            self._touch(pod.node)
+        if self.fleet:
+            for pod in pods:
+                self._touch(pod.node)
         self.log.add_pods(self.now, "allocate", _allocation, job.job, pods)
         return pods
 
@@ -328,8 +329,9 @@ class Gangs:
         self.meter.change(pods, job.job.application.queue, -1, self.now)
         if job.state is JobState.RUNNING and not pods[0].placeholder:
             self.meter.run(pods[0].resources, -sum(map(_count, pods)), self.now)
-        for pod in pods if self.fleet else ():
-            self._touch(pod.node)
+        if self.fleet:
+            for pod in pods:
+                self._touch(pod.node)
 
     def _touch(self, node: str) -> None:
         if self.fleet:

@@ -76,7 +76,9 @@ class Log(Sequence[Entry]):
         for time, by, event, describe, job, items in self._rows:
             for item in items:
                 yield Entry(next(numbers), time, by, event, fields := describe(job, item))
-                for pod in range(item.number + 1, item.number + item.count) if isinstance(item, Pod) else ():
+                if not isinstance(item, Pod):
+                    continue
+                for pod in range(item.number + 1, item.number + item.count):
                     yield Entry(next(numbers), time, by, event, {**fields, "pod": pod})
 
     @overload

@@ -154,9 +154,10 @@ class Meter:
                 left = free[name] = free.get(name, 0) - amount * count
                 if left < 0 < count:
                     raise _no_room(pods, node, f"{name} {amount} > {left + amount}")
-        for pod in pods if self._shared_gpu else ():
-            for number in range(pod.number, pod.number + pod.count):
-                self._nodes[pod.node].assign(number, sign * request.amount(self._shared_gpu))
+        if self._shared_gpu:
+            for pod in pods:
+                for number in range(pod.number, pod.number + pod.count):
+                    self._nodes[pod.node].assign(number, sign * request.amount(self._shared_gpu))
 
     def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
         """Add one pod to ``node``."""

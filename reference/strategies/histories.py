@@ -79,7 +79,9 @@ def _node_changes(
 
     for node in late:
         yield NodeChange(soon_after(shape.pick(jobs).arrival), node.name, node)
-    for node in shape.some(present)[:2] if shape.chance(0.6) else ():
+    if not shape.chance(0.6):
+        return
+    for node in shape.some(present)[:2]:
         time = shape.pick(jobs).arrival + shape.upto(10) * _SECOND
         yield NodeChange(time, node.name)
         if shape.chance(0.75):

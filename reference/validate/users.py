@@ -49,10 +49,11 @@ def limits_broken(
             accounts[key].placed.update(amounts)
             accounts[key].started.add(app.counts_as)
     for (where, limit), account in sorted(accounts.items(), key=lambda item: item[0][0]):
-        for name, most in limit.resources.items() if any(limit.resources.values()) else ():
-            used = account.held[name] + account.placed[name]
-            if account.placed[name] > 0 and used > most:
-                yield where, excess(name, used, account.placed[name], "maxresources", most, "yunikorn")
+        if any(limit.resources.values()):
+            for name, most in limit.resources.items():
+                used = account.held[name] + account.placed[name]
+                if account.placed[name] > 0 and used > most:
+                    yield where, excess(name, used, account.placed[name], "maxresources", most, "yunikorn")
         new, old = len(account.started - account.running), len(account.running)
         if new and account.started.difference(counted) and 0 < limit.applications < new + old:
             yield where, f"{new + old} applications ({new} placed), maxapplications {limit.applications}"

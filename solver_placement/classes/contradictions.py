@@ -43,6 +43,7 @@ def contradictions(cluster: Cluster) -> dict[str, str]:
     for app in cluster.applications:
         inside = {child for each in app.composites for child in each.children}
         for group in app.task_groups:
-            for reason in reasons(app, group) if group.min_member and group.name not in inside else ():
-                found.setdefault(app.name, one_line(f"task group {group.name}: {reason}"))
+            if group.min_member and group.name not in inside:
+                for reason in reasons(app, group):
+                    found.setdefault(app.name, one_line(f"task group {group.name}: {reason}"))
     return found

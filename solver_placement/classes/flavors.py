@@ -98,8 +98,9 @@ class Quota:
     def shortages(self, queue: str, choice: Choice, counts: Iterable[tuple[str, int]]) -> dict[FlavorResource, int]:
         """Return the amounts that so many pods of each task group need, where less is available."""
         needed = Counter[FlavorResource]()
-        for group, count in counts if choice else ():
-            needed.update({key: amount * count for key, amount in choice[group].charge})
+        if choice:
+            for group, count in counts:
+                needed.update({key: amount * count for key, amount in choice[group].charge})
         return {key: amount for key, amount in needed.items() if amount > self.available(queue, key)}
 
     def is_evicted(self, app: Application) -> bool:

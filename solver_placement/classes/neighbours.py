@@ -78,8 +78,9 @@ class Together:
         allowed = np.ones(len(carriers), np.bool_)
         there = [level.tally(selected) + level.running for level in self.levels]
         first = t in self.selected and not any(each[:-1].any() for each in there)
-        for level, each in zip(self.levels, there, strict=True) if t in self.carriers else ():
-            allowed &= (level.domain >= 0) & (first | (each[level.domain] > 0))
+        if t in self.carriers:
+            for level, each in zip(self.levels, there, strict=True):
+                allowed &= (level.domain >= 0) & (first | (each[level.domain] > 0))
         return allowed
 
 

@@ -20,10 +20,11 @@ def resizable(cluster: Cluster) -> list[Application]:
     pods do not all exist or come in slices.
     """
     fixed = {each.name for each in cluster.statuses if each.state is not GangState.WAITING or each.succeeded}
-    for each in cluster.settings.kueue.workloads if cluster.settings.kueue else ():
-        has_slices = any(pods.topology and pods.topology.slice_level for pods in each.pod_sets)
-        if each.admission or each.has_uncreated_pods or has_slices:
-            fixed.add(each.name)
+    if cluster.settings.kueue:
+        for each in cluster.settings.kueue.workloads:
+            has_slices = any(pods.topology and pods.topology.slice_level for pods in each.pod_sets)
+            if each.admission or each.has_uncreated_pods or has_slices:
+                fixed.add(each.name)
     return [app for app in cluster.applications if app.name not in fixed]
 
 

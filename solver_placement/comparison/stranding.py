@@ -97,7 +97,9 @@ class StrandingSearch:
         repacking = self._repacking
         losses = self._losses
         explained = {*losses.passed_over, *losses.undecided, *(held.gang for held in losses.held_back)}
-        for gang in repacking.pending if self._idle.placed else ():
+        if not self._idle.placed:
+            return
+        for gang in repacking.pending:
             if gang in explained or self._rules.holds_back(gang) or cause_of(self._hopeless.get(gang, "")) in LIMITS:
                 continue
             turn: Turn | None = repacking.end

@@ -220,9 +220,10 @@ class Layout:
     def empty(self, tables: Tables) -> State:
         """Return the state in which every gang waits."""
         loads = np.zeros((len(self.problem.nodes), tables.cards.max()), np.int64)
-        for c, node in enumerate(self.problem.nodes) if tables.shared != NONE else ():
-            if devices := node.devices[tables.shared]:
-                loads[c, : devices.count] = devices.size - np.array(devices.free(), np.int64)
+        if tables.shared != NONE:
+            for c, node in enumerate(self.problem.nodes):
+                if devices := node.devices[tables.shared]:
+                    loads[c, : devices.count] = devices.size - np.array(devices.free(), np.int64)
         gangs, pods = tables.first_gang[-1], np.zeros(tables.first_pod[-1], POD)
         pods["gang"] = np.repeat(np.arange(gangs), np.diff(tables.first_pod))
         return State(

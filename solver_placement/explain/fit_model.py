@@ -109,9 +109,10 @@ def _capacities(
     units = [math.gcd(*column) or 1 for column in question.requests.T.tolist()]
     for n in nodes:
         here = [g for g in range(len(question.requests)) if (g, n) in cells]
-        for r, devices in question.devices.get(n, {}).items() if here else ():
-            pods = [(cells[g, n], int(question.requests[g, r]), question.app.task_groups[g].max_pods) for g in here]
-            add_devices(model, devices, pods)
+        if here:
+            for r, devices in question.devices.get(n, {}).items():
+                pods = [(cells[g, n], int(question.requests[g, r]), question.app.task_groups[g].max_pods) for g in here]
+                add_devices(model, devices, pods)
         if len(here) < 2:
             continue  # the variable's upper bound is enough
         for r, unit in enumerate(units):

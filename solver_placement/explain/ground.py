@@ -82,8 +82,9 @@ class Ground:
             self._available[unlimited, self.resources.index(PODS)] = LARGEST_AMOUNT
         self._shares: dict[tuple[int, int], list[tuple[int, int]]] = {}
         """By node and resource, the running shares, each after the number of its constraint."""
-        for n, node in enumerate(nodes) if has_shares(cluster) else ():
-            self._shares |= {(n, r): [] for r, name in enumerate(self.resources) if name in node.devices}
+        if has_shares(cluster):
+            for n, node in enumerate(nodes):
+                self._shares |= {(n, r): [] for r, name in enumerate(self.resources) if name in node.devices}
         self._held = self._running()
         self._forbidden = [self._forbids(each) for each in constraints]
         self._near = self._topologies()

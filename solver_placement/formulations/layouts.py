@@ -102,8 +102,9 @@ class Layout:
     def _demand(self) -> dict[int, Expr]:
         terms: dict[int, list[Expr]] = {}
         for g, gang in enumerate(self.question.problem.gangs):
-            for t, k in gang.pods if g in self._free or self.window.packing.gangs[g] else ():
-                terms.setdefault(t, []).append(self.gangs[g] * k)
+            if g in self._free or self.window.packing.gangs[g]:
+                for t, k in gang.pods:
+                    terms.setdefault(t, []).append(self.gangs[g] * k)
         return {t: total(each) for t, each in terms.items()}
 
 

@@ -151,9 +151,10 @@ def smallest_failure(subject: Subject, failure: Trial, should_stop: Callable[[],
         failure = trial
         return True
 
-    for cluster in reversed(failure.session.inputs or []) if failure.session else ():
-        if is_over() or fails_alike(subject.run(cluster)):
-            break
+    if failure.session:
+        for cluster in reversed(failure.session.inputs or []):
+            if is_over() or fails_alike(subject.run(cluster)):
+                break
     if failure.trace:
         is_minimal = minimise_history(
             failure.cluster, failure.trace, lambda cluster, trace: fails_alike(subject.replay(cluster, trace)), is_over

@@ -93,7 +93,9 @@ class Fragmentation(OverNodes):
         question = self.question
         terms: list[Expr] = []
         # A pool does not show where pods move, so they may fill any idle GPU.
-        for each in () if question.moving else layout.bins:
+        if question.moving:
+            return layout.total(terms)
+        for each in layout.bins:
             idle: list[Expr] = []
             never: list[int] = []
             for c, count in each.nodes.items():

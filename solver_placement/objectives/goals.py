@@ -177,7 +177,9 @@ class Moves(OverNodes):
         home = [pods[u].request for u, k in self._home[c].items() for _ in range(k)]
         staying = [list(accumulate(sorted(amounts))) for amounts in zip(*home, strict=True)]
         hull = [(0, 0)]
-        for k in range(1, node.fits[t] + 1) if node.fits[t] <= MAX_ON_A_NODE else ():
+        if node.fits[t] > MAX_ON_A_NODE:
+            return hull
+        for k in range(1, node.fits[t] + 1):
             left = (free - k * asked for free, asked in zip(node.free, pods[t].request, strict=True))
             gone = len(home) - min(bisect_right(sums, room) for sums, room in zip(staying, left, strict=True))
             while len(hull) > 1:

@@ -109,9 +109,10 @@ class LeastShares(Goal):
         super().__init__(name, 1, sum(sorted(share.limit for share in shares)[:k]))
         self.shares, self.k = shares, k
         self._of_class: dict[int, list[Share]] = {}
-        for share in shares if leads else ():
-            for g in share.classes:
-                self._of_class.setdefault(g, []).append(share)
+        if leads:
+            for share in shares:
+                for g in share.classes:
+                    self._of_class.setdefault(g, []).append(share)
 
     def _values(self, packing: Packing) -> list[int]:
         gangs = np.array(packing.gangs, np.int64)
@@ -166,10 +167,11 @@ def fairness(question: Question) -> Iterator[Goal]:
         if gang.queue != NO_QUEUE:
             classes[question.problem.application(g).namespace].append(g)
     weights = dict(cluster.namespace_weights)
-    for name in sorted(classes) if len(classes) > 1 else ():
-        held = sum_of(pod.resources for pod in cluster.running if pod.namespace == name)
-        share = Share(question, classes[name], held, everything * weights.get(name, 1))
-        contests.setdefault("namespaces", []).append(share)
+    if len(classes) > 1:
+        for name in sorted(classes):
+            held = sum_of(pod.resources for pod in cluster.running if pod.namespace == name)
+            share = Share(question, classes[name], held, everything * weights.get(name, 1))
+            contests.setdefault("namespaces", []).append(share)
     for who, shares in contests.items():
         for k in range(1, len(shares) + 1):
             yield LeastShares(f"fairness of {who}, least {k}", shares, k, leads=k == 1)

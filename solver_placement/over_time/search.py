@@ -82,10 +82,11 @@ class _Arrays:
         self._problem = problem
         free, bins = list(problem.limits), list[tuple[int, int, int]]()
         self._has_bins = not problem.is_pooled
-        for each in problem.bins if self._has_bins else ():
-            cards = len(free) + len(each.free)
-            bins.append((len(free), -1 if each.cards is None else cards, cards + len(each.cards or ())))
-            free += (*each.free, *(each.cards or ()))
+        if self._has_bins:
+            for each in problem.bins:
+                cards = len(free) + len(each.free)
+                bins.append((len(free), -1 if each.cards is None else cards, cards + len(each.cards or ())))
+                free += (*each.free, *(each.cards or ()))
         self._domains: dict[object, tuple[int, list[int]]] = {}
         self._tasks: list[tuple[int, ...]] = []
         self._uses: list[tuple[int, ...]] = []
@@ -118,11 +119,14 @@ class _Arrays:
             needed = sum(other[1] for other in own if other[0] == limit and other[2] >= duration)
             self._uses.append((limit, amount, duration, needed, 0))
         flexible = len(self._uses)
-        for task in gang.tasks if self._has_bins else ():
-            row = self._row(task, task.domains, task.bins)
-            self._tasks.append((task.count, task.on_cards, job.durations[task.group], row, task.group, *task.request))
-            each = 1 + len(task.request) + (self._most_cards if task.on_cards else 0)
-            self._uses += [(0,) * 5] * (min(task.count, len(task.bins)) * each)
+        if self._has_bins:
+            for task in gang.tasks:
+                row = self._row(task, task.domains, task.bins)
+                self._tasks.append(
+                    (task.count, task.on_cards, job.durations[task.group], row, task.group, *task.request)
+                )
+                each = 1 + len(task.request) + (self._most_cards if task.on_cards else 0)
+                self._uses += [(0,) * 5] * (min(task.count, len(task.bins)) * each)
         row = self._row(gang, gang.domains, places)
         return job.arrival, 0, max(job.durations), first, flexible, flexible, first_task, len(self._tasks), row
 

@@ -162,8 +162,9 @@ class Filler:
         if self._reserved:
             slots = slots[self._reserved[t][slots] > 0]
         slots = slots[(self._free[:, slots] >= request[:, None]).all(axis=0)]
-        for i in self._rules.get(t, ()) if len(slots) else ():
-            slots = slots[self.question.rules[i].allows(t, *self._seen[i])[self._class[slots]]]
+        if len(slots):
+            for i in self._rules.get(t, ()):
+                slots = slots[self.question.rules[i].allows(t, *self._seen[i])[self._class[slots]]]
         if not len(slots):
             return 0
         opening = (self._pods[slots] == 0) * self._opening[slots] / self.question.fits[self._class[slots], t]

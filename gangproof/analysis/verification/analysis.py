@@ -49,8 +49,9 @@ class Analysis(Facts):
 
     def _searches(self, regions: list[Region]) -> Starts:
         """No run of a large cluster gets to its end if evictions go on and on."""
-        for region in regions if self.effort < _FEW_ROUNDS and not self.present().is_idle else ():
-            region.effort, region.min_steps = (region.effort, region.min_steps) if region.is_small else (0, 0)
+        if self.effort < _FEW_ROUNDS and not self.present().is_idle:
+            for region in regions:
+                region.effort, region.min_steps = (region.effort, region.min_steps) if region.is_small else (0, 0)
         return Starts(self, regions, self.impasse)
 
     @cached_property

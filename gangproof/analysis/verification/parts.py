@@ -42,10 +42,13 @@ def split(model: Model, state: State, evictable: Collection[str] = (), *, with_c
             parts = _merged(parts, Part({gang.name for gang in waiting}, {name}, places))
         else:
             running.append(name)
-    for name in running if evictable else ():
-        if any(pod.name in evictable for pod in state.pods_of(name)):
-            kinds = (*_kinds(members[name]), *map(_kind, state.members[name][1]))
-            parts = _merged(parts, Part(set(), {name}, footprints.held(name, members[name]) | footprints.wanted(kinds)))
+    if evictable:
+        for name in running:
+            if any(pod.name in evictable for pod in state.pods_of(name)):
+                kinds = (*_kinds(members[name]), *map(_kind, state.members[name][1]))
+                parts = _merged(
+                    parts, Part(set(), {name}, footprints.held(name, members[name]) | footprints.wanted(kinds))
+                )
     outside: dict[_Kind, set[Hashable]] = {}
     for pod in (pod for pod in state.base.foreign if pod.name in evictable and not pod.is_pinned):
         outside.setdefault(_kind(pod), set()).add(pod.node)

@@ -113,8 +113,10 @@ def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
     model, runs = analysis.model, DefaultRuns(analysis.model, budget)
     batch = [name for name in model.initial.members if model.workloads[name].lifetime is Lifetime.BATCH]
     drivers = {name for name in batch if model.workloads[name].kind == SPARK and may_stay(model, name)}
+    if len(drivers) < 2:
+        return
     try:
-        for state in runs.play(variants.without(model.initial, set(batch) - drivers)) if len(drivers) > 1 else ():
+        for state in runs.play(variants.without(model.initial, set(batch) - drivers)):
             rest = Transitions(model).rest(state)
             names = [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
             if names[1:]:

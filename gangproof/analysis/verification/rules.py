@@ -178,7 +178,9 @@ class Rules:
 
     def threats(self) -> Iterator[tuple[str, str]]:
         """Yield each waiting gang with each gang that it may take below the minimum, perhaps through other victims."""
-        for first, app in self._preemptors() if self._breakable else ():
+        if not self._breakable:
+            return
+        for first, app in self._preemptors():
             yield from ((first, victim) for victim in self._breakable if self._is_threat(app, victim))
 
     @cached_property

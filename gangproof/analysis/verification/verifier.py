@@ -47,12 +47,13 @@ def verify(
         with time_share(1 if question is asked[-1] else 1 / 2):
             result = _answer(analysis, question, budget)
         # The questions share their searches, so this one may have completed the search of an earlier one.
-        for earlier in tuple(timed_out) if analysis.completed_searches > completed else ():
-            rest = Budget(budget.seconds_left, max_states)
-            again = qualified(_answer(analysis, earlier, rest), analysis, rest)
-            if not rest.timed_out and again.verdict is not Verdict.UNKNOWN:
-                results[earlier] = again
-                timed_out.remove(earlier)
+        if analysis.completed_searches > completed:
+            for earlier in tuple(timed_out):
+                rest = Budget(budget.seconds_left, max_states)
+                again = qualified(_answer(analysis, earlier, rest), analysis, rest)
+                if not rest.timed_out and again.verdict is not Verdict.UNKNOWN:
+                    results[earlier] = again
+                    timed_out.remove(earlier)
         results[question] = qualified(result, analysis, budget.renewed())
         if budget.timed_out:
             timed_out.append(question)

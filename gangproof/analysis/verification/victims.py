@@ -75,7 +75,9 @@ class Victims:
         state, workloads, found = self._state, self._model.workloads, set[str]()
         jobs = Counter(workloads[name].job for name in state.members)
         hit = {workloads[name].job for name in self.workloads} - {""}
-        for name in state.members.keys() - state.running if self.workloads else ():
+        if not self.workloads:
+            return found
+        for name in state.members.keys() - state.running:
             workload, controllers = workloads[name], (gang.status.controller for gang in state.members[name][0])
             if workload.kind == SPARK or any(each and each.may_abort for each in controllers):
                 is_bound_singly = not self._rules.is_atomic and self._may_be_evicted(name)

@@ -161,11 +161,12 @@ def _cluster_and_trace(
         with reading(source, system, shared_gpus=trace is not None and bool(paths)) as loaded:
             return loaded, trace
     except InputError:
-        for path in paths if trace is None else ():
-            if _is_trace_file(path):
-                if may_be_trace:
-                    return None, path
-                raise UsageError(f"{path} is a trace; beside a cluster, give it as `trace`") from None
+        if trace is None:
+            for path in paths:
+                if _is_trace_file(path):
+                    if may_be_trace:
+                        return None, path
+                    raise UsageError(f"{path} is a trace; beside a cluster, give it as `trace`") from None
         raise
 
 

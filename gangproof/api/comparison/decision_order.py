@@ -128,8 +128,9 @@ def _of_kueue(run: PolicyRun, recorder: TurnRecorder) -> DecisionOrder:
     for gang in run.state.admitted:
         cycles_needed.append(max(cycles_needed[-1], first_cycle.get(gang, -1) + 1))
     refused_before = defaultdict[int, list[str]](list)
-    for admissions, gang in run.obstacles.refusals if run.obstacles else ():
-        refused_before[cycles_needed[admissions]].append(gang)
+    if run.obstacles:
+        for admissions, gang in run.obstacles.refusals:
+            refused_before[cycles_needed[admissions]].append(gang)
     for gang, cycle in _withdrawn(run, first_cycle, len(cycles)):
         refused_before[cycle].append(gang)
     for number, (gang, _) in enumerate(cycles):
@@ -173,8 +174,9 @@ def _between_refusals(run: PolicyRun, refuse: Callable[[str], None]) -> Iterator
             equal[key].append(name)
     stands_for = {name: equal[key] for name, key in keys.items()}
     refused_before = defaultdict[int, list[str]](list)
-    for position, name in run.obstacles.refusals if run.obstacles else ():
-        refused_before[position] += stands_for.get(name, ())
+    if run.obstacles:
+        for position, name in run.obstacles.refusals:
+            refused_before[position] += stands_for.get(name, ())
     for position in range(len(run.log) + 1):
         for name in refused_before.get(position, ()):
             refuse(name)

@@ -77,7 +77,9 @@ def replay_running_pods(
     untried: list[str] = []
     best: ReplayedSetting | None = None
     best_strength = 0
-    for candidate in settings if wanted else ():
+    if not wanted:
+        return PodReplay(best, tuple(tried), tuple(untried), anyway)
+    for candidate in settings:
         if best and candidate.strength >= best_strength and wanted[0] in best.started and not best.depends_on_ties:
             break
         if len(tried) + 1 > calls or not replays.has_time():

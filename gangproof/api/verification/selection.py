@@ -90,8 +90,10 @@ def holding_own_properties(machine: Machine, verdict: Verdict) -> tuple[str, ...
 def inherited_violations(machine: Machine, verdict: Verdict) -> tuple[str, ...]:
     """Of several violations, return those whose runs violate the same property without the user's changes."""
     violated = [result for result in verdict.properties if result.outcome is Outcome.VIOLATED]
+    if len(violated) < 2:
+        return ()
     found = []
-    for result in violated if len(violated) > 1 else ():
+    for result in violated:
         part = verdict.scope_of(result)
         base = unchanged(machine if part is None else part.machine)
         if base is not None and result.trace is not None:

@@ -34,7 +34,9 @@ from reference.parsing.yaml_text import YAML_1_1_BOOLEANS
 def _filter_entries(stated: Any, names: Names) -> Any:
     """In a filter of a placement rule, a single entry can be a regular expression."""
     kept = _FILTER.apply(stated, names)
-    for key in ("users", "groups") if type(stated) is dict else ():
+    if type(stated) is not dict:
+        return kept
+    for key in ("users", "groups"):
         match stated.get(key):
             case [str(entry)] if not set("^$*+?()[{}|").isdisjoint(entry):
                 kept[key] = [names.pattern(entry, "user")]

@@ -39,9 +39,10 @@ def race_caveats(now: Prediction) -> Iterator[Caveat]:
 def _pod_priorities(cluster: Cluster) -> dict[str, int]:
     """kube-scheduler sees the priority of the waiting pods, and not that of their Kueue Workload."""
     priorities = {app.name: app.priority for app in cluster.applications}
-    for workload in cluster.settings.kueue.workloads if cluster.settings.kueue else ():
-        if workload.name in priorities:
-            priorities[workload.name] = max((pod_set.pod_priority for pod_set in workload.pod_sets), default=0)
+    if cluster.settings.kueue:
+        for workload in cluster.settings.kueue.workloads:
+            if workload.name in priorities:
+                priorities[workload.name] = max((pod_set.pod_priority for pod_set in workload.pod_sets), default=0)
     return priorities
 
 

@@ -306,11 +306,12 @@ def _without_set_aside(model: Model, state: State) -> Iterator[tuple[str, ...]]:
     """
     settings, lines = _settings(state.base), _lines(state)
     strict, refused = {each.name for each in settings.queues if each.strict_fifo}, list[frozenset[str]]()
-    for queue, line in lines.items() if len(lines) > 1 else ():
-        if queue not in strict and len(line) > 1:
-            alone = model.scheduler.admit(model.scheduler.with_only(model.cluster_of(state), line)).enqueued
-            if alone:
-                refused.append(frozenset(line).difference(alone))
+    if len(lines) > 1:
+        for queue, line in lines.items():
+            if queue not in strict and len(line) > 1:
+                alone = model.scheduler.admit(model.scheduler.with_only(model.cluster_of(state), line)).enqueued
+                if alone:
+                    refused.append(frozenset(line).difference(alone))
     for aside in filter(None, dict.fromkeys((frozenset[str]().union(*refused), *refused))):
         yield tuple(name for name, gang in state.gangs.items() if gang.lacks_pods and name not in aside)
 

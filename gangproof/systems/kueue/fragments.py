@@ -20,7 +20,9 @@ def fragmenting(contest: Contest, gang: str, work: Sequence[str]) -> Iterator[se
         flavors, nodes = pods.choices[0]
         counts[pods.request, nodes] += pods.least
         usage.update({(flavor, name): pods.request.amount(name) * pods.least for name, flavor in flavors.items()})
-    for (request, nodes), count in counts.items() if entry.workload else ():
+    if not entry.workload:
+        return
+    for (request, nodes), count in counts.items():
         # With a single kind of pod, a gang that gets no slot does not run at all.
         wanted = range(int(len(counts) == 1), count)
         for method in (_Search.by_removing, _Search.by_adding):

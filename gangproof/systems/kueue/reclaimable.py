@@ -14,7 +14,9 @@ from reference.dynamics import State
 def present_workloads(state: State) -> Iterator[Workload]:
     """Yield the Workloads of a state. One whose last pods are ending does not return to its queue."""
     settings, finishing = state.base.settings.kueue, {gang.name: gang for gang in state.finishing}
-    for each in settings.workloads if settings else ():
+    if not settings:
+        return
+    for each in settings.workloads:
         if each.name in state.gangs:
             yield each
         elif gang := finishing.get(each.name):

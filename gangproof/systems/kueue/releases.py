@@ -100,9 +100,10 @@ _OF_THE_MODELLED_RELEASE: Final = (
 class _KueueReleases(Releases):
     def caveats(self, prediction: Prediction) -> Iterator[Caveat]:
         yield from super().caveats(prediction)
-        for each in () if version_of(prediction.cluster.release) else _OF_THE_MODELLED_RELEASE:
-            text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
-            yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
+        if not version_of(prediction.cluster.release):
+            for each in _OF_THE_MODELLED_RELEASE:
+                text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
+                yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
 
 
 RELEASES: Final[Releases] = _KueueReleases(

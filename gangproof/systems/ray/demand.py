@@ -284,9 +284,13 @@ class RayAnalysis:
 
     def _smaller_than_declared(self, asked: set[str]) -> str:
         """The autoscaler trusts the declaration, so it may launch such nodes for ever. Memory is never exact."""
-        for node in self.request.instances if self.export.is_live else ():
+        if not self.export.is_live:
+            return ""
+        for node in self.request.instances:
             config = self.request.node_types.get(node.node_type)
-            for name in sorted(asked - {"memory", "object_store_memory"}) if config and node.total else ():
+            if not config or not node.total:
+                continue
+            for name in sorted(asked - {"memory", "object_store_memory"}):
                 if (
                     config
                     and node.kind is not NodeKind.HEAD

@@ -36,11 +36,12 @@ class _Verifier:
         """Only groups that have lost a node hold bundles while they wait."""
         violations, alone = [], self._analysis.forecast.alone
         could = {n for n in self._holders if alone(self._index[n]).fate(self._index[n]).starts is not Starts.NEVER}
-        for names in self._analysis.forecast.left_waiting() if len(self._holders) > 1 else ():
-            if len(names) > 1 and names & could and all(self._is_lost(name) for name in names):
-                text = f"{sample(sorted(names))} have each lost a node, and keep bundles that the others need"
-                violations.append(self._violation(text, sorted(names)))
-                break
+        if len(self._holders) > 1:
+            for names in self._analysis.forecast.left_waiting():
+                if len(names) > 1 and names & could and all(self._is_lost(name) for name in names):
+                    text = f"{sample(sorted(names))} have each lost a node, and keep bundles that the others need"
+                    violations.append(self._violation(text, sorted(names)))
+                    break
         proof = "placement groups start whole, and none that is being rescheduled is blocked by another"
         return self._result(Question.DEADLOCK, violations, self._doubts_about_holders(2), proof)
 

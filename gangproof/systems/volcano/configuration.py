@@ -135,7 +135,9 @@ class Configuration:
 
     def without_enqueue_checks(self) -> Iterator[Setting]:
         """Yield the flags under which a plugin lets every job be enqueued."""
-        for name in ("overcommit", "proportion", "capacity") if "enqueue" in self.actions else ():
+        if "enqueue" not in self.actions:
+            return
+        for name in ("overcommit", "proportion", "capacity"):
             for setting in self._flag(name, "enableJobEnqueued", False, Risk.SCHEDULER):
                 yield priced(setting, _PRICE_WITHOUT["enqueue"])
 

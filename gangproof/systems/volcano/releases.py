@@ -52,7 +52,9 @@ def _under_an_oversubscribed_parent(now: Prediction) -> tuple[Application, ...]:
 
 
 def _reclaiming_above_deserved(now: Prediction) -> Iterator[Application]:
-    for app in now.evicting(EvictionRule.RECLAIM) if _settings(now).plugin("capacity") else ():
+    if not _settings(now).plugin("capacity"):
+        return
+    for app in now.evicting(EvictionRule.RECLAIM):
         queue = now.cluster.queues.find(app.queue)
         after, deserved = now.cluster.queue_usage(app.queue) + app.placeholder_ask, queue.deserved if queue else NOTHING
         if any(after[name] > deserved.amount(name) for name in app.placeholder_ask if name != PODS):
@@ -62,7 +64,9 @@ def _reclaiming_above_deserved(now: Prediction) -> Iterator[Application]:
 def _beside_a_partly_bound_group(now: Prediction) -> Iterator[Application]:
     inqueue = {each.name for each in _settings(now).pod_groups if each.phase == "Inqueue"}
     queues = {pod.queue for pod in now.cluster.running if pod.application in inqueue}
-    for app in _to_enqueue(now) if queues else ():
+    if not queues:
+        return
+    for app in _to_enqueue(now):
         queue = now.cluster.queues.find(app.queue)
         if queue and app.queue in queues:
             own = (each.definition for each in now.cluster.gangs().values() if each.name in inqueue)

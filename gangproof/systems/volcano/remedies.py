@@ -130,7 +130,9 @@ class VolcanoRemedies(Remedies):
             if each not in own and each.name != "root" and each.spec.mapping().get("reclaimable") is False:
                 text, edit = f"set reclaimable of queue {each.name} to true", assign(each.spec, "reclaimable", True)
                 yield switch(text, Risk.EVICTION, edit, price=MORE_EVICTIONS)
-        for each in own if "capacity" in conf.plugins else ():
+        if "capacity" not in conf.plugins:
+            return
+        for each in own:
             pods = (pod for pod in scope.cluster.running if each.name in pod.queue.split("."))
             wanted = total([scope.need, *(pod.resources for pod in pods)])
             stated, edits, shown = kubernetes_resources(each.spec.get("deserved")), [], []

@@ -147,7 +147,9 @@ class VolcanoRules(Rules):
         """
         queues = self._session.queues
         weight, weights = max(queues[leaf].weight, 1), sum(max(each.weight, 1) for each in queues.values())
-        for name, amount in size.items() if self._has_proportion else ():
+        if not self._has_proportion:
+            return True
+        for name, amount in size.items():
             supply = self._session.total.get(name, 0)
             if name == PODS or amount <= queues[leaf].guarantee.amount(name) or amount * weights <= supply * weight:
                 continue

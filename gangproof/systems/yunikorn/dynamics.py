@@ -73,9 +73,10 @@ class YuniKornScheduler(Scheduler):
         if requests[1:] or state.absent or model.may_evict:
             yield from (Action(Event.BIND, pods=each) for each in requests)
         spent = dict(memory.preempted)
-        for ((name, group),) in requests if model.may_evict else ():
-            if spent.get((name, group), 0) < state.gangs[name].waiting.get(group, 1):
-                yield Action(Event.EVICT, pods=((name, group),))
+        if model.may_evict:
+            for ((name, group),) in requests:
+                if spent.get((name, group), 0) < state.gangs[name].waiting.get(group, 1):
+                    yield Action(Event.EVICT, pods=((name, group),))
 
     def _unordered(self, model: Model, state: State, memory: Reservations) -> list[Gang]:
         """Return the gangs whose requests can come in any order. A snapshot shows the order of most."""
@@ -340,7 +341,9 @@ def _first_timer(run: Gangs) -> tuple[float, str]:
 def _asks_behind(timer: tuple[float, str], run: Gangs, cluster: Cluster) -> dict[str, list[Request]]:
     """Return, by gang, the asks whose ``preemption.delay`` has not passed by that timeout."""
     found, elapsed = {}, ((cluster.taken_at or 0) - run.snapshot_time) // 1000 if run.snapshot_time else 0
-    for name, gang in run.gangs.items() if timer[1] else ():
+    if not timer[1]:
+        return found
+    for name, gang in run.gangs.items():
         if asks := [ask for ask in run.pending(name) if not ask.triggered_preemption]:
             created = (at - run.snapshot_time) // 1000 if (at := gang.application.created) else max(elapsed, 0)
             delay = run.partition.applications[asks[0].application].queue.config.preemption_delay_ms

@@ -386,11 +386,12 @@ def _restore(path: Path, file: BinaryIO, header: dict[str, Any], search: Search,
             view = view[got:]
 
     for rows, length in zip(_rows(search), header["rows"], strict=True):
-        for column in rows.columns if length else ():
-            values = np.empty(length, np.int64)
-            fill(values)
-            del column[:]
-            column.frombytes(values.tobytes())
+        if length:
+            for column in rows.columns:
+                values = np.empty(length, np.int64)
+                fill(values)
+                del column[:]
+                column.frombytes(values.tobytes())
     for shard in search.shards:
         fill(seen)
         shard.block.seen[:] = seen[: len(shard.block.seen)]

@@ -196,7 +196,9 @@ class _Code:
     def _check_aliases(self) -> None:
         """Reject ``n = x[a]; n = n + 1`` if the new ``n`` is never read: it was meant as a write."""
         cells = set()
-        for i in () if self.code.co_exceptiontable else _assignments(self.code):  # `is_read` ignores handlers
+        if self.code.co_exceptiontable:  # `is_read` ignores handlers
+            return
+        for i in _assignments(self.code):
             each, value = self.instructions[i], operand_before(self.instructions, i)
             held, length = self._held(value)
             name = each.argval

@@ -204,13 +204,15 @@ class _Writer:
         follows_loop, before = False, set[int]()
         for stage, group in itertools.groupby(writes, lambda each: each.stage):
             inner, symbols, updates = dict(names), stage.symbols if stage else (), list(group)
-            for symbol in stage.bound if stage else ():
-                inner[symbol.uid] = self._bind(symbol, inner)
+            if stage:
+                for symbol in stage.bound:
+                    inner[symbol.uid] = self._bind(symbol, inner)
             if continued := [inner[s.uid] for s in symbols if s.uid in before]:
                 yield f"# in the same pass of {', '.join(continued)}"
             before = {s.uid for s in symbols}
-            for pick in stage.picks if stage else ():
-                yield f"# where {self.bare(pick.has_turn, inner)}"
+            if stage:
+                for pick in stage.picks:
+                    yield f"# where {self.bare(pick.has_turn, inner)}"
             if symbols:
                 targets, domains = (inner[s.uid] for s in symbols), (self.domain(s.domain) for s in symbols)
                 yield f"for {', '.join(targets)} in in_order({', '.join(domains)}):"

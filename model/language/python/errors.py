@@ -98,7 +98,9 @@ def is_diagnostic(at: Location, *others: type[ast.stmt]) -> bool:
 
 def precedence_hint(at: Location | None) -> str:
     """Return advice to append to an error if its line is like ``a == b & c < d``, and otherwise nothing."""
-    for node in nodes_at(at) if at else ():
+    if not at:
+        return ""
+    for node in nodes_at(at):
         if isinstance(node, ast.Compare):
             *bare, last = node.comparators
             # An operand in parentheses does not reach the edge of the comparison.
@@ -158,9 +160,10 @@ def where() -> Location:
 def definition(code: CodeType) -> Location:
     """The line of ``def``. A code object starts at its first decorator."""
     line = code.co_firstlineno
-    for number in range(line, line + 20) if code.co_name != "<lambda>" else ():
-        if linecache.getline(code.co_filename, number).lstrip().startswith(("def ", "async def ")):
-            return Location(code.co_filename, number)
+    if code.co_name != "<lambda>":
+        for number in range(line, line + 20):
+            if linecache.getline(code.co_filename, number).lstrip().startswith(("def ", "async def ")):
+                return Location(code.co_filename, number)
     return Location(code.co_filename, line)
 
 

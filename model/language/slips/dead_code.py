@@ -59,7 +59,9 @@ def _after_way_out(node: ast.AST) -> Findings:
     """Yield the first statement of each block that follows a return, raise, break or continue."""
     for field in ("body", "orelse", "finalbody"):
         block = getattr(node, field, None)
-        for before, statement in itertools.pairwise(block) if isinstance(block, list) else ():
+        if not isinstance(block, list):
+            continue
+        for before, statement in itertools.pairwise(block):
             if (way_out := _way_out(before)) is not None:
                 word = type(way_out).__name__.lower()
                 yield statement, f"this never runs, because it comes after the {word} in line {way_out.lineno}"

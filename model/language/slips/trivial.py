@@ -72,7 +72,9 @@ def _compares_with_itself(expr: Expr) -> bool:
 def _may_be_excluded(at: Location, names: Names) -> bool | None:
     """Return whether a parameter may have emptied the function at ``at``, or None if it has no source."""
     for file in names.files.values():
-        for node in file.values if file.source.file == at.file else ():
+        if file.source.file != at.file:
+            continue
+        for node in file.values:
             if isinstance(node, ast.FunctionDef) and node.lineno == at.line:
                 inside = list(ast.walk(node))
                 helpers = [file.definition(each) for each in inside if isinstance(each, ast.Name)]

@@ -33,9 +33,10 @@ def guard_text(guard: Guard) -> str:
 def shown_guard(guard: Guard) -> str:
     """Return `guard_text` without the second pair of parentheses that `ast` puts around a generator in a call."""
     text, node = guard_text(guard), _node(guard)
-    for part in () if node is None else ast.walk(node):
-        if isinstance(part, ast.GeneratorExp):
-            text = text.replace(f"({ast.unparse(part)})", ast.unparse(part))
+    if node is not None:
+        for part in ast.walk(node):
+            if isinstance(part, ast.GeneratorExp):
+                text = text.replace(f"({ast.unparse(part)})", ast.unparse(part))
     return text
 
 

@@ -66,10 +66,11 @@ def _may_have_another_translation(certified: Certified, machine: Machine) -> boo
 def _check_earlier(certified: Certified, machine: Machine, time_limit: float | None, tell: Tell) -> Checked | None:
     stated, today = certified.lineage, lineage_of(machine)
     is_of_frozen_release = stated is None or not stated.stamp.release
-    for old, release in earlier_versions(machine) if is_of_frozen_release else ():
-        if is_certificate_of(certified, old):
-            warning = earlier_spec_warning(certified.path, release.value, "prove it again")
-            return replace(check_certificate(certified, old, time_limit, tell), warnings=(warning,), about=EARLIER)
+    if is_of_frozen_release:
+        for old, release in earlier_versions(machine):
+            if is_certificate_of(certified, old):
+                warning = earlier_spec_warning(certified.path, release.value, "prove it again")
+                return replace(check_certificate(certified, old, time_limit, tell), warnings=(warning,), about=EARLIER)
     if stated and today and stated.stamp.has_changes_of(today.stamp) and stated.bundled != today.bundled:
         return _check_newer_spec(certified, machine, Deadline(time_limit), tell)
     return None

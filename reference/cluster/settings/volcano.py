@@ -107,7 +107,9 @@ class VolcanoSettings:
         The first tier that names a victim of reclaim decides alone.
         """
         earlier: tuple[str, ...] = ()
-        for tier in self.tiers if "reclaim" in self.actions else ():
+        if "reclaim" not in self.actions:
+            return None
+        for tier in self.tiers:
             voters = [plugin.name for plugin in tier if "enableReclaimable" not in plugin.disabled]
             if guard := next((name for name in voters if name in ("capacity", "proportion")), None):
                 return (guard, earlier) if earlier else None

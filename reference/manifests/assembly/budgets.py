@@ -34,9 +34,10 @@ def read_budgets(builder: ClusterBuilder) -> tuple[DisruptionBudget, ...]:
     """Return each budget with the disruptions that its status allows, or that its controller would allow."""
     objects = builder.index.of(*BUDGET)
     active: dict[str, list[Pod]] = {budget.namespace: [] for budget in objects}
-    for pod in builder.pods if objects else ():
-        if pod.is_active and pod.namespace in active:
-            active[pod.namespace].append(pod)
+    if objects:
+        for pod in builder.pods:
+            if pod.is_active and pod.namespace in active:
+                active[pod.namespace].append(pod)
     unready = {name: [pod for pod in pods if pod.is_bound and not is_ready(pod)] for name, pods in active.items()}
     return tuple(_read(budget, active[budget.namespace], unready[budget.namespace]) for budget in objects)
 

@@ -56,9 +56,10 @@ class Claims:
 
     def _add(self, resources: Mapping[str, Mapping[str, int]]) -> None:
         nodes = self._builder.nodes
-        for name, node in nodes.items() if resources else ():
-            more = {resource: own[name] for resource, own in resources.items() if name in own}
-            nodes[name] = replace(node, capacity=Resources({**node.capacity, **more}))
+        if resources:
+            for name, node in nodes.items():
+                more = {resource: own[name] for resource, own in resources.items() if name in own}
+                nodes[name] = replace(node, capacity=Resources({**node.capacity, **more}))
 
     def candidates(self, pod: Pod) -> Mapping[str, int]:
         """Return the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""

@@ -64,11 +64,12 @@ def _awaited_groups(roles: Sequence[str], parts: Sequence[Part], pods: Sequence[
 
 def _loss_rules(controller: Controller, parts: Sequence[Part]) -> tuple[tuple[str, PodLoss, str], ...]:
     rules, by_group = {role: (loss, rule) for role, loss, rule in controller.by_task_group}, []
-    for part in parts if rules else ():
-        own = sorted({pod.role or pod.labels.raw.get("volcano.sh/task-spec", "") for pod in part.pods} - {""})
-        if not rules.keys().isdisjoint(own):
-            reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
-            by_group.append((part.name, *either(reactions, "the role of the pod")))
+    if rules:
+        for part in parts:
+            own = sorted({pod.role or pod.labels.raw.get("volcano.sh/task-spec", "") for pod in part.pods} - {""})
+            if not rules.keys().isdisjoint(own):
+                reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
+                by_group.append((part.name, *either(reactions, "the role of the pod")))
     return tuple(by_group)
 
 

@@ -23,9 +23,10 @@ from reference.parsing.document import Field
 def note_added_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod]) -> None:
     """Add the caveats that still matter for a running gang: those about pods that its workload may add."""
     workload = pods[0].workload if pods else None
-    for each in workload.caveats if workload else ():
-        if Effect.ADDS_PODS in each.effects:
-            notices.caveat(field, replace(each, gang=gang))
+    if workload:
+        for each in workload.caveats:
+            if Effect.ADDS_PODS in each.effects:
+                notices.caveat(field, replace(each, gang=gang))
 
 
 def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod], minimum: int) -> None:

@@ -94,9 +94,10 @@ def workload_parts(pods: Sequence[Pod], shapes: Shapes, *, may_shrink: bool = Fa
     workload = pods[0].workload
     assert workload is not None
     minima = {each.name: each.required for each in workload.pod_sets}
-    for each in workload.pod_sets if may_shrink and workload.source.group == "kubeflow.org" else ():
-        if each.elastic_minimum is not None:
-            minima[each.name] = min(each.required, each.elastic_minimum)
+    if may_shrink and workload.source.group == "kubeflow.org":
+        for each in workload.pod_sets:
+            if each.elastic_minimum is not None:
+                minima[each.name] = min(each.required, each.elastic_minimum)
     roles: dict[str, list[Pod]] = {name: [] for name in minima}
     for pod in pods:
         if pod.is_active:

@@ -33,7 +33,9 @@ def refused_objects(index: Index, workloads: Sequence[Workload], pods: Sequence[
     limits = [(quota, key) for quota in index.of(CORE, "ResourceQuota") for key in _count_keys(quota)]
     new = {each.source.number for each in workloads if _is_new(each.source)} if limits else set()
     new -= {pod.workload.source.number for pod in pods if pod.workload} if new else set()
-    for quota, key in limits if new else ():
+    if not new:
+        return
+    for quota, key in limits:
         objects = _counted(index, quota, key)
         if not (coming := [each for each in objects if each.number in new]):
             continue

@@ -97,8 +97,9 @@ def _mark_rollouts(pods: Sequence[Pod], workloads: Sequence[Workload]) -> None:
         has_surplus = workload is not None and len(own) > sizes[workload.source.number]
         is_mixed = len({revision for _, revision in own}) > 1
         text = f"{kind} {namespace}/{name} is in a rollout: {_fate_of_old_pods(kind, workload)}" if is_mixed else ""
-        for pod, _ in own if has_surplus or is_mixed else ():
-            pod.is_rolling_out, pod.rollout = True, text
+        if has_surplus or is_mixed:
+            for pod, _ in own:
+                pod.is_rolling_out, pod.rollout = True, text
 
 
 def _fate_of_old_pods(kind: str, workload: Workload | None) -> str:

@@ -164,9 +164,10 @@ def _without_peers(spreading: Mapping[Selector, Sequence[Pod]], pods: Sequence[P
     suspects = [selector for selector, selected in spreading.items() if sum(map(_staying, selected)) < 2]
     index = SelectorIndex(suspects)
     matches = Counter[Selector]()
-    for pod in pods if index else ():
-        for selector in index.matching({**pod.labels.raw, NAMESPACE: pod.namespace}):
-            matches[selector] += _staying(pod)
+    if index:
+        for pod in pods:
+            for selector in index.matching({**pod.labels.raw, NAMESPACE: pod.namespace}):
+                matches[selector] += _staying(pod)
     return {selector for selector in suspects if matches[selector] < 2}
 
 

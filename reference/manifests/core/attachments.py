@@ -47,8 +47,9 @@ def apply_limits(
         if all(used[node] + new <= limits.get(node, _NO_LIMIT) for node, new in _most_new(users, candidates).items()):
             continue
         text, effects = _doubt(driver, volumes, users, has_left_over=bool(left_over))
-        for pod in waiting if text else ():
-            pod.claimed = pod.claimed.with_caveat(_SUBJECT, text, effects)
+        if text:
+            for pod in waiting:
+                pod.claimed = pod.claimed.with_caveat(_SUBJECT, text, effects)
         if not any(map(_has_placeholders, users)):
             for pod, own_mounts in users.items():
                 if count := charged.get(pod, len(own_mounts)):

@@ -139,11 +139,12 @@ class DeviceClaims:
         Pods that ask for the class's extended resource take the same devices, so that name is shared where it
         can be. Queues would count only those pods, so under a queue system the class has a name of its own.
         """
-        for resource, supply in self._devices.extended.items() if system in ("", "kubernetes") else ():
-            is_reported = any(node.capacity.amount(resource) for node in nodes.values())
-            is_implicit = any(OF_CLASS + name in each for each in self._stated.values())
-            if supply.name == name and not (is_reported or is_implicit) and resource in self._requested:
-                return resource
+        if system in ("", "kubernetes"):
+            for resource, supply in self._devices.extended.items():
+                is_reported = any(node.capacity.amount(resource) for node in nodes.values())
+                is_implicit = any(OF_CLASS + name in each for each in self._stated.values())
+                if supply.name == name and not (is_reported or is_implicit) and resource in self._requested:
+                    return resource
         return OF_CLASS + name
 
     @functools.cached_property

@@ -103,8 +103,10 @@ def _cause(error: object) -> str:
 
 def _value(stated: Any) -> object:
     """Return an attribute or a capacity, or None for an unsupported one."""
+    if not isinstance(stated, dict):
+        return None
     with contextlib.suppress(ValueError):
-        for kind, value in stated.items() if isinstance(stated, dict) else ():
+        for kind, value in stated.items():
             if type(value) is _SCALARS.get(kind):
                 return value
             if kind == "value":

@@ -189,7 +189,9 @@ class Devices:
 
     def caveats(self, cluster: Cluster) -> Iterator[Caveat]:
         """Yield a caveat for each waiting gang that asks for an extended resource whose amount is in doubt."""
-        for gang in cluster.applications if self.extended else ():
+        if not self.extended:
+            return
+        for gang in cluster.applications:
             for name in sorted({name for group in gang.task_groups for name in group.min_resource}):
                 if (supply := self.extended.get(name)) is not None:
                     is_default = cluster.system in ("", "kubernetes")

@@ -72,9 +72,10 @@ def read_mounts(pods: Sequence[Pod], index: Index) -> dict[Pod, list[Mount]]:
     named = {pod: [text_at(each, "persistentVolumeClaim", "claimName") for each in own] for pod, own in found.items()}
     in_use = {(pod.namespace, name) for pod, names in named.items() for name in names}
     idle: dict[tuple[str, str], list[tuple[int, Object]]] = {}
-    for each in index.of(*CLAIM) if found else ():
-        if (each.namespace, each.name) not in in_use and (parts := re.fullmatch(r"(.+)-([0-9]{1,9})", each.name)):
-            idle.setdefault((each.namespace, parts[1]), []).append((int(parts[2]), each))
+    if found:
+        for each in index.of(*CLAIM):
+            if (each.namespace, each.name) not in in_use and (parts := re.fullmatch(r"(.+)-([0-9]{1,9})", each.name)):
+                idle.setdefault((each.namespace, parts[1]), []).append((int(parts[2]), each))
     return {pod: list({m.name: m for m in _mounts(pod, own, index, idle)}.values()) for pod, own in found.items()}
 
 

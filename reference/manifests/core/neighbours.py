@@ -49,9 +49,10 @@ def read_neighbours(
         for each in rules.list_of("preferredDuringSchedulingIgnoredDuringExecution"):
             preferred.append((sign * read_weight(each), _term(each.need("podAffinityTerm", "a term"), own, known)))
     hard, soft = list[SpreadConstraint](), list[SpreadConstraint]()
-    for each in spread.elements() if spread else ():
-        is_soft = each.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
-        (soft if is_soft else hard).append(_spread(each, own))
+    if spread:
+        for each in spread.elements():
+            is_soft = each.optional("whenUnsatisfiable", Field.string, "") == "ScheduleAnyway"
+            (soft if is_soft else hard).append(_spread(each, own))
     return InterPodConstraints(
         tuple(sorted(own.items())),
         tuple(required[1]),

@@ -26,10 +26,11 @@ class QuotaLimits:
         self.hard, self.default_class = quota_amounts(source.spec.get("hard")), default_class
         self.scopes = [Requirement(each.string(), Operator.EXISTS) for each in source.spec.list_of("scopes")]
         selector = source.spec.get("scopeSelector")
-        for each in selector.list_of("matchExpressions") if selector else ():
-            operator = each.need("operator", "an operator").choice(Operator)
-            values = tuple(value.string() for value in each.list_of("values"))
-            self.scopes.append(Requirement(each.need("scopeName", "a scope").string(), operator, values))
+        if selector:
+            for each in selector.list_of("matchExpressions"):
+                operator = each.need("operator", "an operator").choice(Operator)
+                values = tuple(value.string() for value in each.list_of("values"))
+                self.scopes.append(Requirement(each.need("scopeName", "a scope").string(), operator, values))
 
     def request(self, pod: Pod) -> Resources:
         """Return what the pod asks for."""

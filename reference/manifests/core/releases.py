@@ -43,7 +43,9 @@ def _schedulers(index: Index, system: str) -> list[tuple[Object, bool, str]]:
         path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
         try:
             containers = obj.field.peek(*path, "containers")
-            for each in containers if isinstance(containers, list) else ():
+            if not isinstance(containers, list):
+                continue
+            for each in containers:
                 image = scheduler_image(each.get("image")) if isinstance(each, dict) else None
                 if image and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
                     is_bound = obj.field.peek(*path, "nodeName") is not None

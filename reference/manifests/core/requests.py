@@ -85,8 +85,9 @@ def container_statuses(status: Field | None) -> Iterator[tuple[str, dict[str, ob
     """Yield the plain status of each container of a pod, with the key of its list."""
     stated = status.mapping() if status else {}
     for key in CONTAINER_STATUSES:
-        for each in status.mappings_of(key) if status and key in stated else ():
-            yield key, each
+        if status and key in stated:
+            for each in status.mappings_of(key):
+                yield key, each
 
 
 def is_resize_infeasible(status: Field) -> bool:

@@ -210,8 +210,9 @@ def _request_key(spec: Field, status: Field | None) -> bytes:
     values: list[object] = [raw.get("resources"), raw.get("overhead"), raw.get("hostNetwork")]
     for key in ("containers", "initContainers"):
         values.append(key)
-        for each in spec.mappings_of(key) if key in raw else ():
-            values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
+        if key in raw:
+            for each in spec.mappings_of(key):
+                values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
     if status is not None:
         for key, each in container_statuses(status):
             actual = each.get("resources"), each.get("allocatedResources")

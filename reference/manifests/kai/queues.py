@@ -46,15 +46,16 @@ def _declared(each: Object, notices: Notices) -> Declared:
     maximum, deserved = dict[str, int](), dict[str, int]()
     weights: dict[str, int] = {}
     resources = spec.get("resources")
-    for kind, field in resources.members() if resources else ():
-        if kind not in _UNITS:
-            raise field.invalid(f"unknown resource {kind!r}; use one of {', '.join(sorted(_UNITS))}", of_key=True)
-        name, unit = _UNITS[kind]
-        if (most := _amount(field.get("limit"), unit)) is not None:
-            maximum[name] = most
-        if (own := _amount(field.get("quota"), unit)) is not None:
-            deserved[name] = own
-        weights[kind] = _weight(field.get("overQuotaWeight"), notices)
+    if resources:
+        for kind, field in resources.members():
+            if kind not in _UNITS:
+                raise field.invalid(f"unknown resource {kind!r}; use one of {', '.join(sorted(_UNITS))}", of_key=True)
+            name, unit = _UNITS[kind]
+            if (most := _amount(field.get("limit"), unit)) is not None:
+                maximum[name] = most
+            if (own := _amount(field.get("quota"), unit)) is not None:
+                deserved[name] = own
+            weights[kind] = _weight(field.get("overQuotaWeight"), notices)
     if unset := [kind for kind in _UNITS if at(spec, "resources", kind, "limit") is None]:
         maximum |= {_UNITS[kind][0]: 0 for kind in unset}
         text = f"queue {each.name} sets no limit for {', '.join(unset)}: KAI treats that as 0 (-1 is unlimited)"

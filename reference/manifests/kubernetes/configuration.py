@@ -77,10 +77,13 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
         return None, set(found)
     for caveat in _caveats(*found[chosen]):
         builder.notices.caveat(found[chosen][1], caveat)
-    for name in _FOR_CLAIMS if any(pod.is_waiting and pod.claimed is not NO_CLAIMS for pod in pods) else ():
-        if _weight(found[chosen][1], "filter", name) == 0:
-            text = f"the scheduler plugin {name} is disabled, but this answer still applies its rule"
-            builder.notices.caveat(found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS))
+    if any(pod.is_waiting and pod.claimed is not NO_CLAIMS for pod in pods):
+        for name in _FOR_CLAIMS:
+            if _weight(found[chosen][1], "filter", name) == 0:
+                text = f"the scheduler plugin {name} is disabled, but this answer still applies its rule"
+                builder.notices.caveat(
+                    found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)
+                )
     return _profile(*found[chosen]), set(found)
 
 
@@ -131,7 +134,9 @@ def _configurations(contents: Contents, *, reports_errors: bool = True) -> list[
     documents = list(contents.scheduler_configs)
     for each in contents.index.of(CORE, "ConfigMap"):
         data = each.field.get("data")
-        for _, text in data.members() if data else ():
+        if not data:
+            continue
+        for _, text in data.members():
             if isinstance(text.value, str) and KIND in text.value:
                 try:
                     documents += embedded_yaml(text)
@@ -206,11 +211,12 @@ def _named(parent: Field | None, key: str) -> dict[str, Field]:
 def _weight(profile: Field, point: str, plugin: str) -> int | None:
     """Return a plugin's weight at an extension point: 0 if it is disabled, and None if it keeps its default."""
     plugins = profile.get("plugins")
-    for section in (plugins.get(point), plugins.get("multiPoint")) if plugins else ():
-        if enabled := _named(section, "enabled").get(plugin):
-            return whole_number(enabled.get("weight"), 1) or 1
-        if _named(section, "disabled").keys() & {plugin, "*"}:
-            return 0
+    if plugins:
+        for section in (plugins.get(point), plugins.get("multiPoint")):
+            if enabled := _named(section, "enabled").get(plugin):
+                return whole_number(enabled.get("weight"), 1) or 1
+            if _named(section, "disabled").keys() & {plugin, "*"}:
+                return 0
     return None
 
 

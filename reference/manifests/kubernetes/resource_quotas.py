@@ -36,8 +36,9 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
     coming = {pod for pod in templates if pod in split or (pod.is_overdue and not pod.hold)}
     builder.collection.refused_pod_sets.update(map(_pod_set, coming))
     cut = {id(pod.workload) for pod in coming}
-    for pod in (pod for pod in pods if id(pod.workload) in cut) if cut else ():
-        pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
+    for pod in pods:
+        if id(pod.workload) in cut:
+            pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
     return [each for pod in pods if pod in coming or not pod.is_overdue for each in split.get(pod, (pod,))]
 
 
@@ -66,7 +67,9 @@ def _left_out(builder: ClusterBuilder, templates: Sequence[Pod], quotas: Sequenc
     """Return the overdue pods whose absence no quota explains. A controller keeps trying to create all the others."""
     known = builder.collection.refused_pod_sets
     unknown = {pod for pod in templates if pod.is_overdue and _pod_set(pod) not in known}
-    for quota in quotas if unknown else ():
+    if not unknown:
+        return unknown
+    for quota in quotas:
         own = list(filter(quota.covers, templates))
         wanted = total(quota.amounts(pod) * pod.count for pod in own)
         is_full = any(amount > max(quota.hard[key] - quota.used[key], 0) for key, amount in wanted.items())
@@ -195,7 +198,9 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
         is_later = all(map(is_over_quota, pods))  # its pods come when other work has left the quota
         late = [pod for pod in pods if pod.comes_later and quota.covers(pod)]
         own = _to_be_charged(quota, (pod for pod in pods if pod not in late))
-        for key, hard in quota.hard.items() if quota.covers(pods[0]) else ():
+        if not quota.covers(pods[0]):
+            continue
+        for key, hard in quota.hard.items():
             resource, left = base_name(limited_resource(key)), hard - quota.used[key] - own[key]
             if gang.placeholder_ask.amount(resource) > max(left, 0):
                 refusals.append((source, key))
@@ -246,7 +251,9 @@ def note_placeholder_races(
         for key, hard in quota.hard.items():
             asks = {gang.name: gang.placeholder_ask.amount(base_name(limited_resource(key))) for gang, _ in own}
             most = quota.used[key] + sum(asks.values()) + sum(quota.usage(pod, key) * pod.count for pod in new)
-            for gang, pods in own if most > hard else ():
+            if most <= hard:
+                continue
+            for gang, pods in own:
                 late = sum(quota.usage(pod, key) * pod.count for pod in pods if pod.comes_later)
                 if asks[gang.name] and most - late > hard:
                     racing[gang.name] = None
@@ -301,9 +308,10 @@ class _Quota(QuotaLimits):
                 builder.notices.namespace_caveat(source.namespace, source.field, caveat)
         self.used: Counter[str] = Counter()
         reported = quota_amounts(source.status.get("used"))
-        for pod in builder.pods if self.hard.keys() - reported.keys() else ():
-            if pod.is_active and not pod.is_template and self.covers(pod):
-                self.charge(pod, 1)
+        if self.hard.keys() - reported.keys():
+            for pod in builder.pods:
+                if pod.is_active and not pod.is_template and self.covers(pod):
+                    self.charge(pod, 1)
         self.used = Counter({**self.used, **reported})
 
     def request(self, pod: Pod) -> Resources:

@@ -123,7 +123,9 @@ def _refusals(pod: Pod, builder: ClusterBuilder, config: Configuration) -> Itera
         if isinstance(each.value, dict) and text_at(each, "resourceClaimName"):
             yield "it supports only ResourceClaimTemplates"
     for _, source in claim_sources(pod, builder.index):
-        for request in device_requests(source) if source else ():
+        if not source:
+            continue
+        for request in device_requests(source):
             name, stated = text_at(request, "deviceClassName"), request.mapping()
             if stated.get("firstAvailable") or text_at(request, "allocationMode") == "All":
                 yield "it supports only requests for an exact count"

@@ -143,7 +143,9 @@ class WorkloadReader:
         """Kueue preempts a job by suspending it, and the pods that end then do not count as failures."""
         policies = {each for q in self.queues.specs for each in (q.within_cluster_queue, q.reclaim_within_cohort)}
         jobs: dict[int, Job] = {}
-        for pod, unit in units.items() if policies - {PreemptionPolicy.NEVER} else ():
+        if policies <= {PreemptionPolicy.NEVER}:
+            return
+        for pod, unit in units.items():
             if unit is Unit.JOB and (job := pod.workload) and job.controller.may_abort:
                 own = job.controller
                 controller = replace(own, on_pod_loss=PodLoss.REPLACE, loss_rule="", by_task_group=())
@@ -366,7 +368,9 @@ class WorkloadReader:
     def _with_pods(self, pod_sets: PodSets, pods: Sequence[Pod]) -> PodSets:
         """Assign each pod to the pod set that it names, or else to one with its request that has room."""
         members: dict[str, list[Pod]] = {part.name: [] for part, _ in pod_sets}
-        for pod in pods if pod_sets else ():
+        if not pod_sets:
+            return []
+        for pod in pods:
             if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
                 marks = (
                     pod.labels.raw.get("kueue.x-k8s.io/podset"),

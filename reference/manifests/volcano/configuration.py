@@ -68,9 +68,10 @@ def volcano_values(root: Field) -> Field | None:
 def scheduler_conf(config_map: Field) -> Field | None:
     """Return the parsed scheduler configuration in a ConfigMap, or None if it holds none."""
     data = config_map.get("data")
-    for key, text in data.members() if data else ():
-        if key.startswith("volcano-scheduler") and key.endswith(".conf"):
-            return next(iter(embedded_yaml(text)), None)
+    if data:
+        for key, text in data.members():
+            if key.startswith("volcano-scheduler") and key.endswith(".conf"):
+                return next(iter(embedded_yaml(text)), None)
     return None
 
 
@@ -123,12 +124,13 @@ def _plugin(field: Field, notices: Notices) -> PluginSettings:
     hierarchy = flags.pop("enableHierarchy", False)
     given = field.get("arguments")
     arguments: list[tuple[str, str]] = []
-    for key, value in given.members() if given and name in PLUGINS else ():
-        text = _argument(key, value.value)
-        if text is None:
-            notices.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
-        else:
-            arguments.append((key, text))
+    if given and name in PLUGINS:
+        for key, value in given.members():
+            text = _argument(key, value.value)
+            if text is None:
+                notices.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
+            else:
+                arguments.append((key, text))
     return PluginSettings(name, tuple(sorted(key for key, on in flags.items() if not on)), hierarchy, tuple(arguments))
 
 

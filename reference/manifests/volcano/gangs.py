@@ -105,8 +105,9 @@ class VolcanoGangs:
                 _check_partitions(policy, own)
                 found = self._sliced(policy, _PARTITIONS, found, composites, group)
             parts += found
-        for policy in group.sub_groups if hold is None else ():
-            parts = self._with_sub_groups(policy, parts, composites, group)
+        if hold is None:
+            for policy in group.sub_groups:
+                parts = self._with_sub_groups(policy, parts, composites, group)
         return parts, composites
 
     def _with_sub_groups(

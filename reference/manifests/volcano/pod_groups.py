@@ -117,8 +117,10 @@ def _note_separate_jobs(groups: Sequence[PodGroup], builder: ClusterBuilder) -> 
             by_job_set.setdefault(f"{pod.namespace}/{owner}", []).append(group.name)
     for job_set, names in by_job_set.items():
         text = f"each Job of {job_set} has its own PodGroup, and may finish without the others"
-        for name in names if len(names) > 1 else ():
-            builder.notices.caveats[Caveat.of(CaveatCode.SEPARATE_JOBS, text, name, effects=Effect.FREES_ROOM)] = None
+        if len(names) > 1:
+            for name in names:
+                caveat = Caveat.of(CaveatCode.SEPARATE_JOBS, text, name, effects=Effect.FREES_ROOM)
+                builder.notices.caveats[caveat] = None
 
 
 def _named_group(pod: Pod) -> str | None:

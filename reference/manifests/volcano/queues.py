@@ -61,9 +61,10 @@ def read_queues(
             each.settings = replace(each.settings, reserved=each.settings.guaranteed)
     root = declared.pop(ROOT).settings if ROOT in declared else Queue(ROOT)
     anywhere = next(iter([*(each.source for each in declared.values()), *named.values()]), value_field({}))
-    for name, gang in () if declared else named.items():
-        if name not in (ROOT, DEFAULT):
-            declared[name] = assumed_queue(name, gang, notices)
+    if not declared:
+        for name, gang in named.items():
+            if name not in (ROOT, DEFAULT):
+                declared[name] = assumed_queue(name, gang, notices)
     declared.setdefault(DEFAULT, Declared(DEFAULT, Queue(DEFAULT), None, anywhere))
     return plant(declared, root, notices)
 

@@ -188,9 +188,10 @@ def _declared(spec: Field, role: str) -> Resources:
     """The operator reads JVM sizes as Kubernetes quantities for minResources: 512m is one byte, and 1g is skipped."""
     memory = 0
     with contextlib.suppress(QuantityError):
-        for key in ("memory", "memoryOverhead") if at(spec, role, "memory") else ():
-            if (stated := at(spec, role, key)) is not None:
-                memory += kubernetes_amount(stated.scalar(), "memory")
+        if at(spec, role, "memory"):
+            for key in ("memory", "memoryOverhead"):
+                if (stated := at(spec, role, key)) is not None:
+                    memory += kubernetes_amount(stated.scalar(), "memory")
     cores = at(spec, role, "cores")  # the driver's coreRequest is not read
     cpu = _cpu(spec, role) if role == "executor" else str(whole_number(cores, 1))
     return Resources(vcore=kubernetes_amount(cpu, "cpu"), memory=memory)

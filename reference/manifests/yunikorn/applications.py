@@ -273,10 +273,11 @@ class ApplicationReader:
         single = replace(header, name=name, priority=priority, is_gang=False, application_id=header.name)
         with self._builder.isolated(pod, name, [pod]):
             self._builder.add_singly(pod, single)
-            for term in self._builder.shapes.of(pod).constraints.affinity_terms if _is_daemon(pod) else ():
-                for each in term:
-                    if each.key == NODE_NAME and each.operator is Operator.IN and each.values:
-                        self.required_nodes[name] = each.values[0]
+            if _is_daemon(pod):
+                for term in self._builder.shapes.of(pod).constraints.affinity_terms:
+                    for each in term:
+                        if each.key == NODE_NAME and each.operator is Operator.IN and each.values:
+                            self.required_nodes[name] = each.values[0]
 
     def _amend(self, pod: Pod) -> None:
         bound = self._builder.running[pod.full_name]

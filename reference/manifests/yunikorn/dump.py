@@ -129,8 +129,9 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
         if other.document is first.document or other.mapping().get("partition") != first.mapping().get("partition"):
             raise other.invalid(f"only one partition can be read, and its queues are at {first.location}")
     limits = {queue.name: queue.limits for queue in given.tree} if given else {}
-    for partition in dump.config.list_of("Partitions")[:1] if dump.config else ():
-        limits = dict(_limits(partition, "", notices))
+    if dump.config:
+        for partition in dump.config.list_of("Partitions")[:1]:
+            limits = dict(_limits(partition, "", notices))
     if not given and not dump.config:
         text = "user limits and partition settings are not in these responses: add queues.yaml or /ws/v1/fullstatedump"
         notices.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
@@ -155,7 +156,9 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
 
 def _limits(parent: Field, prefix: str, notices: Notices) -> Iterator[tuple[str, tuple[Limit, ...]]]:
     """Yield the limits of each queue in a state dump's copy of the configuration, which has Go's field names."""
-    for queue in parent.list_of("Queues") if prefix.count(".") < MAX_DEPTH else ():
+    if prefix.count(".") >= MAX_DEPTH:
+        return
+    for queue in parent.list_of("Queues"):
         name = prefix + queue.need("Name", "the queue's name").name().lower()
         limits = []
         for each in queue.list_of("Limits"):

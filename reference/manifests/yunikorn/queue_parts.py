@@ -44,7 +44,9 @@ class ChildTemplate:
 def queue_resources(field: Field | None, notices: Notices) -> Resources:
     """Read the amounts of a queue or a limit, such as ``{vcore: 10, memory: 4G}``."""
     amounts: dict[str, int] = {}
-    for name, quantity in field.members("a mapping of resources to quantities") if field else ():
+    if not field:
+        return Resources(amounts)
+    for name, quantity in field.members("a mapping of resources to quantities"):
         text = quantity.scalar("a quantity such as 10 or 4G")
         try:
             amount = yunikorn_amount(text, name)
@@ -84,7 +86,9 @@ def int32(text: str) -> int | None:
 def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:
     """Read a queue's own properties. An invalid value becomes empty, which selects the default, as in the core."""
     result: dict[str, str] = {}
-    for name, value in field.members() if field else ():
+    if not field:
+        return result
+    for name, value in field.members():
         text = value.scalar("text")
         if name in _CHOICES:
             # The core reads the sort policy with case and falls back to FIFO, which only matters for "fair".

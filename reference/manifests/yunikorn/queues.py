@@ -286,11 +286,12 @@ def node_sort_type(kind: Field) -> str:
 def resource_weights(weights: Field | None) -> tuple[tuple[str, int], ...]:
     """Read the weights of a node sort policy, scaled to integers."""
     exact: dict[str, Fraction] = {}
-    for name, weight in weights.members() if weights else ():
-        number = weight.value
-        if isinstance(number, bool) or not isinstance(number, (int, float, Decimal)) or not 0 <= number <= 10**9:
-            raise weight.error("a number, 0 or more")
-        exact[name] = Fraction(round(number * 10**9), 10**9)
+    if weights:
+        for name, weight in weights.members():
+            number = weight.value
+            if isinstance(number, bool) or not isinstance(number, (int, float, Decimal)) or not 0 <= number <= 10**9:
+                raise weight.error("a number, 0 or more")
+            exact[name] = Fraction(round(number * 10**9), 10**9)
     scale = math.lcm(*(each.denominator for each in exact.values()))
     return tuple(sorted((name, int(each * scale)) for name, each in exact.items())) or DEFAULT_WEIGHTS
 

@@ -122,8 +122,9 @@ def _milli_cores(quantity: Field) -> int:
 def read_policy(annotation: Field | None, notices: Notices) -> tuple[GangStyle, int]:
     """Read the style and the timeout in seconds from ``schedulingPolicyParameters``."""
     style, timeout = GangStyle.SOFT, DEFAULT_TIMEOUT_SECONDS
-    for part in annotation.string().split(" ") if annotation else ():
-        assert annotation is not None
+    if not annotation:
+        return style, timeout
+    for part in annotation.string().split(" "):
         key, _, value = part.partition("=")
         if key == "gangSchedulingStyle":
             if value in ("Soft", "Hard"):

@@ -53,7 +53,9 @@ def read_limits(
     """Read a queue's limits, and validate them against the queue's own. Raise ManifestError."""
     found: Stated = {}
     seen: dict[str, set[str]] = {"users": set(), "groups": set()}
-    for limit in limits.elements() if limits else []:
+    if not limits:
+        return found
+    for limit in limits.elements():
         only_keys(limit, "limit", "users", "groups", "maxresources", "maxapplications")
         for kind, pattern in (("users", _USER), ("groups", _GROUP)):
             for each in limit.list_of(kind):

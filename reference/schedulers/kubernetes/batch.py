@@ -308,11 +308,13 @@ class _Run:
         """Until its group is scheduled, a pod that finds no node keeps its nomination, and with it the room."""
         parked = self.scheduler.parked
         self.scheduler.registry.nominated.clear()
-        for pod, node in record.steps if parked and not record.nominated else ():
-            if node or not pod.pod_group:
-                parked.pop(pod.name, None)
-        for name in pods if record.assumed else ():
-            parked.pop(name, None)
+        if parked and not record.nominated:
+            for pod, node in record.steps:
+                if node or not pod.pod_group:
+                    parked.pop(pod.name, None)
+        if record.assumed:
+            for name in pods:
+                parked.pop(name, None)
         parked.update((pod.name, (pod, node)) for pod, node in record.nominated)
 
     def _overtake(self, priority: int) -> None:

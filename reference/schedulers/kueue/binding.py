@@ -117,13 +117,16 @@ class _Pods:
         for pod_set, assignment in zip(workload.spec.pod_sets, workload.admission, strict=True):
             names, count = [name for name in pod_set.task_groups if name in groups], assignment.count
             flavors = [self._run.state.flavors[name] for _, name in assignment.flavors]
-            for name in names if is_new else ():
-                group = groups.pop(name)
-                own = pod_set.constraints if workload.spec.admission else group.constraints
-                if size := min(group.max_pods, count):
-                    rules = with_flavors(own, pod_set, flavors)
-                    groups[name] = replace(group, min_member=min(group.min_member, size), size=size, constraints=rules)
-                count -= size
+            if is_new:
+                for name in names:
+                    group = groups.pop(name)
+                    own = pod_set.constraints if workload.spec.admission else group.constraints
+                    if size := min(group.max_pods, count):
+                        rules = with_flavors(own, pod_set, flavors)
+                        groups[name] = replace(
+                            group, min_member=min(group.min_member, size), size=size, constraints=rules
+                        )
+                    count -= size
             if assignment.domains:
                 bound = (pod.node for pod in self._bound.get(app.name, ()) if pod.task_group in pod_set.task_groups)
                 in_domains |= self._split([groups[n] for n in names if n in groups], assignment.domains, bound)

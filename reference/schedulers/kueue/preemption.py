@@ -92,12 +92,13 @@ class Preemption:
             removed.append(each)
             if fits := self._fits(may_borrow):
                 break
-        for each in removed[-2::-1] if fits else ():
-            self.state.charge(each)
-            if self._fits(may_borrow):
-                removed.remove(each)
-            else:
-                self.state.charge(each, -1)
+        if fits:
+            for each in removed[-2::-1]:
+                self.state.charge(each)
+                if self._fits(may_borrow):
+                    removed.remove(each)
+                else:
+                    self.state.charge(each, -1)
         for each in removed:
             self.state.charge(each)
         return removed if fits else []
@@ -162,7 +163,9 @@ class Preemption:
                     yield each
                     break
                 spared.append(each)
-        for line in self._lines(spared) if len(strategies) > 1 else ():
+        if len(strategies) <= 1:
+            return
+        for line in self._lines(spared):
             if self._is_fair(line[0], FairStrategy.INITIAL_SHARE):
                 yield line[0]
             line.clear()

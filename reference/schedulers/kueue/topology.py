@@ -137,15 +137,18 @@ class Topologies:
             return known[1]
         found: list[_Usage] = []
         for pod_set, assignment in zip(workload.pod_sets, admission, strict=False):
-            for leaves in self._of(assignment)[:1] if assignment.domains else ():
-                pod = list(with_one_pod(pod_set.request).items())
-                found += ((leaves, _path(each), pod, each.count) for each in assignment.domains)
+            if assignment.domains:
+                for leaves in self._of(assignment)[:1]:
+                    pod = list(with_one_pod(pod_set.request).items())
+                    found += ((leaves, _path(each), pod, each.count) for each in assignment.domains)
         self._usages[workload.name] = admission, found
         return found
 
     def charge(self, workload: Workload, admission: Admission, sign: int = 1) -> None:
         """Add the domains of ``admission``, or remove them if ``sign`` is -1."""
-        for leaves, path, pod, count in self._usage(workload, admission) if self._leaves else ():
+        if not self._leaves:
+            return
+        for leaves, path, pod, count in self._usage(workload, admission):
             leaves.charge(path, pod, count * sign)
 
     def fits(self, workload: Workload, admission: Admission) -> bool:

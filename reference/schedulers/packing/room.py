@@ -158,8 +158,9 @@ class Room:
             self._free[:, place], self._capacity[:, place] = rows
         for name, cards in cards_of(node).items():
             self._cards.setdefault(place, {})[self._row(name)] = cards
-            for request in self._running.get(node.name, ()) if is_initial else ():
-                cards.add(request.amount(name))
+            if is_initial:
+                for request in self._running.get(node.name, ()):
+                    cards.add(request.amount(name))
         self._pool(place, 1)
 
     def remove(self, node: str) -> None:

@@ -499,8 +499,9 @@ def _labels(group: Field) -> dict[str, str]:
     params = group.get("rayStartParams")
     text = params.get("labels") if params else None
     found: dict[str, str] = {}
-    for pair in text.string().split(",") if text and text.string() else ():
-        assert text is not None
+    if not text or not text.string():
+        return found
+    for pair in text.string().split(","):
         key, equals, value = pair.partition("=")
         if not equals or not key.strip():
             raise text.error("labels such as zone=a,disk=ssd")

@@ -40,14 +40,15 @@ def with_detected_resources(
     types = dict(request.node_types)
     unknown = dict(instance_types)
     fills_in = cluster.peek("provider", "type") == "aws"
-    for node in request.instances if has_real_nodes and fills_in else ():
-        if node.node_type in unknown and node.status is InstanceStatus.RAY_RUNNING:
-            kind = types[node.node_type]
-            # A node in a request of our own has the declared resources by default, which shows nothing.
-            if request.export.is_live or node.total != kind.resources:
-                detected = {name: amount for name, amount in node.total.items() if _is_detected(name)}
-                types[kind.name] = replace(kind, resources=detected | dict(kind.resources))
-                del unknown[kind.name]
+    if has_real_nodes and fills_in:
+        for node in request.instances:
+            if node.node_type in unknown and node.status is InstanceStatus.RAY_RUNNING:
+                kind = types[node.node_type]
+                # A node in a request of our own has the declared resources by default, which shows nothing.
+                if request.export.is_live or node.total != kind.resources:
+                    detected = {name: amount for name, amount in node.total.items() if _is_detected(name)}
+                    types[kind.name] = replace(kind, resources=detected | dict(kind.resources))
+                    del unknown[kind.name]
     export = replace(request.export, instance_types=unknown, fills_in_resources=fills_in)
     return replace(request, node_types=types, export=export)
 

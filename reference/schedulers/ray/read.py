@@ -314,8 +314,10 @@ def _check(root: Field, request: SchedulingRequest) -> None:
     types = root.get("node_types")
     owners = [*instances, *(field for _, field in types.members())] if types else instances
     for labels in (field.get(kind) for field in owners for kind in ("labels", "dynamic_labels")):
-        for label, value in labels.string_map().items() if labels else ():
-            if labels and label in spread and value:
+        if not labels:
+            continue
+        for label, value in labels.string_map().items():
+            if label in spread and value:
                 expected = "an empty text, which is what Ray marks nodes of a placement group with"
                 raise labels.child(label, value).error(expected)
 

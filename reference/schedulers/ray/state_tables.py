@@ -222,11 +222,12 @@ def _minus(free: Mapping[str, Amount], amounts: Bundle) -> dict[str, Amount]:
 def _selectors(stated: Field | None) -> tuple[LabelSelector, ...]:
     """A value is a label's value or ``in(a,b)``, and ``!`` negates either."""
     constraints = []
-    for key, text in sorted(stated.string_map().items()) if stated else ():
-        value = text.removeprefix("!")
-        values = value[3:-1].split(",") if value.startswith("in(") and value.endswith(")") else [value]
-        operator = Operator.IN if value == text else Operator.NOT_IN
-        constraints.append(LabelConstraint(key, operator, tuple(sorted(each.strip() for each in values))))
+    if stated:
+        for key, text in sorted(stated.string_map().items()):
+            value = text.removeprefix("!")
+            values = value[3:-1].split(",") if value.startswith("in(") and value.endswith(")") else [value]
+            operator = Operator.IN if value == text else Operator.NOT_IN
+            constraints.append(LabelConstraint(key, operator, tuple(sorted(each.strip() for each in values))))
     return (tuple(constraints),) if constraints else ()
 
 

@@ -59,9 +59,10 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     bad option and for too many pods.
     """
     result, snapshot = _settle(Kept(), cluster, options)
-    for plugin in snapshot.scheduler.open_session().at(Point.ALLOCATABLE) if result.placement.pending else ():
-        if isinstance(plugin, Proportion):
-            return replace(result, obstacles=Obstacles(unused_shares=plugin.unused_shares()))
+    if result.placement.pending:
+        for plugin in snapshot.scheduler.open_session().at(Point.ALLOCATABLE):
+            if isinstance(plugin, Proportion):
+                return replace(result, obstacles=Obstacles(unused_shares=plugin.unused_shares()))
     return result
 
 

@@ -44,9 +44,10 @@ class HyperNodes:
         for child, parent in sorted(self._parent.items()):
             self._children.setdefault(parent, []).append(child)
         self._holding: dict[str, list[str]] = {}
-        for name in () if self.is_empty else self.names():
-            for node in self._nodes[name]:
-                self._holding.setdefault(node.name, []).append(name)
+        if not self.is_empty:
+            for name in self.names():
+                for node in self._nodes[name]:
+                    self._holding.setdefault(node.name, []).append(name)
 
     def names(self) -> list[str]:
         """Return all domains, lowest tier first."""

@@ -221,8 +221,9 @@ class Scheduler:
     def restart(self, queues: Iterable[Queue], staying: Container[Job]) -> None:
         """Keep only the nodes. The tasks of ``staying`` remain on theirs, and each such job must be ``adopt``ed."""
         for job in self.jobs.values():
-            for task in job.tasks.values() if job not in staying else ():
-                self._leave(task)
+            if job not in staying:
+                for task in job.tasks.values():
+                    self._leave(task)
         self.queues, self.jobs, self.tasks, self.quotas = {ROOT: Queue(ROOT)}, {}, {}, {}
         self._usage = QueueUsage()
         for queue in queues:

@@ -204,8 +204,9 @@ class Session:
             self.nodes[task.node].remove(task)
             self.nodes[task.node].add(task)
             self.index.touch(task.node)
-        for task, node in self.nominations.values() if self.configuration.updates_status else ():
-            task.nominated = node
+        if self.configuration.updates_status:
+            for task, node in self.nominations.values():
+                task.nominated = node
         started, running = PodGroupPhase.RUNNING, TaskStatus.RUNNING
         waiting, pending = (PodGroupPhase.PENDING, PodGroupPhase.INQUEUE), TaskStatus.PENDING
         for job in self.jobs.values():

@@ -62,6 +62,7 @@ class QueueUsage:
                     total.add(old[1], -1)
                 counted[job] = version, (usage := Usage.of(job))
                 total.add(usage)
-        for job in [job for job in counted if jobs.get(job.name) is not job] if len(counted) > len(jobs) else ():
-            self._queues[job.queue].add(counted.pop(job)[1], -1)
+        if len(counted) > len(jobs):
+            for job in [job for job in counted if jobs.get(job.name) is not job]:
+                self._queues[job.queue].add(counted.pop(job)[1], -1)
         return self._queues

@@ -140,8 +140,9 @@ class KubernetesScheduler:
                 number = next(self._numbers)
                 gang.numbers[number] = pod.name
                 self._changes.append(Bound(gang.application.name, gang.group_of[pod.name], number, node))
-            for later in gang.plan.later if len(gang.roots) == 1 else ():
-                self._create_root(gang, later)
+            if len(gang.roots) == 1:
+                for later in gang.plan.later:
+                    self._create_root(gang, later)
         elif record.outcome is Outcome.PREEMPTING:
             self._changes.append(
                 SchedulerEvent("preempt", {"application": record.name, "evicted": list(record.evicted)})

@@ -97,9 +97,10 @@ class VolcanoScheduler:
         job = self.scheduler.jobs.get(application)
         self._pending -= job.counts[TaskStatus.PENDING] if job else 0
         self._pending -= len(self._uncreated.pop(application, ()))
-        for task in job.tasks if job else ():
-            if task in self._number_of:
-                self._forget(task)
+        if job:
+            for task in job.tasks:
+                if task in self._number_of:
+                    self._forget(task)
         self.scheduler.delete_job(application)
         self._changes = [c for c in self._changes if isinstance(c, SchedulerEvent) or c.application != application]
 

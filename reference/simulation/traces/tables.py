@@ -128,9 +128,10 @@ def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tu
     others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
     if not reads_times:
         others = [column for column in others if "/" in column]
-    for _, row in tables.records(file, text, head, others) if others else ():
-        if not isinstance(row, int):
-            others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
+    if others:
+        for _, row in tables.records(file, text, head, others):
+            if not isinstance(row, int):
+                others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
     sources, notes = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}, []
     for column in head.columns:
         if column in _WHOLE_UNITS and column not in offered:
@@ -179,7 +180,9 @@ def _refuse_lookalikes(file: str, text: str, head: tables.Header, known: Sequenc
             advice[column] = "if it counts the pods of a job, name it members"
         elif (usual := resource_column_like(column)) in lacking:
             advice[column] = f"if it is what a pod asks for, name it {usual}"
-    for _, row in tables.records(file, text, head, advice) if advice else ():
+    if not advice:
+        return
+    for _, row in tables.records(file, text, head, advice):
         for column, what_to_do in advice.items():
             if not isinstance(row, int) and is_amount(row[column]):
                 problem = (

@@ -114,12 +114,13 @@ def with_flavors(shape: Shape, cluster: Cluster) -> Cluster:
     def spec(queue: Queue) -> QueueSpec:
         cohort = queue.name.rpartition(".")[0]
         quotas = []
-        for flavor in flavors if queue.is_leaf else ():
-            demand = _demand(shape, cluster, queue)[0]
-            nominal = Resources({name: shape.near(name, demand.amount(name)) for name in shape.resources})
-            limits = [NOTHING, NOTHING, Resources({VCORE: 0}), Resources({VCORE: min(1000, nominal[VCORE])})]
-            limits = limits if cohort != "root" else [NOTHING]
-            quotas.append(FlavorQuota(flavor.name, nominal, shape.pick(limits), shape.pick(limits)))
+        if queue.is_leaf:
+            for flavor in flavors:
+                demand = _demand(shape, cluster, queue)[0]
+                nominal = Resources({name: shape.near(name, demand.amount(name)) for name in shape.resources})
+                limits = [NOTHING, NOTHING, Resources({VCORE: 0}), Resources({VCORE: min(1000, nominal[VCORE])})]
+                limits = limits if cohort != "root" else [NOTHING]
+                quotas.append(FlavorQuota(flavor.name, nominal, shape.pick(limits), shape.pick(limits)))
         groups = (ResourceGroup(tuple(shape.resources), tuple(quotas)),) if quotas else ()
         return QueueSpec(queue.name, "" if cohort == "root" else cohort, groups)
 

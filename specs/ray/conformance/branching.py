@@ -46,8 +46,9 @@ class BranchingWorld(World):
             world, ran = self._loop(*choice, None)
             yield world, ran, False
             made = world.autoscaler.manager.version - self.autoscaler.manager.version
-            for updates in range(made + 1) if errors else ():
-                yield *self._loop(*choice, updates), True
+            if errors:
+                for updates in range(made + 1):
+                    yield *self._loop(*choice, updates), True
 
     def _loop(
         self, long: Sequence[str], booted: Sequence[str], stuck: Mapping[str, float], group: str, updates: int | None

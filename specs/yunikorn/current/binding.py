@@ -238,7 +238,9 @@ class Subject:
         """Consume the core's messages. Return the placeholders that it released as too small."""
         cancelled: list[tuple[str, str]] = []
         for message in self.partition.drain_outbox():
-            for release in message.released if isinstance(message, AllocationResponse) else ():
+            if not isinstance(message, AllocationResponse):
+                continue
+            for release in message.released:
                 a, _, member = release.key.partition("/")
                 if member in self.scope.members and release.type in _MARKS:
                     self.marks[a, member] = _MARKS[release.type]

@@ -167,10 +167,11 @@ class KueueRemedies(Remedies):
                 *(assign(m, "suspend", True) for m in mappings(owner.spec) if "suspend" in m.mapping()),
             ]
         templates, pod_sets = work.templates(), workload.spec.list_of("podSets")
-        for template, pod_set in zip(templates, pod_sets, strict=True) if len(templates) == len(pod_sets) == 1 else ():
-            for key in ("nodeSelector", "tolerations"):  # Kueue takes back what the flavor added
-                value = section(pod_set, "template", "spec").mapping().get(key)
-                effects.append(assign(template.spec, key, value) if value else remove(template.spec, key))
+        if len(templates) == len(pod_sets) == 1:
+            for template, pod_set in zip(templates, pod_sets, strict=True):
+                for key in ("nodeSelector", "tolerations"):  # Kueue takes back what the flavor added
+                    value = section(pod_set, "template", "spec").mapping().get(key)
+                    effects.append(assign(template.spec, key, value) if value else remove(template.spec, key))
         steps = (
             merge(Phase.STOP, workload, {"spec": {"active": False}}),
             kubectl(Phase.WAIT, "wait", *target(workload), "--for=condition=QuotaReserved=False", "--timeout=10m"),

@@ -61,7 +61,9 @@ def inactive_workloads(kueue: KueueObjects) -> Iterator[Setting]:
 def namespace_selectors(kueue: KueueObjects) -> Iterator[Setting]:
     """Yield the changes after which a ClusterQueue accepts the gangs' namespaces."""
     refused = {gang.namespace for gang, _ in kueue.scope.with_cause(ReasonCode.REJECTED)}
-    for queue in kueue.cluster_queues if refused else ():
+    if not refused:
+        return
+    for queue in kueue.cluster_queues:
         if (stated := queue.spec.get("namespaceSelector")) is None:
             yield switch(
                 f"set namespaceSelector of ClusterQueue {queue.name} to {{}}",

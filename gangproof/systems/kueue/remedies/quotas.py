@@ -50,7 +50,9 @@ def raised_limits(kueue: KueueObjects, flavors: Collection[str]) -> Iterator[Set
     for queue in kueue.cluster_queues:
         for flavor, each in quotas_of(queue):
             key = text_at(each, "name")
-            for field in ("nominalQuota", "borrowingLimit") if flavor in flavors else ():
+            if flavor not in flavors:
+                continue
+            for field in ("nominalQuota", "borrowingLimit"):
                 if (stated := each.get(field)) is not None:
                     what = f"the {field} for {key} in flavor {flavor} of ClusterQueue {queue.name}"
                     for own in kueue.scope.raised(what, each, field, base_name(key), amount_of(stated, key)):
@@ -126,7 +128,9 @@ def covered_resources(kueue: KueueObjects) -> Iterator[Setting]:
         groups = queue.spec.list_of("resourceGroups")
         covered = {base_name(each.string()) for group in groups for each in group.list_of("coveredResources")}
         own = (gang for gang in kueue.scope.gangs if gang.queue.rpartition(".")[2] == queue.name.replace(".", "_"))
-        for name in sorted(requested_resources(own) - covered) if groups else ():
+        if not groups:
+            continue
+        for name in sorted(requested_resources(own) - covered):
             if name.startswith(kueue.settings.excluded_prefixes):
                 continue
             group = next(

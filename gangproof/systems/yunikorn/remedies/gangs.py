@@ -51,10 +51,11 @@ def _corrected_fields(scope: Scope, work: Work, stated: Sequence[Field], real: S
     for name in dict.fromkeys(text_at(each, "name") for each in stated):
         own = [pod for pod in real if task_group_name(pod) == name]
         entries = [each for each in stated if text_at(each, "name") == name]
-        for key, value, shown in _corrections(entries[0], own) if own else ():
-            edits = [assign(each, key, value) if value else remove(each, key) for each in entries]
-            text = f"set {key} of task group {name} of {work.title} to {shown}"
-            yield one_of(scope.resubmit(work, text, Risk.CAUSE, edits))
+        if own:
+            for key, value, shown in _corrections(entries[0], own):
+                edits = [assign(each, key, value) if value else remove(each, key) for each in entries]
+                text = f"set {key} of task group {name} of {work.title} to {shown}"
+                yield one_of(scope.resubmit(work, text, Risk.CAUSE, edits))
 
 
 def missing_task_groups(scope: Scope) -> Iterator[Setting]:
@@ -80,7 +81,9 @@ def hard_styles(scope: Scope) -> Iterator[Setting]:
     waiting = {gang.name: gang for gang in (*scope.with_rivals, *scope.cluster.applications)}
     for gang in (each for each in waiting.values() if each.style is GangStyle.SOFT):
         work, edits = scope.work(gang.name), []
-        for each in work.templates() if not work.running else ():
+        if work.running:
+            continue
+        for each in work.templates():
             if at(each.metadata, "annotations", TASK_GROUPS):
                 others = re.sub(r"gangSchedulingStyle=\S*", "", text_at(each.metadata, "annotations", POLICY)).split()
                 edits.append(

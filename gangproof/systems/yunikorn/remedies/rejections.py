@@ -18,7 +18,9 @@ from reference.manifests.yunikorn.labels import DOMAIN, queue_label
 def requested_queues(scope: Scope) -> Iterator[Setting]:
     """Yield the leaf that a gang probably means, if it names a parent or makes a slip."""
     leaves = [each.name for each in scope.cluster.queues.leaves() if scope.field(each) is not None]
-    for gang, _ in scope.with_cause(ReasonCode.MISSING_QUEUE) if leaves else ():
+    if not leaves:
+        return
+    for gang, _ in scope.with_cause(ReasonCode.MISSING_QUEUE):
         work, old = scope.work(gang.name), _asked_queue(scope, gang)
         by_name = {each.rpartition(".")[2]: each for each in leaves}
         alike = by_name.get(intended(old.rpartition(".")[2], list(by_name)))

@@ -129,7 +129,9 @@ def _is_data(value: object) -> bool:
 
 def imported(statement: Statement, module: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
     """Yield the global names of each module that ``statement`` imports."""
-    for node in ast.walk(statement.node) if not isinstance(statement.node, ast.FunctionDef | ast.ClassDef) else ():
+    if isinstance(statement.node, ast.FunctionDef | ast.ClassDef):
+        return
+    for node in ast.walk(statement.node):
         if isinstance(node, ast.Import):
             names = [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom):

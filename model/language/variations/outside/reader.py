@@ -102,7 +102,9 @@ class Reader:
 
     def note_uses(self, things: Things, *, is_escape: bool = False) -> None:
         """Record that it calls or lists ``things``."""
-        for target in things & self.targets if self.run.includes(self._operation) else ():
+        if not self.run.includes(self._operation):
+            return
+        for target in things & self.targets:
             use = Use(target.value, self._line(), self._line() if is_escape else None)
             if use not in self.run.own_uses:
                 self.run.own_uses.append(use)

@@ -36,7 +36,9 @@ def admission_lemmas(phrases: Phrases, rows: Rows) -> Iterator[Expr]:
         for phase, is_in_phase in zip(phases, rows.of(phases) != 0, strict=True):
             # A gang that has just been admitted holds nothing yet. Later, it makes the guard itself false.
             is_over = is_in_phase & (excess > 0)
-            for holding, values in zip(holdings, held, strict=True) if is_over.any() else ():
+            if not is_over.any():
+                continue
+            for holding, values in zip(holdings, held, strict=True):
                 if (excess - values)[is_over].max() == 0 and (values[is_in_phase] == 0).any():
                     yield op_of("=>", BOOL, phase, op_of("<=", BOOL, minus(amount, holding), limit))
                     break

@@ -186,9 +186,10 @@ def candidates(
             tick()
             symbols = tuple(s for s in scope if any(s is f for f in free_symbols(body)))
             found.setdefault(name_of(body).text + str(len(symbols)), Candidate(symbols, body, None, variables_in(body)))
-    for body, symbols in _alone(vocabulary, samples) if pairs else ():
-        tick()
-        found.setdefault(name_of(body).text, Candidate(symbols, body, None, variables_in(body)))
+    if pairs:
+        for body, symbols in _alone(vocabulary, samples):
+            tick()
+            found.setdefault(name_of(body).text, Candidate(symbols, body, None, variables_in(body)))
     return list(found.values())
 
 
@@ -197,7 +198,9 @@ def lasting_guards(steps: Iterable[Step], samples: Samples) -> Iterator[Candidat
     for step in steps:
         closed = [guard for guard in step.guards if not list(free_symbols(guard)) and not witnesses(guard)]
         universal = [guard for guard in closed if any(isinstance(part, Quantified) for part in walk(guard))]
-        for update in step.action.updates if step.action else ():
+        if not step.action:
+            continue
+        for update in step.action.updates:
             if update.value.type == BOOL and is_const(update.value, 1):
                 symbols = tuple(sort(sort.__name__.lower()) for sort in update.variable.sorts)
                 flag: Expr = Read(update.variable, symbols)

@@ -49,7 +49,9 @@ def _by_sort(symbols: Scope) -> Scope:
 
 def _entries(step: Step) -> Iterator[tuple[Read, Expr, Expr]]:
     """Each cell that ``step`` assigns, a value that it may get, and each part of the condition for that."""
-    for update in step.action.updates if step.action else ():
+    if not step.action:
+        return
+    for update in step.action.updates:
         if update.adds:
             continue
         cell = Read(update.variable, update.indices)

@@ -103,8 +103,9 @@ class Vocabulary:
         """A gang may go back and forth between two phases, but leave them for good."""
         found = Kind()
         for cell in cells_of(self._logic.read.words):
-            for pair in itertools.combinations(cell.type.members, 2) if isinstance(cell.type, EnumType) else ():
-                found.add(either(*(same(cell, Const(member)) for member in pair)))
+            if isinstance(cell.type, EnumType):
+                for pair in itertools.combinations(cell.type.members, 2):
+                    found.add(either(*(same(cell, Const(member)) for member in pair)))
         return found
 
     def _measures_of(self, phrase: Expr, limits: list[Expr]) -> Iterator[Measure]:

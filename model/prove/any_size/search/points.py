@@ -72,8 +72,9 @@ class Points:
         choices = [values, dict.fromkeys(self._values, greatest) | large, ample | values]
         yield from self._with_values(*choices)
         for name, numbers in found.items():
-            for chosen in choices if len(numbers) > 1 else ():
-                yield from self._with_tuple(chosen, name, numbers)
+            if len(numbers) > 1:
+                for chosen in choices:
+                    yield from self._with_tuple(chosen, name, numbers)
         # Several sums may count the same elements, or different ones.
         for sizes in (self._sizes_for(failure, failure.largest), self.sizes_at(failure)):
             for name, size in sizes.items():

@@ -165,8 +165,9 @@ class RankSearch:
             solver.add(smallest <= 0, *(other <= smallest for other in others))
             falls.setdefault(move.action if by_action else move, []).append(smallest < 0)
         solver.add(z3.Or([z3.And(together) for together in falls.values()]))
-        for together in () if is_cautious else falls.values():
-            solver.add_soft(z3.And(together))
+        if not is_cautious:
+            for together in falls.values():
+                solver.add_soft(z3.And(together))
         # The later terms are the more complex ones.
         solver.minimize(z3.Sum(zero, *((len(self._terms) + n) * weight for n, weight in weights.items())))
         with limited_work(context, _MAX_WORK), limited(context, self._words.deadline):
@@ -222,9 +223,12 @@ def _phases(logic: Consequences, samples: Samples) -> Iterator[Expr]:
     """A number may rise in one phase and fall in another. So count what an action uses up only in its own phase."""
     for step in logic.steps.values():
         used_up = list(_guarded_rooms(step, samples))
-        for update in step.action.updates if step.action else ():
-            if update.value.type == BOOL and isinstance(update.value, Const):
-                used_up.append(ite_of(is_value(Read(update.variable, update.indices), not update.value.raw), ONE, ZERO))
+        if step.action:
+            for update in step.action.updates:
+                if update.value.type == BOOL and isinstance(update.value, Const):
+                    used_up.append(
+                        ite_of(is_value(Read(update.variable, update.indices), not update.value.raw), ONE, ZERO)
+                    )
         for guard in _element_guards(step):
             if _room(guard) is None and variables_in(guard):
                 yield from (ite_of(guard, number, ZERO) for number in used_up)

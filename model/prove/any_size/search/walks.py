@@ -225,10 +225,11 @@ class Walker:
     def take(self, step: Step, states: States, rows: Array, arguments: Mapping[int, Array]) -> None:
         before = states.only(rows)
         env = {uid: array[rows] for uid, array in arguments.items()}
-        for name in step.written if len(rows) else ():
-            cell = self._cells[name]
-            symbols = [index for index in cell.indices if isinstance(index, Symbol)]
-            states.cells[name][..., rows] = before.table(symbols, step.after(cell), env)
+        if len(rows):
+            for name in step.written:
+                cell = self._cells[name]
+                symbols = [index for index in cell.indices if isinstance(index, Symbol)]
+                states.cells[name][..., rows] = before.table(symbols, step.after(cell), env)
 
 
 def _shape(sorts: Sequence[type[Sort]], states: States) -> tuple[int, ...]:

@@ -288,11 +288,12 @@ class ErrorCache:
         self._session = session
         first: dict[str, tuple[Shape, InterPodConstraints]] = {}
         self._mixed: set[str] = set()
-        for task in tasks if session.configuration.predicate_error_cache else ():
-            if task.role or session.is_seed():
-                own = task.shape, task.spec.neighbours
-                if first.setdefault(task.role, own) != own:
-                    self._mixed.add(task.role)
+        if session.configuration.predicate_error_cache:
+            for task in tasks:
+                if task.role or session.is_seed():
+                    own = task.shape, task.spec.neighbours
+                    if first.setdefault(task.role, own) != own:
+                        self._mixed.add(task.role)
         self._mixed.update(role for role, (_, pod) in first.items() if company(pod))
         self._errors: dict[str, dict[str, str]] = {}
 

@@ -120,7 +120,9 @@ class Preemption:
         """Yield the nodes that have room for the task, now or without their victims."""
         free = self._session.with_room(task)
         free = free if free and self._session.allocatable(task) else ()
-        for node in nodes if exposed or free else ():
+        if not exposed and not free:
+            return
+        for node in nodes:
             victims = self._victims(task, node, own) if node.name in exposed else []
             if would_fit(task, node, victims) if victims else node.name in free:
                 yield node, victims

@@ -38,7 +38,9 @@ class Drf(Plugin):
     @property
     def namespaces(self) -> dict[tuple[str, str], Amounts]:
         """The allocation by queue and namespace. Only the 2019 editions ask for it."""
-        for job in () if self._namespaces else self.session.jobs.values():
+        if self._namespaces:
+            return self._namespaces
+        for job in self.session.jobs.values():
             change(self._namespaces.setdefault((job.queue, job.namespace), {}), self.jobs[job.name])
         return self._namespaces
 

@@ -217,7 +217,9 @@ def _of_placeholders(partition: PartitionState, app: Application) -> Result | No
     """
     free = [ph for ph in app.placeholders() if not (ph.released or ph.preempted)]
     pair: tuple[Request, Request] | None = None
-    for request in list(app.waiting) if free else ():
+    if not free:
+        return None
+    for request in list(app.waiting):
         if request.placeholder or not request.task_group:
             continue
         for placeholder in free:

@@ -51,8 +51,9 @@ class ClusterPartition(Partition):
         self._held_away = NOTHING if last else total(pod.resources for pod in cluster.running)
 
     def _charge_queues(self, last: ClusterPartition | None) -> None:
-        for name, old in last.queues.items() if last else ():
-            self.queues[name].allocated, self.queues[name].pending = old.allocated, old.pending
+        if last:
+            for name, old in last.queues.items():
+                self.queues[name].allocated, self.queues[name].pending = old.allocated, old.pending
         changed: dict[tuple[str, int], list[Resources]] = defaultdict(list)
         for pod, count in self._changes:
             changed[pod.queue, count].append(pod.resources)
@@ -64,9 +65,10 @@ class ClusterPartition(Partition):
         for own, application in {(pod.queue, pod.application) for pod in self._cluster.running if pod.application}:
             for name in self._tree.path(own):
                 applications[name].add(application)
-        for pod in self._cluster.running if self.users.has_limits else ():
-            path = self._tree.path(pod.queue)
-            self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
+        if self.users.has_limits:
+            for pod in self._cluster.running:
+                path = self._tree.path(pod.queue)
+                self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
         for queue, name in self._tree.named:
             self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
 
@@ -87,8 +89,9 @@ class ClusterPartition(Partition):
         held = total(pod.resources for pod in pods) if pods else NOTHING
         self._held_away -= held
         added = super().add_node(occupied_by(node, pods))
-        for pod in (*pods, *self._foreign.get(node.name, ())) if added and self._first.get(node.name) is node else ():
-            self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
+        if added and self._first.get(node.name) is node:
+            for pod in (*pods, *self._foreign.get(node.name, ())):
+                self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
         return added
 
     def add_first_nodes(self, last: ClusterPartition | None = None) -> None:

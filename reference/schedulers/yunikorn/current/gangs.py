@@ -308,7 +308,9 @@ class Gangs:
         if gang.timed_out:
             text = f"placeholder timeout, resumed without its gang (Soft): {bound} of {members} pods run; {cause}"
             return timed_out(cause, text, bound, members)
-        for group in gang.missing() if not gang.unreserved else ():
+        if gang.unreserved:
+            return cause
+        for group in gang.missing():
             if (name, group) in self._undersized:
                 return reworded(
                     cause, f"pods of {group} are larger than their placeholders, which are released; {cause}"

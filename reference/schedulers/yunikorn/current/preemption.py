@@ -249,8 +249,9 @@ class _Search:
     def plan(self, ask: Request, nodes_tried: bool) -> _Plan | Obstacle:
         if not self._is_within_guarantee:
             return Obstacle.GUARANTEE_USED
-        for node in list(self._partition.node_reservations) if self._partition.now > RESERVATION_TIMEOUT_MS else ():
-            cancel_if_stale(self._partition, node, ask)
+        if self._partition.now > RESERVATION_TIMEOUT_MS:
+            for node in list(self._partition.node_reservations):
+                cancel_if_stale(self._partition, node, ask)
         if not self._candidates.exist:
             return Obstacle.NO_VICTIMS
         best = self._best_node(ask, nodes_tried)
@@ -285,7 +286,9 @@ class _Search:
         if self._candidates.unmoved.covers(self._wanted):
             return True
         guarantees = _Guarantees(self._leaf)
-        for victim in () if self._leaf.config.guaranteed else self._candidates:
+        if self._leaf.config.guaranteed:
+            return False
+        for victim in self._candidates:
             guarantees.move(self._queue_of(victim), victim.resources, -1)
             if guarantees.covers(self._wanted):
                 return True
@@ -297,13 +300,14 @@ class _Search:
         own = partition.applications[ask.application].reservations.get(ask.key)
         usable = partition.nodes.admitting(ask.resources, ask.constraints)
         best, to_beat = None, (_NO_VICTIMS + 1, 0)
-        for node in () if nodes_tried else usable:
-            if (node not in kept or node == own) and not partition.nodes.lacking(node, ask.resources):
-                if self._candidates.on(node):
-                    if passes(partition, ask, node):
-                        return _Plan(node, [])
-                elif best is None and passes(partition, ask, node):
-                    best, to_beat = _Plan(node, [], _NO_VICTIMS), (_NO_VICTIMS, 0)
+        if not nodes_tried:
+            for node in usable:
+                if (node not in kept or node == own) and not partition.nodes.lacking(node, ask.resources):
+                    if self._candidates.on(node):
+                        if passes(partition, ask, node):
+                            return _Plan(node, [])
+                    elif best is None and passes(partition, ask, node):
+                        best, to_beat = _Plan(node, [], _NO_VICTIMS), (_NO_VICTIMS, 0)
         for node in filter(self._candidates.hosts.__contains__, usable):
             if (node in kept and node != own) or not (candidates := self._candidates.on(node)):
                 continue

@@ -103,7 +103,9 @@ def _why_limited(partition: PartitionState, app: Application, ask: Request, grou
             text = f"cannot start: {kind} {owner} has reached maxapplications {limit.applications} in queue {queue}"
             return Reason(text, ReasonCode.USER_LIMIT, queue=queue, limit=limit.applications, **{kind: owner})
         needed = tracker.usage.get(queue, NOTHING) + ask.resources
-        for name, most in () if limit.resources.is_zero() else limit.resources.items():
+        if limit.resources.is_zero():
+            continue
+        for name, most in limit.resources.items():
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
                 opening = f"one more {pod_of(group)} exceeds the limit of {kind} {owner} in"
