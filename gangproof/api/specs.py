@@ -45,12 +45,17 @@ def machine(spec: Spec, /, **parameters: object) -> Machine:
     if not isinstance(spec, Machine | Instance):
         check_spec(spec)
         return build_spec(spec, parameters)
-    built = spec if isinstance(spec, Machine) else spec.machine
+    refuse_parameters(spec, parameters)
+    return spec if isinstance(spec, Machine) else spec.machine
+
+
+def refuse_parameters(spec: Spec, parameters: Mapping[str, object]) -> None:
+    """Raise FixedParametersError if there are ``parameters`` for a spec that already has its own."""
     if parameters:
+        built = machine(spec)
         cause = f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters"
         is_misspelt = parameters.keys().isdisjoint(built.parameters)
         raise FixedParametersError(cause if is_misspelt else f"{cause}. {how_to_pass(built)}")
-    return built
 
 
 def current_machine(spec: Spec, /, **parameters: object) -> Machine:

@@ -8,6 +8,7 @@ import os
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import fields
+from pathlib import Path
 from typing import Any, Final, ParamSpec, TypeAlias, TypeVar
 
 from gangproof.errors import UsageError
@@ -77,6 +78,11 @@ def bytes_of(size: int | str | None) -> int | None:
     if match is None or int(match[1]) == 0:
         raise UsageError(f"`max_memory` must be a positive size such as 512M or 4G, not {size!r}")
     return int(match[1]) * _UNITS[match[2].upper()]
+
+
+def path_of(name: StrPath | None) -> Path | None:
+    """Convert the name of a file that may be left out."""
+    return None if name is None else Path(name)
 
 
 def fields_of(result: Any) -> Mapping[str, Any]:
