@@ -228,7 +228,9 @@ def _note(feature: Feature, who: str) -> str:
 def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
     """Return the anti-affinity terms of bound pods that select a waiting pod."""
     terms = {term for pod in (*cluster.running, *cluster.foreign) for term in pod.neighbours.anti_affinity}
-    waiting = {group.neighbours.labels for app in (cluster.applications if terms else ()) for group in app.task_groups}
+    if not terms:
+        return set()
+    waiting = {group.neighbours.labels for app in cluster.applications for group in app.task_groups}
     pairs = {pair for labels in waiting for pair in labels}
     return {
         term

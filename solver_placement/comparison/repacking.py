@@ -111,9 +111,11 @@ class Repacking:
         """Return the elastic gangs that start with fewer pods than they have quota for."""
         flavors = Flavors(self.cluster.settings.kueue or KueueSettings())
         reserved = {(flavor.application, flavor.pod_set): flavor.count for flavor in self.placement.flavors}
+        if not reserved:
+            return frozenset()
         return frozenset(
             name
-            for name in (self.started if reserved else ())
+            for name in self.started
             for pod_set in flavors.workload(self.gangs[name]).pod_sets
             if reserved.get((name, pod_set.name), 0)
             > sum(cell.count for cell in self.cells[name] if cell.task_group in pod_set.task_groups)

@@ -217,7 +217,9 @@ class Rules:
     def _chains(self) -> tuple[set[str], list[tuple[str, Application]]]:
         """Return ``at_risk``, and the work that may evict because of other evictions, with the gang that starts it."""
         now, found, seen = self.inventory, set[str](), set[Hashable]()
-        todo = deque((name, app) for name, app in (now.left.items() if self.evicts() else ()) if name in self.contended)
+        todo = deque[tuple[str, Application]]()
+        if self.evicts():
+            todo.extend((name, app) for name, app in now.left.items() if name in self.contended)
         others = [*{*now.pods, *now.left}, *(now.outside if self.evicts_outside_queues else ())] if todo else []
         calm, returning = sorted(now.left.keys() - self.contended) if todo else [], []
         near: dict[Hashable, list[str]] = {}  # whom a preemptor meets does not depend on its size or priority

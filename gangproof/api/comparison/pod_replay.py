@@ -73,12 +73,12 @@ def replay_running_pods(
         return PodReplay(untried=tuple(candidate.row.label for candidate in settings))
     anyway = replays.started(row, replays.place_again(row))
     wanted = [gang for gang in gangs if gang not in anyway]
+    if not wanted:
+        return PodReplay(started_anyway=anyway)
     tried: list[str] = []
     untried: list[str] = []
     best: ReplayedSetting | None = None
     best_strength = 0
-    if not wanted:
-        return PodReplay(best, tuple(tried), tuple(untried), anyway)
     for candidate in settings:
         if best and candidate.strength >= best_strength and wanted[0] in best.started and not best.depends_on_ties:
             break

@@ -52,9 +52,11 @@ def node_groups(status: str) -> list[NodeGroup]:
     if "NodeGroups:" in status:
         parts = re.split(r"^ +(?=Name:)", status, flags=re.MULTILINE)[1:]
         found = [(match, part) for part in parts if (match := _OLD_GROUP.match(part))]
+        if len(found) != len(parts):
+            return []
         return [
             NodeGroup(m[1].rpartition("/")[2], int(m[2]), int(m[3]), int(m[4]), bool(re.search("ScaleUp: +Back", part)))
-            for m, part in (found if len(found) == len(parts) else ())
+            for m, part in found
         ]
     try:
         return [_node_group(each) for root in yaml_fields(status, "") for each in root.list_of("nodeGroups")]
