@@ -9,7 +9,7 @@
 #   test-release     Run all tests, in about three hours; after an interruption, go on with the parts that have not passed
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   coverage         Run the tests that need no other program, and check their coverage
-#   lint             Run ruff and mypy
+#   lint             Run ruff, our own rule on loops, and mypy
 #   format           Fix and format the code with ruff
 #   generated        Rewrite all derived tables, outputs, schemas and notebooks; ONLY=specs/ray selects by path
 #   docs             Build the site in build/site and check its links
@@ -259,6 +259,7 @@ generated: $(READY)
 lint: $(READY)
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
+	$(BIN)/python -m tests.helpers.house.empty_loops
 	$(BIN)/mypy $(addprefix -p ,$(PACKAGES))
 
 docs: $(READY)

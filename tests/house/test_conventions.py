@@ -11,6 +11,7 @@ from pathlib import Path
 import coverage
 import pytest
 
+from tests.helpers.house.empty_loops import empty_loops
 from tests.helpers.house.sources import PACKAGES, modules
 from tests.helpers.paths import ROOT
 
@@ -114,7 +115,9 @@ def misplaced_tests(root: Path) -> Iterator[str]:
 def changed_paths(root: Path) -> Iterator[str]:
     """Tests that put a folder on the path: it stays there for all others, and for the processes that they start."""
     for path, text in modules(root, "tests"):
-        for node in ast.walk(ast.parse(text)) if "sys.path" in text else ():
+        if "sys.path" not in text:
+            continue
+        for node in ast.walk(ast.parse(text)):
             match node:
                 case ast.Call(func=ast.Attribute(value=ast.Attribute(value=ast.Name("sys"), attr="path"), attr=_)):
                     yield f"{path}:{node.lineno} changes sys.path"
@@ -211,3 +214,19 @@ def test_every_target_brings_its_environment() -> None:
 def test_a_path_that_is_changed_is_caught(tmp_path: Path) -> None:
     write(tmp_path, "tests/a/test_b.py", "import sys\nsys.path.insert(0, 'bench')\nprint(sys.path)\n")
     assert list(changed_paths(tmp_path)) == ["tests/a/test_b.py:2 changes sys.path"]
+
+
+@pytest.mark.parametrize(
+    ("path", "items", "is_refused"),
+    [
+        ("model/a.py", "xs if c else ()", True),
+        ("specs/ray/a.py", "[] if c else xs", True),
+        ("model/a.py", "xs if c else (1,)", False),
+        ("model/a.py", "xs", False),
+        ("specs/_released/a.py", "xs if c else ()", False),
+    ],
+)
+def test_a_loop_that_hides_a_branch_is_caught(tmp_path: Path, path: str, items: str, is_refused: bool) -> None:
+    write(tmp_path, path, f"def f():\n    for x in {items}:\n        pass\n")
+    places = [message.partition(": ")[0] for message in empty_loops(tmp_path)]
+    assert places == ([f"{path}:2"] if is_refused else [])
