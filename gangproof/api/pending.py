@@ -168,7 +168,7 @@ def _about_one(analysis: Analysis, name: str, time_limit: float, *, is_default_p
     pending = one.pending
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
     if pending and (pending[0].starts_in_likeliest_order or pending[0].cause.code is ReasonCode.UNSUPPORTED):
-        return PendingReport(chosen, pending, (), _undecided(name), caveats)
+        return PendingReport(chosen, pending, (), Explanation.without_search(name, Status.UNKNOWN), caveats)
     if not pending and is_default_policy and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
         alone = _with_status(cluster, _fit(cluster, name, time_limit))
@@ -218,7 +218,7 @@ def _starting(
     """Report a gang that the scheduler starts, with its nodes and victims."""
     own = tuple(each for each in placement.assignments if each.application == gang)
     evictions = tuple(each for each in placement.evictions if each.preemptor == gang)
-    fits = _fits(gang, Placement(own, (gang,), evictions=evictions))
+    fits = Explanation.without_search(gang, Status.FITS, placement=Placement(own, (gang,), evictions=evictions))
     message, reported = cluster.gangs()[gang].message, _messages(cluster, [gang])
     return PendingReport(policy, (), (gang,), fits, caveats, message=message, last_reported=reported)
 
@@ -281,7 +281,8 @@ def why_infeasible(request: SchedulingRequest, gang: str | None = None, time_lim
     if gang is None:
         return report
     if gang in starting:
-        return replace(report, pending=(), starting=(gang,), explanation=_fits(gang, Placement((), (gang,))))
+        fits = Explanation.without_search(gang, Status.FITS, placement=Placement((), (gang,)))
+        return replace(report, pending=(), starting=(gang,), explanation=fits)
     for each in pending:
         if each.gang == gang:
             return PendingReport("ray", (each,), explanation=_refused(each, "ray"), caveats=caveats)
@@ -295,15 +296,7 @@ def _messages(cluster: Cluster, names: Iterable[str]) -> tuple[tuple[str, str], 
     return tuple((name, gangs[name].message) for name in names if name in gangs and gangs[name].message)
 
 
-def _fits(gang: str, placement: Placement) -> Explanation:
-    return Explanation(gang, Status.FITS, placement, (), (), (), True, True, True, 1, 0)
-
-
-def _undecided(gang: str) -> Explanation:
-    return Explanation(gang, Status.UNKNOWN, None, (), (), (), True, True, True, 1, 0)
-
-
 def _refused(diagnosis: Diagnosis, policy: str) -> Explanation:
     rule = Constraint(Kind.SCHEDULER, policy, diagnosis.reason.code.value, str(diagnosis.reason), "", None)
     status = Status.UNKNOWN if diagnosis.status.is_open else Status.BLOCKED
-    return Explanation(diagnosis.gang, status, None, (rule,), (), (), True, True, True, 1, 0)
+    return Explanation.without_search(diagnosis.gang, status, blocking=(rule,))

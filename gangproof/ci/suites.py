@@ -228,13 +228,13 @@ def of_generated_mutants(report: MutationReport) -> Suite:
     statuses = {"survives": Status.FAILED, "undecided": Status.UNKNOWN}
     cases = [
         Case(
-            mutant.mutation.name,
-            "generated_mutant",
-            "A check notices each change of the spec's runs.",
-            statuses.get(mutant.fate.value, Status.PASSED),
-            f"{mutant.mutation.name}: {mutant.fate.value}",
-            (Place(mutant.mutation.file, mutant.mutation.line),),
-            mutant.why if mutant.trace is None else survivor_text(mutant),
+            name=mutant.mutation.name,
+            rule="generated_mutant",
+            about="A check notices each change of the spec's runs.",
+            status=statuses.get(mutant.fate.value, Status.PASSED),
+            message=f"{mutant.mutation.name}: {mutant.fate.value}",
+            places=(Place(mutant.mutation.file, mutant.mutation.line),),
+            details=mutant.why if mutant.trace is None else survivor_text(mutant),
         )
         for mutant in report.mutants
     ]
@@ -268,7 +268,8 @@ def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -
     message = " ".join(message.split())
     at = place(found.divergence.where if found.divergence else "")
     about = "The log is a run of the spec."
-    cases = [Case("conformance", "conformance", about, _STATUS[found.ending.value], message, (at,), details)]
+    status = _STATUS[found.ending.value]
+    cases = [Case("conformance", "conformance", about, status, message, places=(at,), details=details)]
     for b in found.broken:
         declared, about = _declared(machine, b.property)
         message = f"the log violates {b.property} at {b.where}: {b.record}"

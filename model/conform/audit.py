@@ -35,5 +35,19 @@ def verdict(
     if failed is not None:
         number, where, record, expected = failed
         ending, matched = Ending.DIVERGES, number - 1
-        divergence = Divergence(number, where, record, 1, (expected,), {}, None, None, None, 0)
-    return Conformance(ending, matched, records, 0, 0, {}, divergence, tuple(broken), None, (), None, (*not_checked,))
+        divergence = Divergence(
+            number, where, record, tied=1, expected=(expected,), seen={}, fault=None, nearest=None, run=None, states=0
+        )
+    return Conformance(
+        ending,
+        matched,
+        records,
+        candidates=0,
+        most=0,
+        names={},
+        divergence=divergence,
+        broken=tuple(broken),
+        run=None,
+        samples=(),
+        not_checked=(*not_checked,),
+    )

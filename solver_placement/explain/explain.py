@@ -89,6 +89,25 @@ class Explanation:
     placed_first: tuple[str, ...] = ()
     """The gangs with pods that count as running only because ``settled`` has placed them."""
 
+    @classmethod
+    def without_search(
+        cls, gang: str, status: Status, *, placement: Placement | None = None, blocking: tuple[Constraint, ...] = ()
+    ) -> Explanation:
+        """Return an answer that was known beforehand, for example from a scheduler's run. It has no corrections."""
+        return cls(
+            gang,
+            status,
+            placement,
+            blocking,
+            other_blocking=(),
+            corrections=(),
+            minimal=True,
+            complete=True,
+            in_time=True,
+            questions=1,
+            seconds=0,
+        )
+
 
 def explain_pending(
     cluster: Cluster, gang: str, *, time_limit: float = 10.0, most: int = MAX_SETS, seed: int = 0

@@ -132,7 +132,14 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
         padded = tuple(tuple(n + (0,) * (most - len(n)) for n in q) for q in s.jobs)
         least = None if s.whole else 1
         return Scope(
-            s.capacity, s.queue_weights, s.namespace_weights, padded, least, (0,) * len(s.namespace_weights), 0, True
+            s.capacity,
+            s.queue_weights,
+            s.namespace_weights,
+            sizes=padded,
+            minimum=least,
+            memory=(0,) * len(s.namespace_weights),
+            memory_capacity=0,
+            static=True,
         )
     g = sizes
     check_size("queues", g.queues, most=2)
@@ -155,10 +162,10 @@ def scope(layout: Layout, edition: Edition, sizes: Sizes) -> Scope:
         g.capacity,
         _each("queue_weight", g.queue_weight, g.queues, "queue"),
         weights,
-        tuple(tuple(tuple(islice(remaining, g.jobs)) for _ in range(g.namespaces)) for _ in range(g.queues)),
-        g.minimum,
-        memories,
-        g.memory_capacity,
+        sizes=tuple(tuple(tuple(islice(remaining, g.jobs)) for _ in range(g.namespaces)) for _ in range(g.queues)),
+        minimum=g.minimum,
+        memory=memories,
+        memory_capacity=g.memory_capacity,
         static=False,
     )
 

@@ -155,7 +155,10 @@ class Remaining:
 
     def _replacements(self, pods: Collection[RunningPod]) -> list[Pods]:
         kinds = Counter((self.room.shape(replacement(pod)), self.rules.limits(pod.queue, pod.user)) for pod in pods)
-        return [Pods("", "", shape, limits, "", count, count, count) for (shape, limits), count in kinds.items()]
+        return [
+            Pods(gang="", group="", shape=shape, limits=limits, application="", count=count, needed=count, most=count)
+            for (shape, limits), count in kinds.items()
+        ]
 
     def _pods(self, app: Application, group: TaskGroup, *counts: int) -> Pods:
         limits = self.rules.limits(app.queue, app.user)

@@ -48,9 +48,7 @@ def _messages_by_name(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:
     return dict(pairs)
 
 
-_DIAGNOSIS = View(
-    "Diagnosis",
-    "The present cause of a pending gang, and whether waiting helps.",
+_DIAGNOSIS_KEYS = (
     _cause_keys,
     Key("outlook", "Whether waiting helps."),
     Key("advice", "The outlook in words, with what to do."),
@@ -68,6 +66,7 @@ _DIAGNOSIS = View(
     Key("modelled_code", "The cause in the model, which differs from code if that is unsupported.", _modelled_code),
     Key("may_start_now", "True if a race, or something that is not modelled, may start it now.", "status.is_open"),
 )
+_DIAGNOSIS = View("Diagnosis", "The present cause of a pending gang, and whether waiting helps.", *_DIAGNOSIS_KEYS)
 
 _CONSTRAINT = View(
     "Constraint",
@@ -87,9 +86,7 @@ _CORRECTION = View(
 )
 
 _CONSTRAINT_SET = each("", _CONSTRAINT)  # the empty path is the sequence itself
-_EXPLANATION = View(
-    "Explanation",
-    "Why one gang is pending.",
+_EXPLANATION_KEYS = (
     Key("gang", "The gang that was asked about."),
     Key("status", "Whether it fits."),
     Key("minimal", "True if each set of constraints is proved minimal."),
@@ -102,10 +99,9 @@ _EXPLANATION = View(
     Key("corrections", "The ways to make it fit, the smallest first.", each("corrections", _CORRECTION)),
     Key("placements", "Where its pods go, if it fits.", _placements_if_it_fits),
 )
+_EXPLANATION = View("Explanation", "Why one gang is pending.", *_EXPLANATION_KEYS)
 
-PENDING = View(
-    "PendingAnswer",
-    "Why gangs are pending. The optional keys are present if a GANG is given.",
+_PENDING_KEYS = (
     At("explanation", _EXPLANATION),  # it has no key of its own, so its keys join these
     Key("caveats", "What is not known or not modelled, and could change an answer."),
     Key("warnings", "What was assumed or skipped while reading the input."),
@@ -123,4 +119,7 @@ PENDING = View(
         "The real scheduler's last message about each admitted gang that has one.",
         At("last_reported", _messages_by_name),
     ),
+)
+PENDING = View(
+    "PendingAnswer", "Why gangs are pending. The optional keys are present if a GANG is given.", *_PENDING_KEYS
 )

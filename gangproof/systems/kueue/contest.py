@@ -241,7 +241,16 @@ class Contest:
                 Pods(g.pod_resource, g.max_pods, g.max_pods, (({}, self._large_enough(g)),)) for g in app.task_groups
             ]
             has_settings = self.inventory.cluster.settings.kueue is not None  # otherwise any queue has a quota
-            return Entry(app, None, Rival(name, None, [*own, *bound]), False, False, False, False, has_settings)
+            return Entry(
+                app,
+                workload=None,
+                rival=Rival(name, None, [*own, *bound]),
+                is_victim=False,
+                needs_admission=False,
+                is_pinned=False,
+                has_topology=False,
+                is_understood=has_settings,
+            )
         workload, is_victim = self.flavors.workload(app), name in self.victims
         choices = [
             list(itertools.islice(self._choices(workload, each, is_victim), _MAX_CHOICES)) for each in workload.pod_sets
@@ -250,13 +259,13 @@ class Contest:
         levels = [[f.levels for f in choice.values() if f.levels] for own in choices for choice in own]
         return Entry(
             app,
-            workload,
-            Rival(name, self.tree[workload.queue], [*pods, *bound], has_quota=bool(workload.admission)),
-            is_victim,
-            is_victim or not workload.admission,
-            bool(levels) and all(any(each[-1] == HOSTNAME for each in own) for own in levels),
-            any(levels),
-            all(len(own) < _MAX_CHOICES for own in choices),
+            workload=workload,
+            rival=Rival(name, self.tree[workload.queue], [*pods, *bound], has_quota=bool(workload.admission)),
+            is_victim=is_victim,
+            needs_admission=is_victim or not workload.admission,
+            is_pinned=bool(levels) and all(any(each[-1] == HOSTNAME for each in own) for own in levels),
+            has_topology=any(levels),
+            is_understood=all(len(own) < _MAX_CHOICES for own in choices),
         )
 
     def _large_enough(self, pods: TaskGroup) -> frozenset[str]:

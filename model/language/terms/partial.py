@@ -45,7 +45,18 @@ def with_checks(machine: Machine, name: str, updates: Sequence[Update]) -> tuple
                     if flag is None:
                         flag = machine.scalar(f"{name}{_FLAG}", bool, False)
                     flag.is_generated = True
-                    found.append(Update(flag, (), False, Const(True), (), ~defined, stage.at, stage=stage))
+                    found.append(
+                        Update(
+                            flag,
+                            indices=(),
+                            adds=False,
+                            value=Const(True),
+                            binders=(),
+                            condition=~defined,
+                            at=stage.at,
+                            stage=stage,
+                        )
+                    )
     return tuple(found)
 
 

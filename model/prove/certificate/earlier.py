@@ -82,7 +82,9 @@ def _check_newer_spec(certified: Certified, machine: Machine, deadline: Deadline
     checked = _check_lemmas(certified, machine, deadline, tell)
     if checked.answer is Answer.REFUSED:
         problem = f"{earlier}, and does not prove the newer spec; prove it again ({checked.problem})"
-        return Checked(certified, Answer.UNKNOWN, problem, 0, 0, 0, None, deadline.spent)
+        return Checked(
+            certified, Answer.UNKNOWN, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=deadline.spent
+        )
     return replace(checked, warnings=(f"{earlier}. A newer spec exists, so its lemmas were checked against that one.",))
 
 
@@ -90,7 +92,9 @@ def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, te
     """Make the checks from ``machine`` and the lemmas, whatever else the file has."""
 
     def refused(problem: str) -> Checked:
-        return Checked(certified, Answer.REFUSED, problem, 0, 0, 0, None, deadline.spent)
+        return Checked(
+            certified, Answer.REFUSED, problem, lemmas=0, checks=0, passed=0, solver=None, seconds=deadline.spent
+        )
 
     program = lower(machine.with_auxiliary())
     known = {claim.name for claim in claims(program) if not claim.is_goal}

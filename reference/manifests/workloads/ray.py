@@ -242,7 +242,9 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
         obj,
         obj.name,
         (head, *workers, *submitters),
-        GangRequest(system, None, None, priority, resources, _topology(obj), volcano) if is_gang else None,
+        GangRequest(system, priority_class=priority, min_resources=resources, topology=_topology(obj), volcano=volcano)
+        if is_gang
+        else None,
         selector,
         suspended=spec.optional("suspend", Field.boolean, False),
         caveats=(_SMALL_PLACEHOLDER,) if is_gang and autoscales and system == "yunikorn" else (),

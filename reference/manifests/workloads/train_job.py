@@ -60,7 +60,11 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         group = VolcanoGroup(queue, f"the annotation {VOLCANO_QUEUE} on the runtime's template, or in a patch of that")
         classes = (at(each.template, "spec", "priorityClassName") for each in workload.pod_sets)
         gang = GangRequest(
-            "volcano", None, queue, next(filter(None, classes), None), None, volcano.get("networkTopology"), group
+            "volcano",
+            queue=queue,
+            priority_class=next(filter(None, classes), None),
+            topology=volcano.get("networkTopology"),
+            volcano=group,
         )
     elif at(runtime.spec, "podGroupPolicy", "coscheduling") is not None:
         gang = GangRequest("coscheduling")

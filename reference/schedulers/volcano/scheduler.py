@@ -333,7 +333,14 @@ class Scheduler:
         bound = tuple((task.name, task.node) for task in session.bound)
         evicted = tuple(task.name for task in session.evicted)
         preemptors = tuple(session.preemptors[name] for name in evicted)
-        return Record(EventName.RUN_SESSION, "", "", bound, evicted, pipelined, tuple(steps), preemptors)
+        return Record(
+            EventName.RUN_SESSION,
+            bound=bound,
+            evicted=evicted,
+            pipelined=pipelined,
+            steps=tuple(steps),
+            preemptors=preemptors,
+        )
 
     def open_session(self, note: Callable[[Step], None] = lambda step: None) -> Session:
         """Return a new session. The caller runs its actions and closes it."""

@@ -235,7 +235,9 @@ class _Comparison:
                 state = self._named(number)
                 why = self._projection.outside(row) or "the slice has other initial states"
                 named = self._projection.named(row)
-                return BadStep("", 0, state, state, named, named, why)
+                return BadStep(
+                    call="", distance=0, full_before=state, full_after=state, before=named, after=named, why=why
+                )
         return None
 
     def _bad(self, source: int, target: int, instance: int, depth: int) -> BadStep:
@@ -245,13 +247,13 @@ class _Comparison:
         near = [self._differs(i, before, after) for i in self._small.instances if i.action.name in others]
         is_none = min(near)[1] if near else f"{called.action.name} must not change the slice's state"
         return BadStep(
-            self._full.call(called),
-            depth,
-            self._named(source),
-            self._named(target),
-            self._projection.named(before),
-            self._projection.named(after),
-            self._projection.outside(after) or is_none,
+            call=self._full.call(called),
+            distance=depth,
+            full_before=self._named(source),
+            full_after=self._named(target),
+            before=self._projection.named(before),
+            after=self._projection.named(after),
+            why=self._projection.outside(after) or is_none,
         )
 
     def _differs(self, instance: Instance, before: Raw, after: Raw) -> tuple[tuple[int, int], str]:

@@ -110,7 +110,17 @@ def _is_read(kind: PropertyKind) -> bool:
 
 def _without_steps(machine: Machine, graph: Graph) -> Program:
     """Return a program that has expressions but no steps."""
-    return Program(machine, graph, (), (), (), graph.truth(True), graph.truth(True), (), ())
+    return Program(
+        machine,
+        graph,
+        events=(),
+        state_events=(),
+        instances=(),
+        terminal=graph.truth(True),
+        initially=graph.truth(True),
+        possible=(),
+        live=(),
+    )
 
 
 __all__ = ["check_follows"]
