@@ -74,13 +74,16 @@ class Search:
         with closing(self.driver.fresh()) if is_fresh else nullcontext(self.driver) as driver:
             run = Run(self.words, driver, seed)
             if not run.kind:
-                for call in choose(run):
-                    self.check_time()
-                    if call in run.offers:
-                        run.send(call)
-                    if run.kind:  # before the time limit can discard it
-                        break
+                self._send_until_failure(run, choose(run))
         return run
+
+    def _send_until_failure(self, run: Run, calls: Iterable[Call]) -> None:
+        for call in calls:
+            self.check_time()
+            if call in run.offers:
+                run.send(call)
+            if run.kind:  # before the time limit can discard it
+                break
 
     def _repeats(self, failure: Run, *, is_fresh: bool) -> Iterator[bool]:
         for _ in range(_REPEATS):

@@ -316,7 +316,7 @@ class _Search:
             return []
         fixes = inner.solve(goal).offered
         if not fixes or fixes[0].risk.is_costly:
-            return found
+            return []
         for own in (inner._trial_of[each.changes] for each in fixes):
             if isinstance(whole := trials.run(own.changes), Trial) and self._meets(goal, whole):
                 whole.part = own if part.is_independent else None

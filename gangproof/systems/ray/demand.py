@@ -291,11 +291,7 @@ class RayAnalysis:
             if not config or not node.total:
                 continue
             for name in sorted(asked - {"memory", "object_store_memory"}):
-                if (
-                    config
-                    and node.kind is not NodeKind.HEAD
-                    and node.total.get(name, 0) < config.resources.get(name, 0)
-                ):
+                if node.kind is not NodeKind.HEAD and node.total.get(name, 0) < config.resources.get(name, 0):
                     return f"node {node.name} has less {name} than its type {config.name} declares"
         return ""
 

@@ -340,9 +340,9 @@ def _first_timer(run: Gangs) -> tuple[float, str]:
 
 def _asks_behind(timer: tuple[float, str], run: Gangs, cluster: Cluster) -> dict[str, list[Request]]:
     """Return, by gang, the asks whose ``preemption.delay`` has not passed by that timeout."""
-    found, elapsed = {}, ((cluster.taken_at or 0) - run.snapshot_time) // 1000 if run.snapshot_time else 0
     if not timer[1]:
-        return found
+        return {}
+    found, elapsed = {}, ((cluster.taken_at or 0) - run.snapshot_time) // 1000 if run.snapshot_time else 0
     for name, gang in run.gangs.items():
         if asks := [ask for ask in run.pending(name) if not ask.triggered_preemption]:
             created = (at - run.snapshot_time) // 1000 if (at := gang.application.created) else max(elapsed, 0)
