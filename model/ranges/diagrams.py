@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import bisect
+import copy
 import os
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from model.explore.search.memory import available_memory
@@ -30,6 +32,15 @@ _COST_PER_NODE: Final = 8e-7
 _ITEMS_PER_CHECK: Final = 256
 
 
+@dataclass
+class _Usage:
+    """What all searches of one manager have counted."""
+
+    items: int = 0
+    steps: int = 0
+    nodes: int = 0
+
+
 class Diagrams:
     """Diagrams over the numbers of ``opened``. ``sets`` are those of ``box`` that are in its region.
 
@@ -38,14 +49,13 @@ class Diagrams:
 
     def __init__(self, opened: OpenProgram, box: Box, budget: Budget, meanwhile: Callable[[], None]) -> None:
         self.meanwhile = meanwhile
-        self._opened: Final = opened
         self._box: Final = box
         self._budget: Final = budget
         memory = min(budget.memory, available_memory() - _TO_START) // 2
         if memory < _BYTES_PER_NODE * 1_000:
             raise OutOfRoom(OUT_OF_MEMORY)
         self._max_items: Final = memory // _BYTES_PER_ITEM
-        self._items = self._steps = self._nodes = 0
+        self._usage: Final = _Usage()
 
         # The default of 1 GiB for each thread aborts the process under `ulimit -v`.
         os.environ.setdefault("OXIDD_STACK_SIZE", str(_STACK_BYTES))
@@ -53,32 +63,45 @@ class Diagrams:
 
         nodes = min(_MAX_NODES, memory // _BYTES_PER_NODE)
         self._manager: Final = BCDDManager(nodes, min(nodes, _CACHE_ENTRIES), 1)
-        cells = {}
+        self.variables: Final[dict[str, Sequence[int]]] = {}
+        """For each number, those of its distance from its least value, the highest bit first."""
         for number in _in_order(opened):
             width = (len(opened.box.ranges[number]) - 1).bit_length()
-            cells[opened.cells[number]] = [self._manager.var(each) for each in self._manager.add_vars(width)][::-1]
-        self.circuit: Final = Circuit(self._manager.true(), cells)
-        in_box = self.circuit.every(self._within(number, values) for number, values in box.ranges.items())
-        self.sets: Final = in_box & self.circuit.where(opened.in_region)
+            self.variables[number] = self._manager.add_vars(width)
+        self._turn_to(opened)
+
+    def shared_with(self, opened: OpenProgram) -> Diagrams:
+        """Diagrams for another program of the same box. The results of both can be combined, as in ``old & ~new``."""
+        other = copy.copy(self)
+        other._turn_to(opened)
+        return other
+
+    def _turn_to(self, opened: OpenProgram) -> None:
+        self._opened = opened
+        bits = {cell: list(map(self._manager.var, self.variables[name]))[::-1] for name, cell in opened.cells.items()}
+        self.circuit = Circuit(self._manager.true(), bits)
+        self.whole_box = self.circuit.every(self._within(number, values) for number, values in self._box.ranges.items())
+        self.sets = self.whole_box & self.circuit.where(opened.in_region)
 
     def count_item(self) -> None:
         """Count a result that the search keeps. Raises OutOfRoom, and what `count_step` raises."""
-        self._items += 1
-        if self._items > self._max_items:
+        self._usage.items += 1
+        if self._usage.items > self._max_items:
             raise OutOfRoom(OUT_OF_MEMORY)
         self.count_step()
 
     def count_step(self) -> None:
         """Count a few operations. Raises OutOfTime or OutOfWork."""
-        self._steps += 1
-        if self._steps % _ITEMS_PER_CHECK == 0:
+        usage = self._usage
+        usage.steps += 1
+        if usage.steps % _ITEMS_PER_CHECK == 0:
             nodes = self._manager.num_inner_nodes()
-            added, self._nodes = max(0, nodes - self._nodes), nodes
+            added, usage.nodes = max(0, nodes - usage.nodes), nodes
             self._budget.spend(_COST_PER_ITEM * _ITEMS_PER_CHECK + _COST_PER_NODE * added)
             self.meanwhile()
 
     def count(self, sets: Sets) -> int:
-        """The number of ``sets``, which must be among ``self.sets``."""
+        """The number of ``sets``, which must be among those of the box."""
         return sets.sat_count(self._manager.num_vars())
 
     def only(self, numbers: Numbers) -> Sets:

@@ -47,6 +47,10 @@ class Evaluation:
         sets: Sets = self._value(condition, state)
         return sets
 
+    def value_of(self, cell: int, state: int) -> int:
+        """The raw value of ``cell`` in ``state``."""
+        return ((state & self._fields[cell]) >> self._shifts[cell]) + self._domains[cell].start
+
     def with_value(self, state: int, cell: int, value: int) -> int:
         """``state`` with a raw ``value`` in ``cell``."""
         return state & ~self._fields[cell] | (value - self._domains[cell].start) << self._shifts[cell]

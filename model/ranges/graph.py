@@ -23,7 +23,7 @@ DEADLOCK, LEAVES_RANGE, WRITES_TWICE = range(len(BUILT_IN_EVENTS))
 
 
 class Edge(NamedTuple):
-    """At ``sets``, a valid step of ``instance`` changes the state. ``other`` is its other end."""
+    """At ``sets``, ``instance`` has a valid step. ``other`` is its other end."""
 
     other: int
     sets: Sets
@@ -40,9 +40,12 @@ class StateGraph:
         self._budget: Final = budget
         self._evaluation: Final = Evaluation(opened, diagrams)
         self.where: Final = self._evaluation.where
+        self.value_of: Final = self._evaluation.value_of
         program = opened.program
         self._guards: Final = [program.graph.both(instance.conjuncts) for instance in program.instances]
         self.successors: Final[dict[int, list[Edge]]] = {}
+        self.idle_steps: Final[dict[int, list[Edge]]] = {}
+        """The valid steps that change nothing. No property sees them, but a comparison of runs does."""
         self._predecessors: Final[defaultdict[int, list[Edge]]] = defaultdict(list)
         self._events: Final[defaultdict[int, States]] = defaultdict(dict)
         """For the number of each violation, the states in which or from which it occurs, if they are reached."""
@@ -127,12 +130,15 @@ class StateGraph:
         if len(self.successors) == self._budget.max_states:
             raise OutOfRoom(f"state budget of {self._budget.max_states:,} ran out")
         program = self._opened.program
-        edges = self.successors[state] = []
+        steps: list[Edge] = []
         enabled = self.none
         for instance, condition in zip(program.instances, self._guards, strict=True):
             if (guard := self.where(condition, state)) != self.none:
                 enabled |= guard
-                edges += self._steps(state, instance, guard)
+                steps += self._steps(state, instance, guard)
+        edges = self.successors[state] = [step for step in steps if step.other != state]
+        if len(edges) < len(steps):
+            self.idle_steps[state] = [step for step in steps if step.other == state]
         for edge in edges:
             self.diagrams.count_item()
             self._predecessors[edge.other].append(edge._replace(other=state))
@@ -153,7 +159,7 @@ class StateGraph:
         for write in instance.writes:
             values = list(self._evaluation.values(write.value, state, write.cell))
             afterwards = self._assigned(afterwards, write.cell, values)
-        return (Edge(after, sets, instance.number) for after, sets in afterwards.items() if after != state)
+        return (Edge(after, sets, instance.number) for after, sets in afterwards.items() if sets != self.none)
 
     def _note_violations(self, events: Sequence[tuple[int, Node]], state: int, sets: Sets) -> None:
         for event, condition in events:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Callable, Iterator
 from typing import Final
 
@@ -10,7 +11,7 @@ from model.ranges.box import Box, Numbers
 from model.ranges.circuit import Sets
 from model.ranges.diagrams import OUT_OF_MEMORY, Diagrams
 from model.ranges.fairness import Fairness
-from model.ranges.findings import Findings, Summary
+from model.ranges.findings import Case, Findings, Summary
 from model.ranges.graph import LEAVES_RANGE, WRITES_TWICE, StateGraph
 from model.ranges.program import OpenProgram
 
@@ -36,27 +37,36 @@ class SymbolicSearch:
     def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: Budget) -> None:
         self._program: Final = opened.program
         self._diagrams: Final = diagrams
-        self._graph: Final = StateGraph(opened, self._diagrams, budget)
+        self.graph: Final = StateGraph(opened, self._diagrams, budget)
         self._budget: Final = budget
-        self._invalid: Final = self._graph.occurring(LEAVES_RANGE) | self._graph.occurring(WRITES_TWICE)
-        self._violating: Final[dict[str, Sets]] = {}
-        self._undecided: Final[dict[str, Sets]] = {}
+        self._invalid: Final = self.graph.occurring(LEAVES_RANGE) | self.graph.occurring(WRITES_TWICE)
+        self.violating: Final[dict[str, Sets]] = {}
+        """For each property that can be violated, the sets at which it is. `violations` fills it in."""
+        self.undecided: Final[dict[str, Sets]] = {}
+        """For each liveness property, the sets at which it may fail only because a run stops at an invalid step."""
+
+    @functools.cached_property
+    def sets(self) -> Sets:
+        """Those that have an initial state."""
+        return self.graph.union(self.graph.initial)
+
+    def having(self, case: Case) -> Sets:
+        """The sets that have ``case``."""
+        return self._diagrams.circuit.every(self.graph.union(self.graph.satisfying(condition)) for condition in case)
 
     def decide(self, findings: Findings) -> None:
         """Check every property."""
-        graph, diagrams = self._graph, self._diagrams
-        for name, sets in self._violations():
-            self._violating[name] = sets
+        diagrams = self._diagrams
+        for name, sets in self.violations():
             if sets.satisfiable():
                 findings.witnesses[name] = diagrams.nearest(sets)
         for key, case in findings.cases.items():
-            having = diagrams.circuit.every(graph.union(graph.satisfying(condition)) for condition in case)
-            if having.satisfiable():
+            if (having := self.having(case)).satisfiable():
                 findings.with_case[key] = diagrams.nearest(having)
-        findings.undecided = {name for name, sets in self._undecided.items() if sets.satisfiable()}
+        findings.undecided = {name for name, sets in self.undecided.items() if sets.satisfiable()}
         counted = (name for name in findings.witnesses if name not in findings.undecided)
-        findings.faulty = {name: diagrams.count(self._violating[name]) for name in counted}
-        findings.sets = diagrams.count(graph.union(graph.initial))
+        findings.faulty = {name: diagrams.count(self.violating[name]) for name in counted}
+        findings.sets = diagrams.count(self.sets)
         findings.engine, findings.is_complete = self, True
 
     def summary(self, numbers: Numbers) -> Summary:
@@ -65,12 +75,17 @@ class SymbolicSearch:
         def having_it(results: dict[str, Sets]) -> frozenset[str]:
             return frozenset(name for name, sets in results.items() if (sets & only).satisfiable())
 
-        states = sum((sets & only).satisfiable() for sets in self._graph.reached.values())
-        return Summary(states, having_it(self._violating), having_it(self._undecided))
+        states = sum((sets & only).satisfiable() for sets in self.graph.reached.values())
+        return Summary(states, having_it(self.violating), having_it(self.undecided))
+
+    def violations(self) -> Iterator[tuple[str, Sets]]:
+        """Yield each property that can be violated, with the sets at which it is."""
+        for name, sets in self._violations():
+            self.violating[name] = sets
+            yield name, sets
 
     def _violations(self) -> Iterator[tuple[str, Sets]]:
-        """Yield each property that can be violated, with the sets at which it is."""
-        graph, program = self._graph, self._program
+        graph, program = self.graph, self._program
         for number, event in enumerate(program.events):
             if event.is_violation:
                 yield event.name, graph.occurring(number)
@@ -83,5 +98,5 @@ class SymbolicSearch:
             self._budget.tell(f"checking {name} in {len(graph.reached):,} states of many sets at once")
             claims = (claim for claim in program.live if claim.property.name == name)
             sets = self._diagrams.circuit.some(map(fairness.violating, claims))
-            self._undecided[name] = sets & self._invalid
+            self.undecided[name] = sets & self._invalid
             yield name, sets & ~self._invalid
