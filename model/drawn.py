@@ -6,9 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final, Literal
 
-from model.extent import listed
 from model.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
-from model.parameters.points import format_values
+from model.wording import format_values, listed
 
 MAX_NAMES: Final = 3
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from model.proof import AnySize, OpenValue
+from model.wording import listed
 
 
 def covered_text(found: AnySize) -> str:
@@ -47,8 +46,3 @@ def sizes_text(found: AnySize) -> str:
     """Return the part of `covered_text` that is about sorts."""
     sorts = [f"{sort} ({', '.join(names)})" for sort, names in found.sorts.items() if names]
     return f"for any number of {listed(sorts)}" if sorts else ""
-
-
-def listed(items: Sequence[str]) -> str:
-    """Return the items with commas, and "and" before the last."""
-    return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)

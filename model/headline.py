@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from model.covered import Covered, in_sets
 from model.drawn import Draws, UndeclaredViolation, listed_briefly
-from model.extent import listed
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.main_properties import why_unprovable
-from model.parameters.points import format_values
-from model.ranges.covered import Covered, in_sets
 from model.trace import in_steps
 from model.verdict import (
     AS_WRITTEN,
@@ -18,11 +16,11 @@ from model.verdict import (
     Outcome,
     PropertyVerdict,
     Verdict,
-    assignment,
     changes_text,
     traced_violations,
     with_subject,
 )
+from model.wording import assignment, format_values, listed
 
 _FEW_SETS = 50
 """Fewer would often miss a fault that one set in twenty has."""

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import enum
+import itertools
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from model.json_types import AnySizeJson, CertificateStatusJson, ClaimJson, OpenValueJson, ProofJson, SearchJson
 from model.language.terms.properties import NO_FAULT
@@ -26,8 +27,7 @@ from model.verdict import (
 
 if TYPE_CHECKING:
     from model.argument import Argument
-    from model.prove.any_size.family.sizes import Family
-    from model.prove.strengthen.schema import Schema
+    from model.language import Machine, Sort
 
 
 def assumptions(proved: Collection[str]) -> tuple[str, ...]:
@@ -56,6 +56,28 @@ class Method(enum.Enum):
     BOUNDED = "bounded model checking"
     EXPLORED = "exploration"
     ANY_SIZE = "induction for any size"
+
+
+@dataclass(frozen=True, slots=True)
+class Schema:
+    """A ``clause`` about some elements that holds for all others too, such as "for all a in App: not running[a]"."""
+
+    clause: tuple[Node, ...]
+    names: Mapping[tuple[type[Sort], int], str]
+    """The letter of each element, given by its sort and number, over which the clause is quantified."""
+    cells: tuple[int, ...]
+    """The numbers of the cells that the clause reads."""
+    instances: tuple[tuple[int, ...], ...]
+    """For each choice of elements, the cells that take the place of ``cells``. The first is ``cells`` itself."""
+
+    @property
+    def of_all(self) -> str:
+        """The quantifier, such as ``for all a in App, b in App with a != b``."""
+        letters = [(letter, sort) for (sort, _), letter in self.names.items()]
+        bound = ", ".join(f"{letter} in {sort.__name__}" for letter, sort in letters)
+        pairs = itertools.combinations(letters, 2)
+        distinct = [f"{a} != {b}" for (a, sort_of_a), (b, sort_of_b) in pairs if sort_of_a is sort_of_b]
+        return f"for all {bound}" + (f" with {', '.join(distinct)}" if distinct else "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -262,6 +284,17 @@ class AnySize:
         }
 
 
+class Subject(Protocol):
+    """What a proof for any size is about. The prover gives its `Family`, from which the certificate is made."""
+
+    @property
+    def machine(self) -> Machine:
+        """It has the actions of all sizes."""
+
+    def extent(self) -> AnySize:
+        """The sizes and values that a proof about ``machine`` covers."""
+
+
 @dataclass(frozen=True, slots=True)
 class CertificateStatus:
     """The certificate at ``path`` proves the ``claims``, or is not written because of the ``problem``."""
@@ -311,7 +344,7 @@ class Proof:
     unbounded: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
     """For each variable, the ends of its range that are not proved: "lower", "upper" or both. No proof uses them, so
     the proved properties hold even if the variable goes beyond."""
-    subject: Family | None = field(default=None, kw_only=True, repr=False, compare=False)
+    subject: Subject | None = field(default=None, kw_only=True, repr=False, compare=False)
     """For any size, the machine that the arguments are about."""
     main: tuple[MainProperty, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     never_fired: tuple[str, ...] = field(default=(), kw_only=True, repr=False)

@@ -9,11 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from model.json_types import AssumptionsJson, EvidenceJson, ReasonJson, StepJson
+from model.json_types import AssumptionsJson, EvidenceJson, StepJson
 from model.notebook import Displayed
+from model.story import Reason, Story
 
 if TYPE_CHECKING:  # the review of a cluster has traces, but needs no spec language
-    from model.explain.story import Story
     from model.language import Machine
     from model.scene import Illustration
 
@@ -66,18 +66,6 @@ class Step:
     def call(self) -> str:
         """``allocate(app1, node2)``."""
         return f"{self.action}({', '.join(value for _, value in self.arguments)})"
-
-
-@dataclass(frozen=True, slots=True)
-class Reason:
-    """A fact such as ``total() = 5 > 4``. It explains the nearest one above it that has a smaller ``depth``."""
-
-    depth: int
-    text: str
-
-    def to_json(self) -> ReasonJson:
-        """The same as JSON."""
-        return {"depth": self.depth, "text": self.text}
 
 
 @dataclass(frozen=True, slots=True)

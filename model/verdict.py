@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 from warnings import warn
 
+from gangproof._aliases import moved_names
 from gangproof.errors import UnknownKeyError
 from model.json_types import MainJson, PropertyJson, TraceJson, VerdictJson
 from model.language.machine.out_of_date import Note, first_out_of_date
@@ -19,10 +20,10 @@ from model.trace import Trace
 
 if TYPE_CHECKING:
     from model.coverage import Unseen
+    from model.covered import Covered
     from model.drawn import Draws
     from model.language import Location, Machine
     from model.language.terms.components import Scope
-    from model.ranges.covered import Covered
     from model.vacuity import Vacuity
 
 
@@ -220,22 +221,9 @@ def is_true_with_warning(outcome: Outcome) -> bool:
     return True
 
 
-def typed(value: object) -> str:
-    """A parameter's value as it is typed on the command line."""
-    if isinstance(value, bool):
-        return str(value).lower()
-    return ",".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
-
-
 def with_subject(heading: str, subject: str) -> str:
     """Add what a spec models to its heading, if that is known."""
     return f"{heading} ({subject})" if subject else heading
-
-
-def assignment(name: str, value: object) -> str:
-    """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
-    word = typed(value).replace(", ", ",")  # a shell would split a nested tuple; certificates store it with spaces
-    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={word}"
 
 
 def changed(parameters: Mapping[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:
@@ -497,3 +485,7 @@ class Verdict(Displayed):
             "trace_note": told.note if told is not None else None,
             **trace_json(told),
         }
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

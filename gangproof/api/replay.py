@@ -22,10 +22,10 @@ from model.export.itf import trace_of_itf
 from model.language import Machine
 from model.language.machine.versions import EARLIER, earlier_spec_warning
 from model.language.released.carried import stored_forms
-from model.parameters.points import format_values
 from model.parameters.tuples import is_numeric
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
+from model.wording import format_values
 from specs._support.subjects import subject_of
 
 

@@ -152,7 +152,7 @@ def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: M
 
 
 def _assignments(parameters: Mapping[str, object]) -> list[str]:
-    from model.verdict import typed
+    from model.wording import typed
 
     return [f"{name}={typed(value)}" for name, value in parameters.items()]
 
@@ -191,7 +191,7 @@ def _declared(machine: Machine, name: str) -> tuple[Place, str]:
 
 
 def _steps(machine: Machine, trace: Trace) -> Iterator[Place]:
-    from model.verdict import typed
+    from model.wording import typed
 
     lines = {action.name: action.at for action in machine.actions}
     for number, (step, changes) in enumerate(zip(trace.steps, trace.changes(), strict=True)):

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import moved_names
 from gangproof.render.proof import vacuous_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
-from model.extent import covered_text, listed, own_values_advice
+from model.extent import covered_text, own_values_advice
 from model.proof import AnySize, Proof
-from model.verdict import Outcome, assignment
+from model.verdict import Outcome
+from model.wording import assignment, listed
 from specs._support.subjects import pointer_to_code, subject_of
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from typing import Final
 from gangproof.api.specs import SpecInfo, summary_of
 from gangproof.render.text import counted, paragraph, table
 from model.language.terms.parameters import spelled
-from model.verdict import typed
+from model.wording import typed
 from specs._support.editions import EDITION
 from specs._support.meanings import meanings
 from specs._support.parameters import Parameter, shown

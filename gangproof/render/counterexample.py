@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from gangproof.render.text import paragraph
 from model.proof import Proof, Search
-from model.verdict import Outcome, assignment
+from model.verdict import Outcome
+from model.wording import assignment
 
 _EXTENTS = ("All states", "Some states", "Some states, and random walks", "Too large to search")
 _MAX_LISTED = 5

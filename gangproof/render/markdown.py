@@ -6,8 +6,8 @@ import re
 
 from gangproof.render.text import WIDTH
 from gangproof.render.verdict import instance_text
-from model.explain.story import code, escaped
 from model.headline import what_happens
+from model.story import code, escaped
 from model.trace import Trace
 from model.verdict import BUILT_IN_CLAIMS, Outcome, PropertyVerdict, Verdict
 from specs._support.design_rules import description

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
 from gangproof.render.text import counted, paragraph
-from model.extent import listed
 from model.headline import what_happens
 from model.language import PropertyKind
 from model.language.terms.properties import NO_FAULT
 from model.main_properties import MAX_LISTED
 from model.proof import Blocked, Claimed, Proof, assumptions
-from model.verdict import CHECKS_NOTHING, Outcome, assignment, typed
+from model.verdict import CHECKS_NOTHING, Outcome
+from model.wording import assignment, listed, typed
 
 _MAX_LEMMAS = 20
 _MAX_CELLS = 30

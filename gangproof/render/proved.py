@@ -20,11 +20,11 @@ from gangproof.render.verdict import (
     trace_text,
     warnings_text,
 )
-from model.extent import listed
 from model.headline import finding_text as check_finding_text
 from model.main_properties import MAX_LISTED, provable
 from model.proof import Search
 from model.verdict import Outcome, changed, changes_text
+from model.wording import listed
 
 
 def proved_text(result: Proved, *, verbose: bool = False) -> str:

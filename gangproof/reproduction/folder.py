@@ -21,7 +21,8 @@ from gangproof.reproduction.runs import Designs, NotExpressible
 from gangproof.reproduction.translation import NAMESPACE, File, manifest
 from gangproof.reproduction.trial import tried
 from model.language import Machine
-from model.verdict import Outcome, PropertyVerdict, Verdict, typed
+from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.wording import typed
 from reference.manifests import load
 
 _SECONDS: Final = 60

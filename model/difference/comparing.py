@@ -31,7 +31,8 @@ from model.language.printing.wording import Wording
 from model.language.terms.walking import walk
 from model.semantics import Semantics
 from model.trace import Trace
-from model.verdict import Outcome, PropertyVerdict, Verdict, typed
+from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.wording import typed
 
 MAX_PAIRS = 20_000_000
 """The default limit of the search for a run, which takes about 100 bytes for each pair of states."""

@@ -22,7 +22,8 @@ from jinja2.bccache import Bucket
 from model.display.charts import bars, gantt, sequence
 from model.headline import finding_text, remarks
 from model.trace import Trace, Value, show, summary
-from model.verdict import PropertyVerdict, Verdict, assignment, typed
+from model.verdict import PropertyVerdict, Verdict
+from model.wording import assignment, typed
 
 if TYPE_CHECKING:
     from model.language import Machine

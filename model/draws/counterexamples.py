@@ -15,10 +15,11 @@ from model.explore import Exploration, simulate
 from model.explore.walks.walks import batch_size
 from model.language import Machine, SpecError
 from model.parameters.cost import SearchCost, cost_to_build
-from model.parameters.points import Build, Point, built, format_values
+from model.parameters.points import Build, Point, built
 from model.parameters.tuples import items_of
 from model.proof import Search
 from model.verdict import PropertyVerdict, traced_violations
+from model.wording import format_values
 
 _STATES_PER_UNIT: Final = 65_000
 """A point with a limit of this many states may cost one unit of `parameters.cost`."""

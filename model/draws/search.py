@@ -20,15 +20,15 @@ from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
 from model.draws.trials import Trials
-from model.extent import listed
 from model.language import Machine, PropertyKind, SpecError
 from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN
 from model.parameters.cost import cost_to_build
 from model.parameters.declarations import Declarations, declarations_at
-from model.parameters.points import Point, format_values
+from model.parameters.points import Point
 from model.parameters.rejections import is_crash, original_error
 from model.verdict import PropertyVerdict
+from model.wording import format_values, listed
 
 T = TypeVar("T")
 

@@ -6,11 +6,11 @@ import itertools
 from collections.abc import Collection, Iterator
 from typing import Any, Final
 
-from model.explain.story import Constants
 from model.language import Machine
 from model.language.data.mappings import MappingTable
 from model.language.data.named import NamingTable
 from model.language.terms.variables import BooleanTable, Table
+from model.story import Constants
 from model.trace import show
 
 _MAX_COLUMNS: Final = 3

@@ -17,7 +17,8 @@ from model.language.printing.statements import doc_summary
 from model.language.terms.walking import children, walk
 from model.semantics import Environment, Semantics, State
 from model.semantics.liveness import arguments
-from model.trace import Evidence, Quantity, Reason, Trace
+from model.story import Reason
+from model.trace import Evidence, Quantity, Trace
 from model.verdict import BUILT_IN_CLAIMS
 
 _MAX_REASONS: Final = 16

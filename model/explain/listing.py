@@ -19,7 +19,8 @@ from model.language.terms.types import describe_domain
 from model.language.terms.variables import BooleanTable
 from model.notebook import Displayed
 from model.trace import show
-from model.verdict import assignment, with_subject
+from model.verdict import with_subject
+from model.wording import assignment
 
 _INDENT = "  "
 

@@ -26,7 +26,8 @@ from model.language.terms.walking import free_symbols, walk
 from model.language.vocabulary.ranking import Ranked
 from model.language.vocabulary.shares import ShareComparison
 from model.semantics import Environment, Semantics, State
-from model.trace import Reason, show
+from model.story import Reason
+from model.trace import show
 
 OPPOSITE: Final = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 Ordering: TypeAlias = ShareComparison | Ranked

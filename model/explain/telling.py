@@ -13,14 +13,14 @@ from model.explain.cast import constants_of
 from model.explain.decisions import Part, parts_of
 from model.explain.naming import Naming
 from model.explain.reasons import Fact
-from model.explain.story import Row, Story
 from model.language import Action, Read
 from model.language.printing.statements import doc_summary
 from model.language.terms.components import Cell
 from model.language.terms.types import BOOL, INT, domain_type
 from model.language.terms.walking import walk
 from model.semantics import Instance, Semantics, State
-from model.trace import NamedState, Reason, Trace, named_state, show, summary
+from model.story import Reason, Row, Story
+from model.trace import NamedState, Trace, named_state, show, summary
 
 _MAX_ROWS: Final = 20
 """With the headline and the ending, so many still fit on a screen or two. In a longer run, some steps are folded."""

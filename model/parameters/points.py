@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
+from gangproof._aliases import moved_names
 from model.language import Machine, SpecError
 from model.language.terms.open_values import OPERATORS, summary_of
 from model.language.terms.sizes import Opaque, Size, Term
-from model.verdict import assignment
 
 Build: TypeAlias = Callable[..., Machine]
 """A spec function, with all its parameters as keywords."""
@@ -48,11 +48,6 @@ def value_of(term: Term, point: Point) -> Any:
     return _SUMMARIES[function](point[name]) if function else point[name]
 
 
-def format_values(values: Mapping[str, Any]) -> str:
-    """``values`` as on a command line."""
-    return " ".join(assignment(name, value) for name, value in values.items())
-
-
 def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
     """The machine, or None where the spec refuses these sizes."""
     try:
@@ -80,3 +75,7 @@ def followers(machine: Machine, other: Machine, varied: Collection[str]) -> list
         return any(isinstance(item, Size | Opaque) for item in items) or value != machine.parameters.get(name)
 
     return [name for name, value in other.parameters.items() if name not in varied and differs(name, value)]
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

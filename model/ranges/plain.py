@@ -13,7 +13,7 @@ from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.cost import SearchCost, cost_to_build
-from model.parameters.points import Point, format_values
+from model.parameters.points import Point
 from model.parameters.rejections import is_crash, original_error
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items
@@ -21,6 +21,7 @@ from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.question import Question
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict, Verdict
+from model.wording import format_values
 
 _COST_TO_REJECT: Final = 0.003
 _MAX_RECENT: Final = 1_000

@@ -6,10 +6,11 @@ import itertools
 from collections.abc import Callable
 from typing import Final
 
-from model.parameters.points import Point, format_values
+from model.parameters.points import Point
 from model.ranges.box import Box
 from model.ranges.findings import Findings, Summary
 from model.ranges.program import OpenProgram
+from model.wording import format_values
 
 _RANDOM_SETS: Final = 2
 _MAX_TRIES: Final = 1_000

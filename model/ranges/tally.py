@@ -7,11 +7,11 @@ from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from model.covered import Covered, in_sets
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.merging import without_blocks
 from model.ranges.between import range_text
 from model.ranges.box import Box
-from model.ranges.covered import Covered, in_sets
 from model.ranges.findings import Findings, Summary
 from model.ranges.plain import PlainChecks
 from model.ranges.question import Question

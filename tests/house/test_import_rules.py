@@ -257,6 +257,33 @@ def test_an_import_of_an_engine_from_below_is_caught(path: str, name: str, found
     assert len(list(into_engines(tmp_path))) == found
 
 
+# The results, and what they are made of. Imports for type checking count too.
+RESULTS = {
+    "argument", "coverage", "covered", "drawn", "extent", "json_types", "notebook", "proof", "scene", "simulation",
+    "story", "trace", "vacuity", "verdict", "wording",
+}  # fmt: skip
+BELOW_RESULTS = {"language", "lowering"}
+
+
+def imports_of_results(root: Path) -> Iterator[tuple[str, str]]:
+    """Yield each module of results with each part of `model` that it imports."""
+    for name in sorted(RESULTS):
+        path = Path("model", f"{name}.py")
+        for _, other in imported(path, (root / path).read_text(encoding="utf-8")):
+            if other.partition(".")[0] == "model":
+                yield name, other.removeprefix("model.").partition(".")[0]
+
+
+def test_a_result_imports_no_engine() -> None:
+    assert [(name, part) for name, part in imports_of_results(ROOT) if part not in RESULTS | BELOW_RESULTS] == []
+
+
+def test_the_results_form_no_cycle() -> None:
+    graph = networkx.DiGraph(list(imports_of_results(ROOT)))
+    assert graph.has_edge("verdict", "drawn")
+    assert list(networkx.simple_cycles(graph)) == []
+
+
 @pytest.mark.extended
 def test_parts_of_the_explorer_import_those_before_them() -> None:
     assert list(upwards(ROOT)) == []

@@ -10,7 +10,8 @@ from model.language import Machine
 from model.language.machine.out_of_date import Note
 from model.language.variations.inheritance import Inheritance, unchanged
 from model.main_properties import main_properties, provable
-from model.verdict import Outcome, Verdict, assignment
+from model.verdict import Outcome, Verdict
+from model.wording import assignment
 
 if TYPE_CHECKING:
     from model.difference import Difference

@@ -16,13 +16,13 @@ from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import command_for_draws
 from model.deadline import Deadline
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
-from model.parameters.points import format_values
 from model.parameters.tuples import is_numeric
 from model.proof import Claimed, Method, Notice, Proof, Search
 from model.prove.any_size.family.sizes import sorts_sized_by
 from model.prove.any_size.prover import claims_of
 from model.trace import in_steps
 from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict
+from model.wording import format_values
 from specs._support.families import SpecFamily
 
 _DRAWS: Final = 100

@@ -23,7 +23,7 @@ from model.prove.certificate.syntax import one_line
 from model.prove.certificate.write import Part, certificate, text_of
 from model.prove.claims import claims
 from model.prove.solving import Deadline, OutOfTime
-from model.verdict import typed
+from model.wording import typed
 
 Tell = Callable[[str], None]
 

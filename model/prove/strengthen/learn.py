@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from model.proof import Schema
 from model.prove.arithmetic import LOGIC
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
@@ -20,7 +21,7 @@ from model.prove.needs import all_below, claim_atoms
 from model.prove.solving import Deadline, OutOfTime, ask_also, work_done
 from model.prove.strengthen.consecution import Consecution, State
 from model.prove.strengthen.cover import Samples
-from model.prove.strengthen.schema import Clause, Schema, Schemas
+from model.prove.strengthen.schema import Clause, Schemas
 from model.prove.strengthen.shrink import Core, Name, Shrinker
 from model.prove.strengthen.steps import Steps
 from model.prove.words import atoms_of

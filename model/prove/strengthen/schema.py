@@ -8,41 +8,19 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass
 from typing import Final, TypeAlias
 
 from model.language import Machine, Sort
 from model.language.terms.types import SortType, domain_type
 from model.lowering.ground import Node, parts
 from model.lowering.lower import Program
+from model.proof import Schema
 from model.prove.strengthen.samples import States, truth
 
 Clause: TypeAlias = tuple[Node, ...]
 Element: TypeAlias = tuple[type[Sort], int]
 MAX_INSTANCES: Final = 24
 _LETTERS: Final = "abcdefghijklmnopqrstuvwxyz"
-
-
-@dataclass(frozen=True, slots=True)
-class Schema:
-    """``clause``, quantified over the elements in ``names``. ``cells`` are the cells that it reads, and ``instances``
-    has their replacements for each renaming, the identity first."""
-
-    clause: Clause
-    names: Mapping[Element, str]
-    cells: tuple[int, ...]
-    instances: tuple[tuple[int, ...], ...]
-
-    @property
-    def of_all(self) -> str:
-        """``for all a in App, n in Node``."""
-        bound = ", ".join(f"{name} in {sort.__name__}" for (sort, _), name in self.names.items())
-        twins = [
-            f"{a} != {b}"
-            for ((one, _), a), ((other, _), b) in itertools.combinations(self.names.items(), 2)
-            if one is other
-        ]
-        return f"for all {bound}" + (f" with {', '.join(twins)}" if twins else "")
 
 
 class Schemas:

@@ -6,7 +6,7 @@ import shlex
 import pytest
 
 from gangproof.api.options.arguments import value_text
-from model.verdict import assignment
+from model.wording import assignment
 from specs._support.parameters import ParameterError, parameters_of, parse_assignments, shown
 
 

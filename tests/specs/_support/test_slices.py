@@ -19,7 +19,8 @@ from model.language import Machine, PropertyKind
 from model.language.mutation import drop_guard, mutated
 from model.prove import prove
 from model.prove.solving import Deadline, OutOfTime
-from model.verdict import Outcome, typed
+from model.verdict import Outcome
+from model.wording import typed
 from specs._support.loading import SpecLoadError, load_sliced, load_spec
 from specs._support.slices.check import SliceError, check_follows, check_names, check_slice, compare
 from specs.kubernetes import kubernetes

@@ -11,7 +11,6 @@ import functools
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from model.extent import listed
 from model.language import Expr, Quantified, Sort
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.open_values import names_in_term, summary_of
@@ -20,6 +19,7 @@ from model.language.terms.variables import Parameter
 from model.prove.any_size.family.regions import Region, Regions, negated
 from model.prove.any_size.family.terms import as_expression, substituted, term_text
 from model.prove.any_size.logic.terms import all_of, either
+from model.wording import listed
 
 _MIRRORED: Final = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
 

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from model.extent import listed
 from model.json_types import RangesJson
-from model.parameters.points import format_values
+from model.wording import format_values, listed
 
 
 def in_sets(count: int, kind: str = "") -> str:

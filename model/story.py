@@ -1,4 +1,4 @@
-"""A run as it is told to a reader who has not seen the spec, as data, text and Markdown. `telling` writes it.
+"""A run as it is told to a reader who has not seen the spec, as data, text and Markdown. `model.explain` writes it.
 
 job1  size 3                              the constants
 1  submit(job1): phase = PENDING          the steps
@@ -15,14 +15,25 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Final
 
-from model.json_types import StoryJson
-from model.trace import Reason
+from model.json_types import ReasonJson, StoryJson
 
 _NO_BREAK = "\0"
 """It stands for a space at which a line should not end. No text of a spec has it."""
 _UNBROKEN: Final = re.compile(r"(?<=\w)[(\[][^()\[\]]{,30}[)\]]| = \S+(?: [<>!=]=? \S+)?")
 """Short brackets, and a name with its value. A line does not end inside them."""
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
+
+
+@dataclass(frozen=True, slots=True)
+class Reason:
+    """A fact such as ``total() = 5 > 4``. It explains the nearest one above it that has a smaller ``depth``."""
+
+    depth: int
+    text: str
+
+    def to_json(self) -> ReasonJson:
+        """The same as JSON."""
+        return {"depth": self.depth, "text": self.text}
 
 
 @dataclass(frozen=True, slots=True)

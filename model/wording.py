@@ -1,0 +1,29 @@
+"""How answers write parameters and lists. Results and engines share this, so it imports neither."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+
+def typed(value: object) -> str:
+    """A parameter's value as it is typed on the command line."""
+    if isinstance(value, bool):
+        return str(value).lower()
+    return ",".join(map(str, value)) if isinstance(value, list | tuple) else str(value)
+
+
+def assignment(name: str, value: object) -> str:
+    """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
+    word = typed(value).replace(", ", ",")  # a shell would split a nested tuple; certificates store it with spaces
+    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={word}"
+
+
+def format_values(values: Mapping[str, Any]) -> str:
+    """``values`` as on a command line."""
+    return " ".join(assignment(name, value) for name, value in values.items())
+
+
+def listed(items: Sequence[str]) -> str:
+    """Return the items with commas, and "and" before the last."""
+    return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)
