@@ -86,6 +86,11 @@ def untested_limits(machine: Machine) -> dict[str, str]:
     return {}
 
 
+def costly_to_open(machine: Machine) -> tuple[str, ...]:
+    """Return the parameters of a bundled design that a proof opens only if it is asked to, as they are factors."""
+    return ("queue_weight", "memory") if _root(machine).name == "volcano" else ()
+
+
 def pointer_to_code(machine: Machine) -> str:
     """Return a sentence for an answer about the document, if `check` means the code by the same name."""
     if machine.name not in _CODE_BY_DEFAULT or _DOCUMENT not in subject_of(machine):

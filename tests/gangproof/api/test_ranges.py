@@ -562,3 +562,29 @@ def test_pythons_range_is_still_one_table():
 )
 def test_bad_ranges_are_refused(words):
     assert run([LAWS if word == "SPEC" else word for word in words.split()]) == 2
+
+
+def plain_counter(limit: int = 3, steps: int = 3, start: int = 0) -> Machine:
+    m = Machine("counter")
+    count = m.scalar("count", range(limit + 1), start)
+
+    @m.action
+    def step():
+        count.next = ite(count < steps, count + 1, 0)
+
+    return m
+
+
+def test_an_ordinary_declaration_needs_no_build_of_each_value(engine):
+    covered = gangproof.check(plain_counter, limit=Between(1, 4), steps=Between(1, 4)).ranges
+    assert (covered.faulty, covered.by_value) == ({"values_in_range": 6}, {})
+
+
+def test_a_start_outside_the_range_of_one_set_is_an_error(no_spot_checks):
+    with pytest.raises(UserError, match="limit=3 start=4"):
+        gangproof.check(plain_counter, limit=Between(3, 9), start=Between(0, 4))
+
+
+def test_a_range_that_is_read_is_built_for_each_value(no_spot_checks):
+    spec = with_property(pool, lambda jobs, size, quota: type(range(quota)) is range and len(range(2, quota)) != 5)
+    assert gangproof.check(spec, size=Between(1, 2), quota=Between(2, 9)).ranges.faulty == {"extra": 4}
