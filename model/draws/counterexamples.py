@@ -6,14 +6,14 @@ numbers call for, random walks follow. The budgets count work and not time, so t
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.deadline import Deadline
 from model.explore import Exploration, simulate
 from model.explore.walks.walks import batch_size
 from model.language import Machine, SpecError
+from model.parameters.budget import Budget
 from model.parameters.cost import SearchCost, cost_to_build
 from model.parameters.points import Build, Point, built
 from model.parameters.tuples import items_of
@@ -58,20 +58,13 @@ class Found:
 
 
 class Finder:
-    """Searches the machines of ``build``. ``searches`` says where `search` has, relative to ``given``.
+    """Searches the machines of ``build``. ``searches`` says where `search` has, relative to ``given``."""
 
-    ``spent`` is the work so far, in units of `parameters.cost`.
-    """
-
-    def __init__(
-        self, build: Build, given: Point, deadline: Deadline, tell: Callable[[str], None], *, takes_walks: bool = True
-    ) -> None:
+    def __init__(self, build: Build, given: Point, budget: Budget, *, takes_walks: bool = True) -> None:
         self.searches: Final[list[Search]] = []
         self.build: Final = build
         self.given: Final = given
-        self.deadline: Final = deadline
-        self.spent = 0.0
-        self.tell: Final = tell
+        self.budget: Final = budget
         self._takes_walks: Final = takes_walks
         self._visited: Final[list[tuple[Point, frozenset[str] | None]]] = []
 
@@ -85,29 +78,29 @@ class Finder:
         """Yield violations until all ``properties`` have one, or the budget is spent. That follows from
         ``max_states``, the limit at one point. No point is searched twice for a property."""
         left = set(properties)
-        end = self.spent + _POINTS_PER_CALL * max_states / _STATES_PER_UNIT
+        end = self.budget.spent + _POINTS_PER_CALL * max_states / _STATES_PER_UNIT
         if not left:
             return
         for point in points:
-            self.deadline.check()
+            self.budget.deadline.check()
             if any(point == known and (names is None or names >= left) for known, names in self._visited):
                 continue
             self._visited.append((point, frozenset(left)))
             machine = built(self.build, point)
-            self.spent += cost_to_build(machine) if machine else 0
+            self.budget.spent += cost_to_build(machine) if machine else 0
             earlier = len(self.searches)
             if machine:
                 for found in self.visit(machine, point, left, max_states):
                     self.searches[earlier:] = [found.search]  # that of the walks includes the one before it
                     left.difference_update(found.violated)
                     yield found
-            if not left or self.spent >= end:
+            if not left or self.budget.spent >= end:
                 return
 
     def visit(self, machine: Machine, point: Point, left: Collection[str], max_states: int) -> Iterator[Found]:
         """Yield the result of a breadth-first search for the properties ``left``, and then that of any walks."""
         changes = self.changes(point)
-        self.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
+        self.budget.tell(f"looking for a counterexample at {format_values(changes) or 'the given parameters'}")
         reduced = machine.without_slips()
         reduced.properties = [claim for claim in machine.properties if claim.name in left or claim.is_generated]
         cost = SearchCost(reduced)
@@ -118,11 +111,11 @@ class Finder:
             yield Found(machine, point, Search(changes, 0, is_complete=False), ())
             return
         coverage = explored.verdict.coverage
-        self.spent += cost.of(coverage.distinct_states, coverage.transitions)
+        self.budget.spent += cost.of(coverage.distinct_states, coverage.transitions)
         found = self._found(machine, point, explored)
         yield found
 
-        self.deadline.check()
+        self.budget.deadline.check()
         if not (self._takes_walks and left) or coverage.complete:
             return
         steps = _STEPS_PER_UNIT * found.search.magnitude
@@ -130,8 +123,8 @@ class Finder:
         if is_too_shallow and steps <= min(_MAX_STEPS, states):
             # A second batch would not run if the full machine violates another property, so there is only one.
             walks = min(_MAX_WALKS, batch_size(steps), states // steps)
-            walked = simulate(reduced, walks=walks, steps=steps, time_limit=self.deadline.left)
-            self.spent += cost.of(walks * steps, 0)
+            walked = simulate(reduced, walks=walks, steps=steps, time_limit=self.budget.deadline.left)
+            self.budget.spent += cost.of(walks * steps, 0)
             search = replace(found.search, walks=walks, steps=steps)
             yield replace(found, search=search, violations=traced_violations(walked.properties))
 
@@ -141,8 +134,9 @@ class Finder:
 
     def _explore(self, machine: Machine, states: int) -> Exploration | None:
         """None if a state is too large for the explorer."""
+        deadline = self.budget.deadline
         try:
-            return Exploration(machine, max_states=states, time_limit=self.deadline.left, stop=self.deadline.stop)
+            return Exploration(machine, max_states=states, time_limit=deadline.left, stop=deadline.stop)
         except SpecError:
             return None
 

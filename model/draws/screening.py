@@ -116,7 +116,7 @@ class _Compiled:
         self._machine: Final = machine
         self._varied: Final = {name for point, _ in samples for name in point if point[name] != base[name]}
         self._screen: Final = Screen(machine, [tables for _, tables in samples])
-        search.finder.spent += self._screen.cost.to_compile
+        search.budget.spent += self._screen.cost.to_compile
 
     def batches(self, stream: Iterator[tuple[Point, Tables]]) -> Iterator[Batch]:
         """Search ``stream`` in batches, which get smaller once one is cut short."""
@@ -136,10 +136,10 @@ class _Compiled:
                 size //= 2
 
     def _searched(self, points: Sequence[Tables], max_states: int) -> Verdict:
-        finder = self._search.finder
-        verdict = self._screen.search(points, max_states, time_limit=finder.deadline.left, stop=finder.deadline.stop)
-        finder.spent += self._screen.cost.to_search(verdict.coverage.distinct_states, verdict.coverage.transitions)
-        finder.deadline.check()
+        budget = self._search.budget
+        verdict = self._screen.search(points, max_states, time_limit=budget.deadline.left, stop=budget.deadline.stop)
+        budget.spent += self._screen.cost.to_search(verdict.coverage.distinct_states, verdict.coverage.transitions)
+        budget.deadline.check()
         return verdict
 
     def _ask(self, point: Point) -> tuple[PropertyVerdict, ...] | None:

@@ -15,27 +15,24 @@ from model.deadline import OutOfTime
 from model.draws import examples
 from model.draws.counterexamples import Finder, Found
 from model.draws.faults import promises_progress, with_missing_actions
-from model.draws.shrinking import OutOfWork, lowered, restored, shrunk
+from model.draws.shrinking import lowered, restored, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
-from model.draws.trials import Trials
-from model.language import Machine, PropertyKind, SpecError
+from model.language import Machine, PropertyKind
 from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN
-from model.parameters.cost import cost_to_build
+from model.parameters.budget import OutOfWork
+from model.parameters.building import COST_TO_CALL, Failure, machine_at
 from model.parameters.declarations import Declarations, declarations_at
 from model.parameters.points import Point
-from model.parameters.rejections import is_crash, original_error
+from model.parameters.shape import Shape
+from model.parameters.trials import Trials
 from model.verdict import PropertyVerdict
 from model.wording import format_values, listed
 
 T = TypeVar("T")
 
-_COST_TO_DECLARE: Final = 0.0025
-"""To draw a point, and to call the spec's function until it has its tables or has rejected them.
-
-Like all costs here it is in units of `parameters.cost`. It ends the search of a spec that rejects nearly everything."""
 WORK_TO_SHRINK: Final = 3.0
 """About fifty points of a spec of one page."""
 _FIRST_EXAMPLES: Final = 7
@@ -52,7 +49,8 @@ class DrawnSearch:
 
     ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
     violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
-    ``machine`` is the spec at the given point, and ``derives_defaults`` is for `Trials`. Raises OutOfTime.
+    ``machine`` is the spec at the given point, ``derives_defaults`` is for `Trials`, and ``defaults`` for `Shape`.
+    Raises OutOfTime.
     """
 
     def __init__(
@@ -67,15 +65,18 @@ class DrawnSearch:
         own: Collection[str] = (),
         machine: Machine | None = None,
         derives_defaults: bool = True,
+        defaults: Point | None = None,
     ) -> None:
         self.finder: Final = finder
+        self.budget: Final = finder.budget
         self.max_states: Final = max_states
         self.fired: Final = fired
         self._is_claimed: Final = is_claimed
         self.machine: Final = machine or finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
-        trials = Trials(finder, self.machine, derives_defaults=derives_defaults)
-        self.space: Final = space_of(trials.brief, finder.given, asked, fixed, own, trials.full)
+        trials = Trials(finder.build, finder.given, self.machine, self.budget, derives_defaults=derives_defaults)
+        shape = Shape(trials.brief, finder.given, self.machine, defaults or finder.given)
+        self.space: Final = space_of(shape, trials.full, asked, fixed, own)
         self.crash: Note | None = None
         """A warning about the first point at which the spec's function has failed without rejecting it."""
         self._stuck: Found | None = None
@@ -100,12 +101,12 @@ class DrawnSearch:
 
     def visit(self, points: Iterable[Point], names: Container[str] | None, count: int, work: float) -> Iterator[Found]:
         """Yield the results of `search` at up to ``count`` of ``points``, within ``work``."""
-        end = self.finder.spent + work
+        end = self.budget.spent + work
         for point in points:
             results = self.search(point, names)
             count -= any(found.search.states for found in results)
             yield from results
-            if count <= 0 or self.finder.spent >= end:
+            if count <= 0 or self.budget.spent >= end:
                 return
 
     def search(self, point: Point, names: Container[str] | None) -> list[Found]:
@@ -126,11 +127,11 @@ class DrawnSearch:
         Among equals it is the simplest. A stuck run must not lose further actions, or it would shrink to a cluster in
         which nothing fits.
         """
-        trials = _Shortening(self, found, fault, shortcut, end=self.finder.spent + work)
-        halfway = self.finder.spent + work / 2
+        trials = _Shortening(self, found, fault, shortcut, end=self.budget.spent + work)
+        halfway = self.budget.spent + work / 2
         start = restored(self.space, found.point, trials.still_fails) if shortcut else found.point
         steps = trials.shortest
-        low = lowered(self.space, start, lambda point: self.finder.spent < halfway and trials.still_fails(point))
+        low = lowered(self.space, start, lambda point: self.budget.spent < halfway and trials.still_fails(point))
         best = shrunk(self.space, low if trials.shortest < steps else start, trials.still_fails)
         with contextlib.suppress(OutOfTime):
             return trials.confirmed(best) or found
@@ -149,37 +150,32 @@ class DrawnSearch:
 
     def declarations(self, point: Point) -> Declarations | None:
         """What the spec declares at ``point`` before its first action, or None if it rejects the point."""
-        self.finder.deadline.check()
-        self.finder.spent += _COST_TO_DECLARE
+        self.budget.deadline.check()
+        self.budget.spent += COST_TO_CALL
         return declarations_at(self.finder.build, point)
 
     def built(self, point: Point) -> Machine | None:
         """The machine at ``point``, or None if the spec rejects it."""
-        self.finder.deadline.check()
-        self.finder.spent += _COST_TO_DECLARE
+        self.budget.deadline.check()
         if any(point.get(size, 0) > _MAX_ELEMENTS for size in self.space.sizes):
+            self.budget.spent += COST_TO_CALL
             return None
-        try:
-            machine = self.finder.build(**point).finish()
-        except OutOfTime:
-            raise
-        except Exception as error:  # noqa: BLE001 - the user's function may raise anything
-            if self.crash is None and self._is_crash(error, point):
-                sizes = format_values(self.finder.changes(point))
-                self.crash = Note(f"not explored: the spec fails with {sizes}: {error}")
-            return None
-        self.finder.spent += cost_to_build(machine)
-        return machine
+        machine = machine_at(self.finder.build, point, self.budget)
+        if not isinstance(machine, Failure):
+            return machine
+        if self.crash is None and self._is_mistake(machine, point):
+            sizes = format_values(self.finder.changes(point))
+            self.crash = Note(f"not explored: the spec fails with {sizes}: {machine.error}")
+        return None
 
-    def _is_crash(self, error: Exception, point: Point) -> bool:
-        """Whether ``error`` is a mistake in the spec, and not its way to reject ``point``."""
+    def _is_mistake(self, failure: Failure, point: Point) -> bool:
+        """Whether ``failure`` is a mistake in the spec, and not its way to reject ``point``."""
         switches = self.space.switches.keys()
         if not switches >= set(self.space.undeclared(point)):
             return False  # the author need not have thought of a 0, so a division by it says nothing
-        cause = original_error(error)
-        if isinstance(cause, SpecError) and self.finder.changes(point).keys() <= switches:
+        if failure.is_refusal and self.finder.changes(point).keys() <= switches:
             return True  # the language rejects sizes, but no switch
-        return is_crash(error) and not isinstance(cause, ValueError)
+        return failure.is_crash and not isinstance(failure.cause, ValueError)
 
     def faults_at(self, point: Point, names: Container[str] | None) -> list[Found]:
         """Like `search`, but also for a point that is not new."""
@@ -225,7 +221,7 @@ class _Shortening:
     def still_fails(self, point: Point) -> bool:
         """Raises OutOfWork at a limit. The fault then stands, at the best point so far."""
         if (key := tuple(point.values())) not in self._answers:
-            if self._search.finder.spent >= self._end:
+            if self._search.budget.spent >= self._end:
                 raise OutOfWork
             try:
                 violations = self._shortcut(point) if self._shortcut else None

@@ -18,6 +18,7 @@ from hypothesis import strategies as st
 
 from model.draws.running import find
 from model.draws.space import Space, Value
+from model.parameters.budget import OutOfWork
 from model.parameters.points import Point, value_of
 from model.parameters.tuples import fitted, items_of
 
@@ -29,10 +30,6 @@ _LEAST_RANGE: Final = 99
 """A choice draws a position up to this, and takes its last entry for each one beyond the list. Into a wider range,
 Hypothesis mixes the constants of all imported modules, so only a long list gets one."""
 _MAX_ALIKE: Final = 3
-
-
-class OutOfWork(BaseException):
-    """Ends the shrinking. Hypothesis would take an ordinary exception for a failure, and shrink that."""
 
 
 def lowered(space: Space, failing: Point, still_fails: Callable[[Point], bool]) -> Point:

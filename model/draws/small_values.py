@@ -43,7 +43,7 @@ class SmallValueSearch:
         self._search: Final = search
         self._names: Final = names
         self._space: Final = space
-        self._budget: Final = Budget(search.finder.deadline, search.finder.tell, max_states=_MAX_STATES)
+        self._budget: Final = Budget(search.budget.deadline, search.budget.tell, max_states=_MAX_STATES)
         self._values = [value for value in self._space.values if _is_small(self._space, value)]
         self._decisions: list[Decision] | None = None
         """None until the numbers are opened. It is empty if that has failed, or if the box is out of reach."""
@@ -162,7 +162,7 @@ class SmallValueSearch:
             if ends_all:
                 self._decisions = []
         finally:
-            self._search.finder.spent += self.spent - before
+            self._search.budget.spent += self.spent - before
 
     def _box(self, top: int | None = None) -> Box:
         """Up to ``top``, or else the whole box."""

@@ -1,4 +1,4 @@
-"""The parameters of a spec that a search may change, found by calling its function with other values."""
+"""The parameters of a spec that a search may change, and the values that it may give them."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ from typing import Any, Final
 
 from model.draws.thresholds import numbers_in_source
 from model.language import Machine
+from model.language.terms.open_values import names_in_term
+from model.language.terms.sizes import Term
 from model.parameters.cost import SearchCost
-from model.parameters.points import Build, Point, built, followers, resized_sorts, value_of
-from model.parameters.tuples import Lengths, changed, is_numeric, items_of, sizes_with_tuples
+from model.parameters.points import Build, Point, built, value_of
+from model.parameters.shape import Shape
+from model.parameters.tuples import changed, is_numeric, items_of
 
 MAX_COUNTED: Final = 12
 """Up to this a number is a count, so every lower one is worth trying. A greater one is an amount, such as memory."""
@@ -29,14 +32,14 @@ _IF_MENTIONED: Final = 20
 class Value:
     """A parameter that sets no size. Its numbers are drawn from ``least`` to ``most``.
 
-    ``length`` is set if it may be a tuple: to a size, or to a number. If its items are positions in a sort, such as the
-    queue of each gang, then ``positions_in`` is the size of that sort.
+    ``length`` is set if it may be a tuple: to a size, a number or a product. If its items are positions in a sort, such
+    as the queue of each gang, then ``positions_in`` is the size of that sort.
     """
 
     name: str
     least: int
     most: int
-    length: str | int | None
+    length: Term | None
     positions_in: str | None
 
 
@@ -61,7 +64,7 @@ class Space:
     given: Point
     sizes: tuple[str, ...]
     values: tuple[Value, ...]
-    lengths: Lengths
+    lengths: Mapping[str, Term]
     switches: Mapping[str, Switch] = field(default_factory=dict)
     off: tuple[str, ...] = ()
     """The numbers that stay 0 unless they are ``switches``, such as ``failures=0``."""
@@ -104,29 +107,18 @@ class Space:
 
 
 def space_of(
-    build: Build,
-    given: Point,
-    asked: Collection[str] | None,
-    fixed: Collection[str],
-    own: Collection[str] = (),
-    full_build: Build | None = None,
+    shape: Shape, full_build: Build, asked: Collection[str] | None, fixed: Collection[str], own: Collection[str] = ()
 ) -> Space:
     """Return the space of all sizes and the values in ``asked``, or of all values, without the ``fixed`` parameters.
 
     One number that is 0 by default and in every scope is a switch, unless it is asked for. The space has only the
     switches among ``own``, the parameters of the user's function. Those of a bundled spec are known to select faults.
-    With a ``full_build``, the machines of ``build`` need only have the right sorts and parameters.
     """
-    machine = build(**given).finish()
-    numbers = [name for name, value in given.items() if type(value) is int]
-    found = {name: other for name in numbers if (other := _neighbour(build, given, name))}
-    neighbours = {name: other for name, (_, other) in found.items()}
-    computed = {follower for name, other in neighbours.items() for follower in followers(machine, other, [name])}
-    tied_sizes, tied = sizes_with_tuples(build, given, machine)
-    sizes = [*(name for name, other in neighbours.items() if resized_sorts(machine, other)), *tied_sizes]
-    kept = {*fixed, *computed, *(tied[name] for name in fixed if name in tied)}
-    other_numbers = {name: number for name, (number, _) in found.items() if name not in (*sizes, *kept)}
-    unrolled = _unrolled(full_build or build, given, machine, other_numbers)
+    given, machine, sizes = shape.point, shape.machine, shape.sizes
+    pinned = (names_in_term(length) for name, length in shape.tied.items() if name in fixed)
+    kept = set(fixed).union(shape.derived, *pinned)
+    other_numbers = {name: number for name, (number, _) in shape.neighbours.items() if name not in (*sizes, *kept)}
+    unrolled = _unrolled(full_build, given, machine, other_numbers)
     mentioned = numbers_in_source(machine)
 
     values = []
@@ -141,22 +133,20 @@ def space_of(
         if not is_numeric(default) or default == ():
             continue
         declared = _declared_numbers(machine, name, default)
-        length = (
-            tied.get(name) or _length(build, given, name, sizes, tied) or _fixed_length(build, given, name, machine)
-        )
+        length = shape.length_of(name)
         if asked is None and max(declared) <= 0 and length is None:
             switches[name] = Switch(_SWITCHED_ON, declared=tuple(declared))
             continue
         limit = _MAX_UNROLLED if name in unrolled else _MAX_VALUE
         most = max(limit, 2 * max(declared), *(number + 2 for number in mentioned if number <= _IF_MENTIONED * limit))
-        positions_in = _indexed_size(build, given, name, sizes, tied) if length and min(declared) == 0 else None
+        positions_in = shape.positions_in(name) if length and min(declared) == 0 else None
         values.append(Value(name, min(1, *declared), most, length, positions_in))
 
     values.sort(key=lambda value: max(items_of(given[value.name])))
-    lengths = {**tied, **{value.name: value.length for value in values if value.length}}
+    lengths = {**shape.tied, **{value.name: value.length for value in values if value.length}}
     drawn = {*sizes, *switches, *(value.name for value in values)}
     not_drawn = [name for name, value in given.items() if name not in drawn and is_numeric(value)]
-    derived = tuple(name for name in not_drawn if name in computed and name not in fixed)
+    derived = tuple(name for name in not_drawn if name in shape.derived and name not in fixed)
     return Space(
         given,
         sizes=tuple(name for name in sizes if name not in kept),
@@ -167,14 +157,6 @@ def space_of(
         kept=tuple(name for name in not_drawn if name not in derived),
         derived=derived,
     )
-
-
-def _neighbour(build: Build, given: Point, name: str) -> tuple[int, Machine] | None:
-    """Another value of ``name``, and the machine there. A spec may accept only even numbers, or powers of two."""
-    for number in (given[name] + 1, given[name] - 1, 2 * given[name]):
-        if machine := built(build, {**given, name: number}):
-            return number, machine
-    return None
 
 
 def _unrolled(build: Build, given: Point, machine: Machine, others: Mapping[str, int]) -> list[str]:
@@ -200,35 +182,3 @@ def _in_scopes(machine: Machine, name: str, choices: Collection[object]) -> list
 
 def _word(value: object) -> str:
     return str(value.name if isinstance(value, enum.Enum) else value).lower()
-
-
-def _length(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | int | None:
-    """The length of a tuple for ``name``. Two sizes may be equal by chance, so the tuple must follow a change too."""
-    if isinstance(given[name], tuple):
-        return len(given[name])
-
-    def is_accepted(size: str, change: int) -> bool:
-        count = value_of(size, given) + change
-        return built(build, changed(given, {size: count}, {**tied, name: size})) is not None
-
-    following = (size for size in sizes if is_accepted(size, 0) and (is_accepted(size, 1) or is_accepted(size, -1)))
-    return next(following, None)
-
-
-def _fixed_length(build: Build, given: Point, name: str, machine: Machine) -> int | None:
-    """The length of a tuple for ``name``, if it is the size of a sort that no parameter sets."""
-    for length in sorted({declared.size for declared in machine.sorts.values()} - {1}, reverse=True):
-        other = built(build, changed(given, {}, {name: length}))
-        if other is not None and not resized_sorts(machine, other):
-            return length
-    return None
-
-
-def _indexed_size(build: Build, given: Point, name: str, sizes: Collection[str], tied: Mapping[str, str]) -> str | None:
-    """A position that equals a size is accepted only once that size has grown."""
-    for size in sizes:
-        count = value_of(size, given)
-        beyond = {**given, name: (count, *given[name][1:]) if isinstance(given[name], tuple) else count}
-        if not built(build, beyond) and built(build, changed(beyond, {size: count + 1}, tied)):
-            return size
-    return None

@@ -1,8 +1,12 @@
-"""Calls a spec's function with other values of its parameters. The draws and the proofs for any size share this.
+"""Calls a spec's function with other values of its parameters. The draws, the ranges and the proofs share this.
 
-- `points` builds the machine at a *point*, which is a value for each parameter.
-- `tuples` keeps the length of a tuple in step with its sort.
-- `rejections` tells a spec that rejects a point from one that crashes on it.
+A *set* has a value for each parameter. In the code, its type is `Point`.
 
-A proof trusts this package, so a mistake in it can give a false HOLDS.
+- `points` builds the machine of a set, and `tuples` keeps the length of a tuple in step with its sort.
+- `shape` finds out which parameters are sizes, and how long each tuple is. Its `trials` mostly need only the spec's
+  `declarations`.
+- `building` gives a machine or the reason why there is none. `rejections` tells a rejection from a crash.
+- `budget` limits the work of a search, in the units of `cost`.
+
+A proof trusts `points`, `tuples` and `rejections`, so a mistake in them can give a false HOLDS.
 """

@@ -1,4 +1,4 @@
-"""The limits that all searches of one range share."""
+"""The limits that all searches for one answer share."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from model.deadline import Deadline
 from model.explore.search.memory import default_budget
 
 
-class OutOfWork(Exception):
-    """A search has used the work that `Budget.limited_to` allowed."""
+class OutOfWork(BaseException):
+    """A search has used the work that it was allowed. Hypothesis would take an ordinary exception for a failure."""
 
 
 class OutOfRoom(Exception):
@@ -47,6 +47,10 @@ class Budget:
     def spend(self, work: float) -> None:
         """Count ``work``. Raises OutOfTime or OutOfWork."""
         self.spent += work
+        self.check()
+
+    def check(self) -> None:
+        """Raise OutOfTime or OutOfWork at a limit."""
         self.deadline.check()
         if self.spent > self.end:
             raise OutOfWork

@@ -12,9 +12,10 @@ from model.language import Machine, SpecError
 from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget, OutOfRoom
-from model.parameters.cost import SearchCost, cost_to_build
+from model.parameters.building import Failure, machine_at
+from model.parameters.cost import SearchCost
 from model.parameters.points import Point
-from model.parameters.rejections import is_crash, original_error
+from model.parameters.rejections import original_error
 from model.parameters.tuples import items_of
 from model.ranges.box import default_items
 from model.ranges.cases import exercised_by, required_by
@@ -23,7 +24,6 @@ from model.ranges.question import Question
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict, Verdict
 from model.wording import format_values
 
-_COST_TO_REJECT: Final = 0.003
 _MAX_RECENT: Final = 1_000
 
 
@@ -81,7 +81,7 @@ class PlainChecks:
         self._budget.tell(f"reading the excuses of {format_values(point)}")
         if (machine := self._built(point)) is None:
             return False
-        self._budget.spend(cost_to_build(machine))
+        self._budget.check()
         return not cases.isdisjoint(required_by(machine))
 
     def _checked(self, point: Point, is_witness: bool) -> Summary | None:
@@ -98,7 +98,7 @@ class PlainChecks:
             self._reject(point, error)
             return None
         coverage = verdict.coverage
-        budget.spent += cost_to_build(machine) + SearchCost(machine).of(coverage.distinct_states, coverage.transitions)
+        budget.spent += SearchCost(machine).of(coverage.distinct_states, coverage.transitions)
         self._keep(ScopeVerdict(Scope(format_values(point), "One set of the ranges.", point), verdict, machine))
         if verdict.what_to_run or not coverage.complete:
             raise OutOfRoom(coverage.budget or verdict.what_to_run)
@@ -107,17 +107,15 @@ class PlainChecks:
         return Summary(coverage.distinct_states, frozenset(violated), frozenset(undecided))
 
     def _built(self, point: Point) -> Machine | None:
-        try:
-            return self._question.build(**{**self._question.given, **point}).finish()
-        except (ValueError, SpecError) as error:
-            # What the language refuses may be a mistake in a branch that only these values take.
-            if is_crash(error) or isinstance(original_error(error), SpecError):
-                raise UsageError(f"with {format_values(point)}: {error}") from None
-            self._reject(point, error)
-            return None
+        machine = machine_at(self._question.build, {**self._question.given, **point}, self._budget)
+        if not isinstance(machine, Failure):
+            return machine
+        if machine.is_crash or machine.is_refusal:
+            raise UsageError(f"with {format_values(point)}: {machine.error}")
+        self._reject(point, machine.error)
+        return None
 
     def _reject(self, point: Point, error: Exception) -> None:
-        self._budget.spent += _COST_TO_REJECT
         reason = str(original_error(error)) or str(error)  # an `assert` may have only its line
         self.rejection = self.rejection or f"{format_values(point)}: {reason}"
 

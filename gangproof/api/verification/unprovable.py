@@ -16,9 +16,9 @@ from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import command_for_draws
 from model.deadline import Deadline
 from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
+from model.parameters.shape import Shape
 from model.parameters.tuples import is_numeric
 from model.proof import Claimed, Method, Notice, Proof, Search
-from model.prove.any_size.family.sizes import sorts_sized_by
 from model.prove.any_size.prover import claims_of
 from model.trace import in_steps
 from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict
@@ -90,14 +90,8 @@ def search_instead(
 
 def _fixed_parameters(family: SpecFamily) -> dict[str, object]:
     """Those that are neither open nor the size of a sort."""
-
-    def is_size(name: str) -> bool:
-        is_number = type(family.parameters[name]) is int
-        return is_number and bool(sorts_sized_by(family.build, family.parameters, name, family.machine))
-
-    return {
-        name: value for name, value in family.parameters.items() if not (name in family.any_values or is_size(name))
-    }
+    sizes = Shape(family.build, family.parameters, family.machine, plain=True).free_sizes
+    return {name: value for name, value in family.parameters.items() if name not in (*family.any_values, *sizes)}
 
 
 def _keeping(instance: Instance, values: dict[str, object]) -> Instance:
