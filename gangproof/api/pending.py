@@ -1,4 +1,13 @@
-"""Explains pending gangs: the scheduler's cause, the outlook, and for one gang the constraints that block it."""
+"""Explains pending gangs: the scheduler's cause, the outlook, and for one gang the constraints that block it.
+
+`explain_pending` reads the input, and asks one of three questions:
+
+- `why_pending`: why does the scheduler not start the gang? For example, it is behind an older one in its queue.
+- `fit_alone`: is there room for the gang, whatever the scheduler? The solver decides, and names what is in the way.
+- `why_infeasible`: why does Ray's autoscaler launch no nodes for it?
+
+For one gang, the first uses the second. The scheduler decides the status, and the solver adds what would make room.
+"""
 
 from __future__ import annotations
 
@@ -106,12 +115,7 @@ def explain_pending(
     if policy == RAY or asks_ray(cluster, system, policy):
         if options or alone:
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")
-        from reference.schedulers.ray.read import load_request
-
-        request, files = load_request(paths_of(cluster))
-        report = why_infeasible(request, gang, time_limit)
-        warnings, release = tuple(map(str, files.warnings)), release_of(RAY, request.release)
-        return replace(report, caveats=(*files.caveats, *report.caveats), warnings=warnings, release=release)
+        return _about_ray(cluster, gang, time_limit)
     with reading(cluster, system, gang_seed) as loaded:
         if CONFIG in (options or ()):
             loaded = Setups(cluster, loaded, system, gang_seed).of(policy, options)
@@ -131,6 +135,19 @@ def explain_pending(
     )
 
 
+def _about_ray(files: Input, gang: str | None, time_limit: float) -> PendingReport:
+    from reference.schedulers.ray.read import load_request
+
+    request, read = load_request(paths_of(files))
+    report = why_infeasible(request, gang, time_limit)
+    return replace(
+        report,
+        caveats=(*read.caveats, *report.caveats),
+        warnings=tuple(map(str, read.warnings)),
+        release=release_of(RAY, request.release),
+    )
+
+
 def why_pending(
     cluster: Cluster,
     gang: str | None = None,
@@ -139,7 +156,8 @@ def why_pending(
     time_limit: float = 10.0,
 ) -> PendingReport:
     """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
-    if gang is not None and (parts := _waiting_parts(cluster, gang))[1:]:
+    parts = [] if gang is None else _waiting_gangs_of(cluster, owner=gang)
+    if len(parts) > 1:  # the user has named a workload of several gangs, such as a LeaderWorkerSet
         time_limit /= 2
         gang = _first_pending(cluster, parts, get_policy(policy or default_policy(cluster)).name, options, time_limit)
     name = None if gang is None else waiting_gang(cluster, gang).name
@@ -156,40 +174,50 @@ def why_pending(
 def _about_all(analysis: Analysis, time_limit: float) -> PendingReport:
     every = prospects(analysis.cluster, analysis.policy, time_limit=time_limit, analysis=analysis)
     starting = every.placement.admitted
-    reported = _messages(analysis.cluster, starting)
+    reported = _last_messages(analysis.cluster, starting)
     return PendingReport(
         analysis.policy, every.pending, starting, caveats=every.caveats, last_reported=reported, samples=every.samples
     )
 
 
 def _about_one(analysis: Analysis, name: str, time_limit: float, *, is_default_policy: bool) -> PendingReport:
-    cluster, chosen, deadline = analysis.cluster, analysis.policy, clock() + time_limit
-    one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
-    pending = one.pending
-    caveats = tuple(each for each in one.caveats if each.gang in ("", name))
-    if pending and (pending[0].starts_in_likeliest_order or pending[0].cause.code is ReasonCode.UNSUPPORTED):
-        return PendingReport(chosen, pending, (), Explanation.without_search(name, Status.UNKNOWN), caveats)
-    if not pending and is_default_policy and not cluster.system:
-        # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
-        alone = _with_status(cluster, _fit(cluster, name, time_limit))
-        if alone.explanation and alone.explanation.status is not Status.FITS:
-            return alone
-    if not pending:
-        return _starting(cluster, name, chosen, one.placement, caveats)
-    explanation = _refused(pending[0], chosen)
-    if any(app.name == name for app in cluster.applications):
-        after = settled(_with_enforced_maxima(analysis), one.first_cycle, name)
-        alone = _fit(after, name, max(deadline - clock(), time_limit / 2))
-        found = alone.explanation
-        assert found is not None
-        if found.status is Status.BLOCKED:
-            explanation, caveats = (
-                replace(found, status=explanation.status),
-                tuple(dict.fromkeys((*caveats, *alone.caveats))),
-            )
-        elif not _with_status(after, alone).pending:
-            explanation = replace(found, status=explanation.status, blocking=explanation.blocking)
-    return PendingReport(chosen, pending, (), explanation, caveats, samples=one.samples)
+    """The scheduler's runs get half of the time, and the solver gets the rest."""
+    cluster, policy, deadline = analysis.cluster, analysis.policy, clock() + time_limit
+    future = prospects(cluster, policy, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
+    caveats = tuple(each for each in future.caveats if each.gang in ("", name))
+    if not future.pending:
+        if is_default_policy and not cluster.system:
+            # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
+            alone = _qualified_by_caveats(cluster, _solve_fit(cluster, name, time_limit))
+            if alone.explanation and alone.explanation.status is not Status.FITS:
+                return alone
+        return _about_starting_gang(cluster, name, policy, future.placement, caveats)
+
+    diagnosis = future.pending[0]
+    if diagnosis.starts_in_likeliest_order or diagnosis.cause.code is ReasonCode.UNSUPPORTED:
+        unknown = Explanation.without_search(name, Status.UNKNOWN)
+        return PendingReport(policy, future.pending, explanation=unknown, caveats=caveats)
+
+    refusal = _refusal_by_scheduler(diagnosis, policy)
+    report = PendingReport(policy, future.pending, explanation=refusal, caveats=caveats, samples=future.samples)
+    if not any(app.name == name for app in cluster.applications):
+        return report
+    after_cycle = settled(_with_enforced_maxima(analysis), future.first_cycle, name)
+    alone = _solve_fit(after_cycle, name, max(deadline - clock(), time_limit / 2))
+    return _with_solvers_findings(report, alone, after_cycle)
+
+
+def _with_solvers_findings(report: PendingReport, alone: PendingReport, cluster: Cluster) -> PendingReport:
+    """Add to the scheduler's refusal what the solver has found for the gang ``alone``. The status stays."""
+    refusal, solved = report.explanation, alone.explanation
+    assert refusal is not None
+    assert solved is not None
+    if solved.status is Status.BLOCKED:
+        caveats = tuple(dict.fromkeys((*report.caveats, *alone.caveats)))
+        return replace(report, explanation=replace(solved, status=refusal.status), caveats=caveats)
+    if _qualified_by_caveats(cluster, alone).pending:  # the room that it has found is in doubt
+        return report
+    return replace(report, explanation=replace(solved, status=refusal.status, blocking=refusal.blocking))
 
 
 def _with_enforced_maxima(analysis: Analysis) -> Cluster:
@@ -212,36 +240,39 @@ def _first_pending(
     return next((each for each in parts if each in pending), parts[0])
 
 
-def _starting(
+def _about_starting_gang(
     cluster: Cluster, gang: str, policy: str, placement: Placement, caveats: tuple[Caveat, ...]
 ) -> PendingReport:
     """Report a gang that the scheduler starts, with its nodes and victims."""
     own = tuple(each for each in placement.assignments if each.application == gang)
     evictions = tuple(each for each in placement.evictions if each.preemptor == gang)
     fits = Explanation.without_search(gang, Status.FITS, placement=Placement(own, (gang,), evictions=evictions))
-    message, reported = cluster.gangs()[gang].message, _messages(cluster, [gang])
-    return PendingReport(policy, (), (gang,), fits, caveats, message=message, last_reported=reported)
+    message, reported = cluster.gangs()[gang].message, _last_messages(cluster, [gang])
+    return PendingReport(
+        policy, pending=(), starting=(gang,), explanation=fits, caveats=caveats, message=message, last_reported=reported
+    )
 
 
-def _waiting_parts(cluster: Cluster, owner: str) -> list[str]:
+def _waiting_gangs_of(cluster: Cluster, owner: str) -> list[str]:
     waiting = {app.name for app in cluster.applications} | {each.name for each in cluster.statuses if each.hold}
     return [name for name in cluster.gangs_of_owner(owner) if name in waiting]
 
 
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
     """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
-    report = _with_status(cluster, _fit(cluster, gang, time_limit))
+    report = _qualified_by_caveats(cluster, _solve_fit(cluster, gang, time_limit))
     found = report.explanation
     if found and found.status is Status.FITS and start_status(Support(cluster, report.caveats), found.gang).is_open:
         # A long wait contradicts the fit, unless the rules of the cluster's scheduler explain it.
         analysis = Analysis(cluster, default_policy(cluster))
         for each in analysis.contradictions(Budget(time_limit, sys.maxsize)):
             if each.gang == found.gang:
-                return _unsupported(cluster, found, each.text, report.caveats)
+                return _about_doubtful_fit(cluster, found, each.text, report.caveats)
     return report
 
 
-def _fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
+def _solve_fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
+    """Ask the solver alone. Each rule that it lacks becomes a caveat."""
     reduced, dropped = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "explain-pending")
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
@@ -250,8 +281,8 @@ def _fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
     return PendingReport(None, (), explanation=found, caveats=caveats)
 
 
-def _with_status(cluster: Cluster, report: PendingReport) -> PendingReport:
-    """Let the caveats qualify a result of ``_fit``."""
+def _qualified_by_caveats(cluster: Cluster, report: PendingReport) -> PendingReport:
+    """Make the answer of `_solve_fit` unknown if a caveat could reverse it."""
     found = report.explanation
     if found is None or found.status is Status.UNKNOWN:
         return report
@@ -259,10 +290,11 @@ def _with_status(cluster: Cluster, report: PendingReport) -> PendingReport:
     if found.status is Status.BLOCKED:
         refusal = cluster.on_hold().get(found.gang) or Reason("it does not fit", ReasonCode.NO_NODE_FITS)
     status = start_status(Support(cluster, report.caveats), found.gang, refusal, is_alone=True)
-    return _unsupported(cluster, found, status.reason, report.caveats) if status.is_open else report
+    return _about_doubtful_fit(cluster, found, status.reason, report.caveats) if status.is_open else report
 
 
-def _unsupported(cluster: Cluster, found: Explanation, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
+def _about_doubtful_fit(cluster: Cluster, found: Explanation, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
+    """Report that the solver's answer cannot be trusted, because of ``doubt``."""
     result = "fits" if found.status is Status.FITS else "does not fit"
     advice = f"Unknown. In the model it {result}, but that answer is not supported."
     message = cluster.gangs()[found.gang].message
@@ -285,18 +317,19 @@ def why_infeasible(request: SchedulingRequest, gang: str | None = None, time_lim
         return replace(report, pending=(), starting=(gang,), explanation=fits)
     for each in pending:
         if each.gang == gang:
-            return PendingReport("ray", (each,), explanation=_refused(each, "ray"), caveats=caveats)
+            return PendingReport("ray", (each,), explanation=_refusal_by_scheduler(each, "ray"), caveats=caveats)
     names = sample([*(each.gang for each in pending), *starting])
     hint = f"choose one of {names}" if names else "the input has none"
     raise InputError(f"no pending placement group, actor or task is named {gang!r}; {hint}", "")
 
 
-def _messages(cluster: Cluster, names: Iterable[str]) -> tuple[tuple[str, str], ...]:
+def _last_messages(cluster: Cluster, names: Iterable[str]) -> tuple[tuple[str, str], ...]:
     gangs = cluster.gangs()
     return tuple((name, gangs[name].message) for name in names if name in gangs and gangs[name].message)
 
 
-def _refused(diagnosis: Diagnosis, policy: str) -> Explanation:
+def _refusal_by_scheduler(diagnosis: Diagnosis, policy: str) -> Explanation:
+    """Return the scheduler's reason as the one constraint that blocks the gang."""
     rule = Constraint(Kind.SCHEDULER, policy, diagnosis.reason.code.value, str(diagnosis.reason), "", None)
     status = Status.UNKNOWN if diagnosis.status.is_open else Status.BLOCKED
     return Explanation.without_search(diagnosis.gang, status, blocking=(rule,))
