@@ -1,7 +1,10 @@
 """Generalises a clause about some elements to all elements of their sorts.
 
-If the clause holds in all samples under every injective renaming of its elements, it becomes one quantified lemma,
-which is shown, counted and certified once.
+The search learns clauses about single cells, such as ``not running[app1] or held[app1, node2] > 0``. Applications are
+usually alike, so we *rename* app1 to each other application, and node2 to each other node. If all those clauses hold in
+the sampled states, they become one quantified lemma, a `Schema`, which is shown, counted and certified once.
+
+This is only a guess. Each of the clauses must still be proved.
 """
 
 from __future__ import annotations
@@ -19,7 +22,14 @@ from model.prove.strengthen.samples import States, truth
 
 Clause: TypeAlias = tuple[Node, ...]
 Element: TypeAlias = tuple[type[Sort], int]
+"""A sort, and the number of one of its elements."""
+_Renaming: TypeAlias = Mapping[Element, int]
+"""For some elements, the number of the element that takes their place."""
+_Generalised: TypeAlias = tuple[Schema, tuple[Clause, ...]]
+"""A schema, and the clauses for which it stands."""
+
 MAX_INSTANCES: Final = 24
+"""Each instance is a further clause to prove, so a schema with many more is given up."""
 _LETTERS: Final = "abcdefghijklmnopqrstuvwxyz"
 
 
@@ -31,98 +41,103 @@ class Schemas:
         self._machine: Final[Machine] = program.machine
         self._states: Final = states
         self._cells: Final = program.machine.cells()
-        self._number: Final = {(c.variable.name, c.indices): n for n, c in enumerate(self._cells)}
+        self._number: Final = {(cell.variable.name, cell.indices): n for n, cell in enumerate(self._cells)}
         # The node that reads each cell, created before any substitution.
         self._reads: Final[dict[int, Node]] = {n.value: n for n in program.graph.nodes if n.op == "cell"}
 
-    def of(self, clause: Clause) -> tuple[Schema, tuple[Clause, ...]] | None:
-        """The schema of ``clause`` and its instances, or None if it does not generalise."""
+    def of(self, clause: Clause) -> _Generalised | None:
+        """Quantify over the sorts that give the most instances. Return None if the clause does not generalise."""
         cells = _cells_of(clause)
-        if any(isinstance(domain_type(self._cells[n].variable.domain), SortType) for n in cells):
-            return None
-        elements = {
-            element: None
-            for n in cells
-            for element in zip(self._cells[n].variable.sorts, self._cells[n].indices, strict=True)
-        }
-        sorts = [s for s in self._machine.sorts if any(s is of for of, _ in elements)]
-        found = None
-        for count in range(1, len(sorts) + 1):
-            for some in itertools.combinations(sorts, count):
-                more = self._about(clause, cells, [e for e in elements if e[0] in some])
-                # Among equivalent schemas, take the one with the fewest elements.
-                if more is not None and (found is None or len(more[1]) > len(found[1])):
-                    found = more
-        return found
+        if any(isinstance(domain_type(self._cells[number].variable.domain), SortType) for number in cells):
+            return None  # such a cell holds an element, which would have to be renamed too
+        elements = list(dict.fromkeys(element for number in cells for element in self._indices_of(number)))
+        mentioned = {sort for sort, _ in elements}
+        sorts = [sort for sort in self._machine.sorts if sort in mentioned]
+        best, most_instances = None, 0
+        for count in range(1, len(sorts) + 1):  # so that among equals, the one with the fewest sorts wins
+            for chosen in itertools.combinations(sorts, count):
+                renamed = [(sort, index) for sort, index in elements if sort in chosen]
+                found = self._quantified_over(renamed, clause, cells)
+                if found is not None and len(found[1]) > most_instances:
+                    best, most_instances = found, len(found[1])
+        return best
 
-    def _about(
-        self, clause: Clause, cells: Sequence[int], elements: Sequence[Element]
-    ) -> tuple[Schema, tuple[Clause, ...]] | None:
-        instances, clauses, known = [tuple(cells)], [clause], {_clause_key(clause)}
-        for moved in self._moves(elements):
+    def _quantified_over(
+        self, elements: Sequence[Element], clause: Clause, cells: Sequence[int]
+    ) -> _Generalised | None:
+        """Return None if the renamings give a false clause, no new one, or too many."""
+        instances, clauses, seen = [tuple(cells)], [clause], {_clause_key(clause)}
+        for renaming in self._renamings(elements):
             if len(clauses) > MAX_INSTANCES:
                 return None
-            to = tuple(self._moved(n, moved) for n in cells)
-            other = tuple(self._put(node, dict(zip(cells, to, strict=True))) for node in clause)
-            key = _clause_key(other)
-            if key in known:
+            new_cells = {number: self._renamed_cell(number, renaming) for number in cells}
+            new_clause = tuple(self._with_cells(literal, new_cells) for literal in clause)
+            key = _clause_key(new_clause)
+            if key in seen:
                 continue
-            known.add(key)
-            if not self._is_true(other):
+            seen.add(key)
+            if not self._holds_in_samples(new_clause):
                 return None
-            instances.append(to)
-            clauses.append(other)
+            instances.append(tuple(new_cells[number] for number in cells))
+            clauses.append(new_clause)
         if len(clauses) == 1:
             return None
-        names = _names(
-            sorted(elements, key=lambda e: (list(self._machine.sorts).index(e[0]), e[1])),
-            {name for declared in self._machine.sorts.values() for name in declared.names},
-        )
-        return Schema(clause, names, tuple(cells), tuple(instances)), tuple(clauses)
+        return Schema(clause, self._letters_of(elements), tuple(cells), tuple(instances)), tuple(clauses)
 
-    def _moves(self, elements: Sequence[Element]) -> Iterator[Mapping[Element, int]]:
-        """All injective renamings of ``elements`` within their sorts."""
-        sorts = list(dict.fromkeys(sort for sort, _ in elements))
-        own = [[e for e in elements if e[0] is sort] for sort in sorts]
-        ways = [
-            itertools.permutations(range(self._machine.sorts[sort].size), len(some))
-            for sort, some in zip(sorts, own, strict=True)
+    def _letters_of(self, elements: Sequence[Element]) -> dict[Element, str]:
+        sorts = list(self._machine.sorts)
+        in_order = sorted(elements, key=lambda element: (sorts.index(element[0]), element[1]))
+        taken = {name for declared in self._machine.sorts.values() for name in declared.names}
+        return _free_letters(in_order, taken)
+
+    def _renamings(self, elements: Sequence[Element]) -> Iterator[_Renaming]:
+        """Yield each way to rename ``elements`` within their sorts so that different ones stay different."""
+        by_sort: dict[type[Sort], list[Element]] = {}
+        for sort, index in elements:
+            by_sort.setdefault(sort, []).append((sort, index))
+        grouped = list(itertools.chain(*by_sort.values()))
+        choices = [
+            itertools.permutations(range(self._machine.sorts[sort].size), len(own)) for sort, own in by_sort.items()
         ]
-        for chosen in itertools.product(*ways):
-            yield {e: to for some, way in zip(own, chosen, strict=True) for e, to in zip(some, way, strict=True)}
+        for new_indices in itertools.product(*choices):
+            yield dict(zip(grouped, itertools.chain(*new_indices), strict=True))
 
-    def _moved(self, number: int, moved: Mapping[Element, int]) -> int:
+    def _indices_of(self, number: int) -> list[Element]:
         cell = self._cells[number]
-        places = tuple(moved.get(each, each[1]) for each in zip(cell.variable.sorts, cell.indices, strict=True))
-        return self._number[cell.variable.name, places]
+        return list(zip(cell.variable.sorts, cell.indices, strict=True))
 
-    def _put(self, node: Node, cells: Mapping[int, int]) -> Node:
-        """``node`` with other cells."""
-        graph, known = self._program.graph, dict[int, Node]()
-        stack = [node]
+    def _renamed_cell(self, number: int, renaming: _Renaming) -> int:
+        indices = tuple(renaming.get((sort, index), index) for sort, index in self._indices_of(number))
+        return self._number[self._cells[number].variable.name, indices]
+
+    def _with_cells(self, root: Node, new_cells: Mapping[int, int]) -> Node:
+        """Return ``root`` with other cells. A long sum is too deep for recursion."""
+        graph, rebuilt = self._program.graph, dict[int, Node]()
+        stack = [root]
         while stack:
-            top = stack[-1]
-            missing = [a for a in top.args if a.number not in known]
-            if missing:
+            node = stack[-1]
+            if missing := [operand for operand in node.args if operand.number not in rebuilt]:
                 stack += missing
                 continue
-            known[top.number] = (
-                self._cell(cells[top.value])
-                if top.op == "cell"
-                else graph.rebuild(top, [known[a.number] for a in top.args])
-            )
+            if node.op == "cell":
+                rebuilt[node.number] = self._read_of(new_cells[node.value])
+            else:
+                rebuilt[node.number] = graph.rebuild(node, [rebuilt[operand.number] for operand in node.args])
             stack.pop()
-        return known[node.number]
+        return rebuilt[root.number]
 
-    def _cell(self, number: int) -> Node:
+    def _read_of(self, number: int) -> Node:
         if number not in self._reads:
             domain = self._cells[number].variable.domain
             self._reads[number] = self._program.graph.cell(number, self._machine.values(domain), domain is bool)
         return self._reads[number]
 
-    def _is_true(self, clause: Clause) -> bool:
-        either = self._program.graph.either(clause)
-        return either.op == "const" or bool((~truth([self._program.graph.no(either)], self._states) == 0xFF).all())
+    def _holds_in_samples(self, clause: Clause) -> bool:
+        graph = self._program.graph
+        condition = graph.either(clause)
+        if condition.op == "const":
+            return True
+        return not truth([graph.no(condition)], self._states).any()
 
 
 def _cells_of(clause: Clause) -> list[int]:
@@ -132,25 +147,26 @@ def _cells_of(clause: Clause) -> list[int]:
 
 def _clause_key(clause: Clause) -> frozenset[str]:
     """A key that is equal for clauses that differ only in the order of summands."""
-    return frozenset(map(_flat, clause))
+    return frozenset(map(_canonical_text, clause))
 
 
-def _flat(node: Node) -> str:
+def _canonical_text(node: Node) -> str:
+    """Return ``node`` with nested sums flattened, and with the operands sorted where their order does not matter."""
     if node.op == "+":
-        parts, open_ = [], [node]
-        while open_:
-            top = open_.pop()
+        summands, todo = [], [node]
+        while todo:
+            top = todo.pop()
             if top.op == "+":
-                open_ += top.args
+                todo += top.args
             else:
-                parts.append(_flat(top))
-        return f"(+ {' '.join(sorted(parts))})"
+                summands.append(_canonical_text(top))
+        return f"(+ {' '.join(sorted(summands))})"
     if node.op in ("and", "or", "==", "same"):
-        return f"({node.op} {' '.join(sorted(map(_flat, node.args)))})"
-    return f"({node.op} {node.value} {' '.join(map(_flat, node.args))})"
+        return f"({node.op} {' '.join(sorted(map(_canonical_text, node.args)))})"
+    return f"({node.op} {node.value} {' '.join(map(_canonical_text, node.args))})"
 
 
-def _names(elements: Sequence[Element], taken: Set[str]) -> dict[Element, str]:
+def _free_letters(elements: Sequence[Element], taken: Set[str]) -> dict[Element, str]:
     """For each element, the initial of its sort or the next letter that is not ``taken``."""
     found: dict[Element, str] = {}
     for element in elements:

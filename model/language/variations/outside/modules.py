@@ -1,4 +1,7 @@
-"""Selects the top-level statements of a module or notebook on which the values of some global names depend."""
+"""Selects the top-level statements of a module or notebook on which the values of some global names depend.
+
+If a spec reads ``LIMIT``, then ``base = room(2)`` and ``LIMIT = base + 1`` matter, but ``print(room(3))`` does not.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,6 @@ import ast
 import contextlib
 import copy
 import functools
-import itertools
 import linecache
 import sys
 import warnings
@@ -23,7 +25,7 @@ from model.language.variations.outside.runs import Run, Stretch
 
 
 class Statement(NamedTuple):
-    """A top-level statement, compiled on its own."""
+    """A top-level statement, compiled on its own. ``undecorated`` is its ``code`` without decorators."""
 
     node: ast.stmt
     code: CodeType
@@ -35,11 +37,11 @@ class Statement(NamedTuple):
         if not isinstance(node, ast.FunctionDef | ast.ClassDef) or not callable(module.get(node.name)):
             return self.code
         origins = [module.get(_first_name(decorator)) for decorator in node.decorator_list]
-        are_foreign = all(isinstance(origin, ModuleType) and not owner_of(origin).is_spec for origin in origins)
-        return self.undecorated if are_foreign else self.code
+        are_from_libraries = all(isinstance(origin, ModuleType) and not owner_of(origin).is_spec for origin in origins)
+        return self.undecorated if are_from_libraries else self.code
 
 
-def _first_name(node: ast.expr) -> str:
+def _first_name(node: ast.expr) -> str:  # `pytest` in `pytest.fixture(scope="module")`
     match node:
         case ast.Call(inner) | ast.Attribute(inner):
             return _first_name(inner)
@@ -58,6 +60,7 @@ def statements_of(module: Mapping[str, Any], code: CodeType | None) -> list[Stat
 
 @functools.lru_cache(maxsize=1_000)  # enough for the cells of a long notebook
 def _compiled(file: str, text: str) -> list[Statement]:
+    """Compile each statement on its own, apart from ``if __name__ == ...``."""
     found = []
     with contextlib.suppress(SyntaxError, ValueError), warnings.catch_warnings(action="ignore"):
         for node in ast.parse(text).body:
@@ -82,23 +85,22 @@ def _compile(node: ast.stmt, file: str) -> CodeType:
 
 def contributing(runs: Sequence[tuple[Statement, Run]], module: Mapping[str, Any], wanted: set[str]) -> list[Run]:
     """Return the runs that assign or change what is ``wanted``. Add the names that they read to that set."""
-    changes = {run: run.changed_globals() for _, run in runs}
+    changed_by = {run: run.changed_globals() for _, run in runs}
     found: list[Run] = []
-    asked = wanted.copy()
-    while True:
+    read_at_the_end = wanted.copy()
+    while True:  # walk backwards, until a pass finds no further run
         count = len(found)
-        live = asked.copy()
+        read_later = read_at_the_end.copy()
         for statement, run in reversed(runs):
-            # Machines are left to the search of their own scopes.
             if run.assigned and all(isinstance(module.get(name), Directory) for name in run.assigned):
-                continue
-            if run.assigned & live or changes[run] & wanted:
+                continue  # it assigns machines, which are left to the search of their own scopes
+            if run.assigned & read_later or changed_by[run] & wanted:
                 if isinstance(statement.node, ast.Assign | ast.FunctionDef | ast.ClassDef):
-                    live -= run.assigned  # it overwrites what earlier statements gave
-                live |= _names_read(run.code)
+                    read_later -= run.assigned  # it overwrites what earlier statements gave
+                read_later |= _names_read(run.code)
                 wanted |= names_in(run.code)
-                if isinstance(statement.node, ast.FunctionDef | ast.ClassDef):  # it may read names that come later
-                    asked |= _names_read(run.code)
+                if isinstance(statement.node, ast.FunctionDef | ast.ClassDef):  # its body runs when it is called
+                    read_at_the_end |= _names_read(run.code)
                 if run not in found:
                     found.append(run)
         if len(found) == count:
@@ -115,31 +117,18 @@ def defines(code: CodeType, name: str) -> bool:
     return any(isinstance(constant, CodeType) and constant.co_qualname == name for constant in code.co_consts)
 
 
-def constants_after(name: str, reader: Stretch) -> list[str]:
-    """Return the global data that ``reader`` mentions, and that were first assigned after ``name``."""
-    mentioned = names_mentioned(reader)
-    later = itertools.dropwhile(lambda other: other != name, reader.globals)
-    return [other for other in later if other in mentioned and _is_data(reader.globals[other])]
-
-
-def _is_data(value: object) -> bool:
-    is_part_of_a_spec = type(value).__module__.startswith("model.language")
-    return not (callable(value) or isinstance(value, ModuleType) or is_part_of_a_spec)
-
-
 def imported(statement: Statement, module: Mapping[str, Any]) -> Iterator[Mapping[str, Any]]:
     """Yield the global names of each module that ``statement`` imports."""
     if isinstance(statement.node, ast.FunctionDef | ast.ClassDef):
         return
     for node in ast.walk(statement.node):
+        names = []
         if isinstance(node, ast.Import):
             names = [alias.name for alias in node.names]
-        elif isinstance(node, ast.ImportFrom):
+        elif isinstance(node, ast.ImportFrom):  # each imported name may be a submodule
             package = str(module.get("__package__")).rsplit(".", node.level - 1)[0] if node.level else None
             origin = ".".join(filter(None, [package, node.module]))
             names = [origin, *(f"{origin}.{alias.name}" for alias in node.names)]
-        else:
-            continue
         yield from (vars(sys.modules[name]) for name in names if name in sys.modules)
 
 
@@ -148,9 +137,9 @@ def running_statement(caller: Stretch) -> Stretch:
     if not is_module_code(caller.code) or caller.offsets is None or (source := source_of(caller.code)) is None:
         return caller
     steps = operations(caller.code)
-    line = next(step.line for step in steps if step.end not in caller.offsets)
-    first = max((node.lineno for node in source.tree.body if node.lineno <= line), default=0)
-    start = next(step.end for step in steps if step.line >= first)
+    running_line = next(step.line for step in steps if step.end not in caller.offsets)
+    first_line = max((node.lineno for node in source.tree.body if node.lineno <= running_line), default=0)
+    start = next(step.end for step in steps if step.line >= first_line)
     return caller._replace(offsets=range(start, caller.offsets.stop))
 
 
