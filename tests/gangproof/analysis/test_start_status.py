@@ -6,9 +6,10 @@ import yaml
 import gangproof
 from gangproof.analysis.start_status import Start
 from solver_placement.explain import Status
-from tests.gangproof.review.test_controllers_and_time import CLASSES, job, running
+from tests.gangproof.review.test_controllers_and_time import running
 from tests.helpers.gangproof.ray_status import ray_status
 from tests.helpers.gangproof.review_objects import node, obj, pod, pod_group, written, yunikorn_conf, yunikorn_pod
+from tests.helpers.gangproof.workload_objects import CLASSES, job
 
 GPU = "nvidia.com/gpu"
 

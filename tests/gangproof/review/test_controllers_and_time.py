@@ -19,28 +19,10 @@ from reference.manifests import load
 from reference.manifests.native.write import to_native
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
+from tests.helpers.gangproof.workload_objects import CLASSES, job, service, spec
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
-CLASSES = [
-    obj("scheduling.k8s.io/v1", "PriorityClass", name, value=n) for name, n in (("hi", 9), ("mid", 5), ("lo", 1))
-]
 YUNIKORN = "yunikorn.apache.org/"
-
-
-def spec(cpu=1, priority="", name="c", **more):
-    containers = [{"name": name, "resources": {"requests": {"cpu": str(cpu)}}}]
-    return {"containers": containers, **({"priorityClassName": priority} if priority else {}), **more}
-
-
-def job(name, pods, cpu=1, priority="", metadata=None, pod=None, **more):
-    template = {"metadata": metadata or {}, "spec": spec(cpu, priority, restartPolicy="Never", **(pod or {}))}
-    return obj("batch/v1", "Job", name, spec={"parallelism": pods, "completions": pods, "template": template, **more})
-
-
-def service(name, cpu, priority):
-    labels = {"app": name}
-    template = {"metadata": {"labels": labels}, "spec": spec(cpu, priority)}
-    return obj("apps/v1", "Deployment", name, spec={"selector": {"matchLabels": labels}, "template": template})
 
 
 def owned(owner, name, labels, pod, *, is_bound=True, annotations=None):

@@ -8,19 +8,24 @@ import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.systems.kubernetes import freed_room
 from reference.manifests import load
-from tests.gangproof.review.test_controllers_and_time import CLASSES, job, service, spec
-from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks, queued
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import obj, written
+from tests.helpers.gangproof.workload_objects import CLASSES, job, outlooks, queued, service, spec
 
 POLITE = obj("scheduling.k8s.io/v1", "PriorityClass", "polite", value=7, preemptionPolicy="Never")
+"""It outranks ``mid`` and ``lo``, but may not evict them."""
+OF_REPLICA_SET = {
+    "ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]
+}
+"""A pod with this metadata returns after an eviction."""
 
 
 def node(name, cpu):
     return obj("v1", "Node", name, {"labels": {"name": name}}, status={"allocatable": {"cpu": str(cpu), "pods": "9"}})
 
 
-def lasting_pod(name, cpu, priority, on, metadata=None):
+def lasting_pod(name, *, cpu, priority, on, metadata=None):
+    """A pod that runs on the node ``on``, and never ends."""
     return obj("v1", "Pod", name, metadata, spec=spec(cpu, priority, nodeName=on, restartPolicy="Always"))
 
 
@@ -33,21 +38,32 @@ def every_gang_starts(path):
 @pytest.mark.parametrize("freed", [1, 2])
 def test_a_victim_that_returns_and_preempts_may_keep_the_room(tmp_path, has_kueue, freed):
     """``urgent`` evicts ``web`` from n1. In the next cycle, its replacement evicts ``filler`` from n2."""
-    owned = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]}
-    bound = [lasting_pod("web", 1, "mid", "n1", owned), lasting_pod("filler", freed, "lo", "n2")]
-    urgent = obj("v1", "Pod", "urgent", spec=spec(1, "hi", nodeSelector={"name": "n1"}, restartPolicy="Always"))
-    polite = job("polite", 1, 1, "polite", pod={"nodeSelector": {"name": "n2"}})
+    bound = [
+        lasting_pod("web", cpu=1, priority="mid", on="n1", metadata=OF_REPLICA_SET),
+        lasting_pod("filler", cpu=freed, priority="lo", on="n2"),
+    ]
+    urgent = obj(
+        "v1", "Pod", "urgent", spec=spec(cpu=1, priority="hi", nodeSelector={"name": "n1"}, restartPolicy="Always")
+    )
+    polite = job("polite", pods=1, cpu=1, priority="polite", pod={"nodeSelector": {"name": "n2"}})
     waiting = [*kueue_queues(), queued(urgent), queued(polite)] if has_kueue else [urgent, polite]
-    path = written(tmp_path / "c.json", [node("n1", 1), node("n2", freed), CLASSES, POLITE, bound, waiting])
+    path = written(tmp_path / "c.json", [node("n1", cpu=1), node("n2", cpu=freed), CLASSES, POLITE, bound, waiting])
     assert outlooks(path) == ({"polite": "unknown"} if freed == 1 else {})
     assert every_gang_starts(path) is (Verdict.VIOLATED if freed == 1 else Verdict.HOLDS)
 
 
 @pytest.mark.parametrize("has_kueue", [False, True])
 def test_a_service_that_wins_the_race_keeps_a_job_waiting(tmp_path, has_kueue):
-    polite = job("polite", 1, 1, "polite")
+    polite = job("polite", pods=1, cpu=1, priority="polite")
     waiting = [*kueue_queues(), queued(polite)] if has_kueue else [polite]
-    objects = [node("n1", 1), CLASSES, POLITE, lasting_pod("filler", 1, "lo", "n1"), service("web", 1, "mid"), waiting]
+    objects = [
+        node("n1", cpu=1),
+        CLASSES,
+        POLITE,
+        lasting_pod("filler", cpu=1, priority="lo", on="n1"),
+        service("web", cpu=1, priority="mid"),
+        waiting,
+    ]
     path = written(tmp_path / "c.json", objects)
     assert outlooks(path)["polite"] == "unknown"
     assert every_gang_starts(path) is Verdict.VIOLATED
@@ -55,21 +71,37 @@ def test_a_service_that_wins_the_race_keeps_a_job_waiting(tmp_path, has_kueue):
 
 @pytest.mark.parametrize(("cpu", "racing"), [(1, {"default/polite", "default/pushy"}), (2, set())])
 def test_a_kueue_schedule_names_the_race_by_the_priorities_of_the_pods(tmp_path, cpu, racing):
-    jobs = [queued(job("polite", 1, 1, "polite")), queued(job("pushy", 1, 1, "mid"))]
+    jobs = [
+        queued(job("polite", pods=1, cpu=1, priority="polite")),
+        queued(job("pushy", pods=1, cpu=1, priority="mid")),
+    ]
     for owner in jobs:
         owner["metadata"]["labels"]["kueue.x-k8s.io/priority-class"] = "same"
     same = obj("kueue.x-k8s.io/v1beta2", "WorkloadPriorityClass", "same", value=3)
-    objects = [node("n1", cpu), CLASSES, POLITE, same, kueue_queues(), lasting_pod("filler", 1, "lo", "n1"), jobs]
+    objects = [
+        node("n1", cpu=cpu),
+        CLASSES,
+        POLITE,
+        same,
+        kueue_queues(),
+        lasting_pod("filler", cpu=1, priority="lo", on="n1"),
+        jobs,
+    ]
     caveats = gangproof.schedule(written(tmp_path / "c.json", objects)).caveats
     assert {caveat.gang for caveat in caveats if caveat.subject == freed_room.SUBJECT} == racing
 
 
 def test_a_victim_that_kueue_does_not_manage_returns_without_quota(tmp_path):
     """With 50 of the 99 CPUs of the quota, ``web`` would keep ``second`` waiting for ever."""
-    owned = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]}
     jobs = [
-        queued(job("first", 1, 45, "hi", pod={"nodeSelector": {"name": "n1"}})),
-        queued(job("second", 1, 60, "mid", pod={"nodeSelector": {"name": "n2"}})),
+        queued(job("first", pods=1, cpu=45, priority="hi", pod={"nodeSelector": {"name": "n1"}})),
+        queued(job("second", pods=1, cpu=60, priority="mid", pod={"nodeSelector": {"name": "n2"}})),
     ]
-    objects = [node("n1", 50), node("n2", 110), CLASSES, kueue_queues(), lasting_pod("web", 50, "lo", "n1", owned)]
+    objects = [
+        node("n1", cpu=50),
+        node("n2", cpu=110),
+        CLASSES,
+        kueue_queues(),
+        lasting_pod("web", cpu=50, priority="lo", on="n1", metadata=OF_REPLICA_SET),
+    ]
     assert outlooks(written(tmp_path / "c.json", [*objects, jobs])) == {"second": "wait"}

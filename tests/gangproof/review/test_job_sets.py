@@ -10,9 +10,10 @@ from gangproof import explain_pending, simulate_cluster
 from gangproof.analysis.verification import Question, verify
 from gangproof.snapshots.redact import redact
 from reference.manifests import load
-from tests.gangproof.review.test_controllers_and_time import CLASSES, YUNIKORN, job, owned, service
+from tests.gangproof.review.test_controllers_and_time import YUNIKORN, owned
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
+from tests.helpers.gangproof.workload_objects import CLASSES, job, service
 
 pytestmark = pytest.mark.extended
 

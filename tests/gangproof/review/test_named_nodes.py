@@ -6,9 +6,9 @@ import pytest
 
 import gangproof
 from solver_placement.explain import Status
-from tests.gangproof.review.test_controllers_and_time import job, owned, running, service
-from tests.gangproof.review.test_namespace_limits_and_timeouts import outlooks
+from tests.gangproof.review.test_controllers_and_time import owned, running
 from tests.helpers.gangproof.review_objects import node, obj, pod, written
+from tests.helpers.gangproof.workload_objects import job, outlooks, service
 
 ON_N1 = {"nodeName": "n1"}
 

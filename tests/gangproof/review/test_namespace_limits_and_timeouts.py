@@ -13,13 +13,10 @@ from gangproof.render.schedule import schedule_text
 from gangproof.review import review
 from reference.errors import InputError
 from tests.gangproof.review.test_controllers_and_time import (
-    CLASSES,
     STORED,
     hard,
-    job,
     pytorch,
     running,
-    spec,
     task,
     volcano,
     volcano_job,
@@ -28,15 +25,7 @@ from tests.gangproof.review.test_controllers_and_time import (
 from tests.gangproof.review.test_workload_operators import job_set, step
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues, running_workload, waiting_job
 from tests.helpers.gangproof.review_objects import node, obj, queue, resource_quota, written, yunikorn_conf
-
-
-def queued(owner):
-    owner["metadata"]["labels"] = {"kueue.x-k8s.io/queue-name": "a"}
-    return owner
-
-
-def outlooks(path):
-    return {each.gang.removeprefix("default/"): each.outlook.value for each in explain_pending(path).pending}
+from tests.helpers.gangproof.workload_objects import CLASSES, job, outlooks, queued, spec
 
 
 def wrapped(inner):

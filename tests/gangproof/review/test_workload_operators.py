@@ -9,24 +9,21 @@ from gangproof.snapshots.redact import redact
 from reference.cluster.controller import PodLoss
 from reference.manifests import load
 from tests.gangproof.review.test_controllers_and_time import (
-    CLASSES,
     diagnoses,
     evicted_worker,
     failing_job,
     hard,
-    job,
     on_disruption,
     owned,
     pytorch,
     running,
-    service,
-    spec,
     task,
     volcano,
     volcano_job,
     yunikorn_job,
 )
 from tests.helpers.gangproof.review_objects import obj, queue, resource_quota, written, yunikorn_conf
+from tests.helpers.gangproof.workload_objects import CLASSES, job, service, spec
 
 JOB_SET = "jobset.sigs.k8s.io/"
 
