@@ -136,6 +136,13 @@ def mapped_meanings(given: Mapping[str, str]) -> dict[str, Meaning]:
     return meanings
 
 
+def field_of(meaning: Meaning) -> str:
+    """Return the field of ``--column`` for an amount, such as ``free_memory_gib``."""
+    noun = {VCORE: "cpus", MEMORY: "memory"}.get(meaning.key, "gpus")
+    units = [word for word, unit in _UNIT_WORDS.items() if unit == meaning.unit]
+    return "_".join([meaning.role.value, noun, *units])
+
+
 def is_like_state(column: str) -> bool:
     """Return whether the name suggests that the column can close a node."""
     return bool(_OF_STATE.search(column.lower()))

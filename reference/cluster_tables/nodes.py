@@ -6,6 +6,7 @@ is refused. Earlier releases took it as a label in a DataFrame, where it therefo
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import re
 import shlex
@@ -21,6 +22,7 @@ from reference.cluster_tables.node_columns import (
     PREFIX,
     Meaning,
     Role,
+    field_of,
     is_like_state,
     is_like_use,
     is_of_a_part,
@@ -46,7 +48,7 @@ _PLACES: Final = re.compile(
 )
 """Columns whose numbers are plainly names."""
 _SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)")
-_LIST_OF_NAMES: Final = re.compile(r"\[|^[^\s,]+(,[^\s,]+)+$")
+_LIST_OF_NAMES: Final = re.compile(r"\[\s*[0-9'\"].*\]|^[^\s,]+(,[^\s,]+)+$")
 _POOL: Final = re.compile("(?i)pool|partition|cluster|queue|total")
 _FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
 _MOST_GPUS: Final = 16 * DEVICE
@@ -82,6 +84,15 @@ class NodeTable:
     """For Slurm's output, the command that has every field."""
     tres_has_gpus: bool = False
     """Whether Slurm is known to count GPUs in its TRES."""
+    unread: Set[str] = frozenset()
+    """The nodes that take no new job because we cannot read them."""
+    added: Set[str] = frozenset()
+    """The nodes that are not in the file, and do not exist yet."""
+
+    @property
+    def is_strict(self) -> bool:
+        """Whether the nodes come from a file. Beside other nodes, a table of jobs may be only a list or a log."""
+        return bool(self.file) and not self.is_lenient
 
     @functools.cached_property
     def states_use(self) -> bool:
@@ -106,9 +117,12 @@ def read_nodes(
     except InputError as error:
         raise InputError(error.found, "", file, sheet.head.line) from None
     is_busy = any(meaning.role in (Role.STATE, Role.USED, Role.FREE) for meaning in meanings.values())
-    if is_lenient and not (needs_names or is_busy):  # a column such as host has always left these nodes numbered
-        labels = {column for column, own in meanings.items() if own.role is Role.NAME and not is_usual(column)}
-        meanings = {column: own for column, own in meanings.items() if column in mapped or column not in labels}
+    name = next((column for column, meaning in meanings.items() if meaning.role is Role.NAME), "")
+    if is_lenient and name and not (is_usual(name) or name in mapped):
+        cells = list(filter(None, sheet.column(name).values()))
+        # A column such as host has always left these nodes numbered, and several of them may share its value.
+        if not (needs_names or is_busy) or len(set(cells)) < len(cells):
+            del meanings[name]
     return _Reader(sheet, meanings, mapped.keys(), is_lenient=is_lenient).table()
 
 
@@ -119,6 +133,8 @@ class _Reader:
         self._mapped = mapped
         self._is_lenient = is_lenient
         self._warnings: dict[str, InputWarning] = {}
+        self._is_trial = False
+        self._trials: dict[tuple[str, str], bool] = {}
 
     def _is_certain(self, column: str) -> bool:
         """Return whether the column cannot be meant as a label."""
@@ -131,6 +147,7 @@ class _Reader:
         self._sheet = sheet
         self._check_labels()
         self._resolve_vendors()
+        self._resolve_available()
         pools = [column for column in sheet.head.columns if _POOL.search(column)]
         if pools and not (name or self._column(Role.COUNT) or self._is_lenient):
             raise self._error(f"with {pools[0]}, a row may add up several nodes; add a column name or count")
@@ -171,6 +188,30 @@ class _Reader:
                 self._doubt(column, f"{column} does not say which of {series(vendors)} it counts; keep one of them")
                 self._meanings[column] = Meaning(Role.LABEL, column)
 
+    def _resolve_available(self) -> None:
+        """Beside ``Used`` and without a total, ``Available`` is the rest in some tables, and the total in others.
+
+        Clusters have few sizes of nodes, so take the reading that gives fewer, or else the one with less room.
+        """
+        columns = {(meaning.role, meaning.key): column for column, meaning in self._meanings.items()}
+        for (role, resource), column in columns.items():
+            is_ambiguous = role is Role.FREE and "avail" in column.lower() and column not in self._mapped
+            if not is_ambiguous or (Role.USED, resource) not in columns or (Role.TOTAL, resource) in columns:
+                continue
+            pairs = []
+            for line, cells in self._sheet.rows.items():
+                amounts = self._amounts(dict(zip(self._sheet.head.columns, cells, strict=False)), line)
+                pairs.append((amounts.get((Role.FREE, resource), 0), amounts.get((Role.USED, resource), 0)))
+            if any(used > available for available, used in pairs) or not any(used for _, used in pairs):
+                continue  # it cannot be the total, or that makes no difference
+            is_total = len({available for available, _ in pairs}) <= len(set(map(sum, pairs)))
+            if is_total:
+                self._meanings[column] = self._meanings[column]._replace(role=Role.TOTAL)
+            taken, other = (Role.TOTAL, Role.FREE) if is_total else (Role.FREE, Role.TOTAL)
+            option = _option(field_of(self._meanings[column]._replace(role=other)), column)
+            text = f"{column} is ambiguous, and is read as the {taken.value} amount; otherwise add {option}"
+            self._warnings[column] = InputWarning(text, self._sheet.file, self._sheet.head.line)
+
     def _column(self, role: Role) -> str:
         return next((column for column, meaning in self._meanings.items() if meaning.role is role), "")
 
@@ -183,30 +224,55 @@ class _Reader:
         stated |= {"count"} if self._column(Role.COUNT) else set()
         has_use = any(meaning.role in (Role.USED, Role.FREE) for meaning in self._meanings.values())
         numeric = []
-        for column in filter(None, self._sheet.head.columns):
+        for column in sorted(filter(None, self._sheet.head.columns), key=is_like_use):  # a use needs its total
             if column in self._meanings:
                 continue
             cells = [cell for cell in self._sheet.column(column).values() if not is_unknown(cell)]
             number = next((cell for cell in cells if is_amount(cell) or _SHARE.match(cell)), None)
             likely = likely_field(column, stated) if number else None
-            if likely in ("count", "gpus", "cpus", "memory_gib") and is_amount(number or ""):
+            if likely in ("count", "gpus", "cpus", "memory_gib") and likely not in stated and is_amount(number or ""):
                 what = "a number of nodes" if likely == "count" else "a resource"
-                raise self._error(_advice(f"{column}={number} looks like {what}", column, likely))
+                raise self._error(self._advice(f"{column}={number} looks like {what}", column, likely))
             if number and re.search("/|of ", number) and not _PLACES.fullmatch(column):
-                advice = f"write a column for each, such as used_gpus and gpus, or add {_option('label.KEY', column)}"
+                advice = f"write a column for each, such as used_gpus and gpus, or {self._how_to_ignore(column)}"
                 self._doubt(column, f"{column}={number} has two amounts; {advice}")
             elif likely or (number and "%" in number):
-                self._doubt(column, _advice(f"{column}={number} looks like an amount", column, likely or "used_gpus"))
+                advice = self._advice(f"{column}={number} looks like an amount", column, likely or "used_gpus")
+                self._doubt(column, advice)
             elif cells and (is_like_state(column) or _are_states(cells)):
-                self._doubt(column, _advice(f"{column}={cells[0]} looks like a state", column, "state"))
+                self._doubt(column, self._advice(f"{column}={cells[0]} looks like a state", column, "state"))
             elif cells and is_like_use(column) and not has_use:
-                advice = f"give the amount in a column used_gpus, or add {_option('label.KEY', column)}"
+                advice = f"give the amount in a column used_gpus, or {self._how_to_ignore(column)}"
                 self._doubt(column, f"{column}={shorten(cells[0])} suggests that the node is in use; {advice}")
             elif number and not (_PLACES.fullmatch(column) or is_of_a_part(column)):
                 numeric.append(column)
         if numeric:
             text = f"the numbers in {sample(numeric, 8)} are labels, and limit nothing"
             self._warnings[""] = InputWarning(text, self._sheet.file, self._sheet.head.line)
+
+    def _advice(self, problem: str, column: str, likely: str) -> str:
+        if self._reads_with(likely, column):
+            advice = f"if it is that, name the column {likely}, or add {_option(likely, column)}. If not, "
+        else:
+            advice = f"give {likely} in a column of plain values, or "
+        return f"{problem}; {advice}{self._how_to_ignore(column)}"
+
+    def _how_to_ignore(self, column: str) -> str:
+        return f"add {_option('label.KEY', column)}" if self._reads_with("label.KEY", column) else "remove it"
+
+    def _reads_with(self, field: str, column: str) -> bool:
+        """Try an option before we advise it. The other columns that are not understood get their advice later."""
+        if self._is_trial:
+            return False
+        if (field, column) not in self._trials:
+            labels = {name: Meaning(Role.LABEL, name) for name in self._sheet.head.columns}
+            meanings = labels | self._meanings | mapped_meanings({field: column})
+            trial = _Reader(self._sheet, meanings, {*self._mapped, column}, is_lenient=self._is_lenient)
+            trial._is_trial = True
+            self._trials[field, column] = False
+            with contextlib.suppress(InputError):
+                self._trials[field, column] = bool(trial.table().nodes)
+        return self._trials[field, column]
 
     def _doubt(self, column: str, text: str, line: int | None = None) -> None:
         if not self._is_lenient:
@@ -228,10 +294,19 @@ class _Reader:
         totals = [c for c in row if "total" in c.lower() and c not in self._mapped and c in self._meanings]
         if totals and count * len(names) > 1:
             raise InputError(f"{totals[0]} may be for one node or for all of the row; give the amount of one", "")
-        capacity, used = _room(self._amounts(row, line))
+        amounts = self._amounts(row, line)
+        state = max([NodeState.OPEN, *self._states(row, line)])
+        try:
+            capacity, used = _room(amounts)
+        except InputError as error:
+            if not self._is_lenient:
+                raise
+            capacity, used = _room({key: amount for key, amount in amounts.items() if key[0] is Role.TOTAL})
+            state = NodeState.CLOSED
+            text = f"{error.cause}. Such a node takes no job"
+            self._warnings.setdefault(text, InputWarning(text, self._sheet.file, line))
         if not capacity:
             raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib")
-        state = max([NodeState.OPEN, *self._states(row, line)])
         if state is NodeState.OPEN and self._lacks_use(row, capacity, used):
             state = NodeState.BUSY
         if state is NodeState.FULL and used and all(used.get(key, 0) < amount for key, amount in capacity.items()):
@@ -259,12 +334,20 @@ class _Reader:
             try:
                 amounts[role, resource] = self._amount(column, text, resource, unit)
             except InputError as error:
-                remedy = _option(f"{role.value}_memory_gib" if resource == MEMORY else "label.KEY", column)
-                problem = f"{column}: {error.cause}" + ("" if column in self._mapped else f"; or add {remedy}")
+                problem = f"{column}: {error.cause}{self._remedy(column)}"
                 if self._is_certain(column):
-                    raise InputError(problem, "") from None
+                    raise InputError(problem, "", self._sheet.file, line) from None
                 self._doubt(column, problem, line)
         return amounts
+
+    def _remedy(self, column: str) -> str:
+        """Return an option with which a column of amounts that has a bad cell can be read, if there is one."""
+        role, resource, _ = self._meanings[column]
+        if column in self._mapped:
+            return ""
+        if resource == MEMORY and self._reads_with(in_gib := f"{role.value}_memory_gib", column):
+            return f"; or add {_option(in_gib, column)}"
+        return "" if self._is_certain(column) else f"; or {self._how_to_ignore(column)}"
 
     def _amount(self, column: str, text: str, resource: str, unit: str) -> int:
         if column.lower() in ("cpu", "gpu", VCORE) and not unit and (tables.whole_number(text) or 0) >= DEVICE:
@@ -340,11 +423,6 @@ def _are_states(cells: list[str]) -> bool:
     """Return whether all cells are states, and one of them limits the room."""
     states = {node_state(cell) if cell[0].isalpha() else None for cell in cells}
     return None not in states and not states <= {NodeState.OPEN, NodeState.IDLE}
-
-
-def _advice(problem: str, column: str, likely: str) -> str:
-    mapping = f"name the column {likely}, or add {_option(likely, column)}"
-    return f"{problem}; if it is that, {mapping}. To keep it as a label, add {_option('label.KEY', column)}"
 
 
 def _option(field: str, column: str) -> str:

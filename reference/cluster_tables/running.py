@@ -10,7 +10,7 @@ capacity. Pods then shift to the job's other nodes, which may in turn pass on po
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -73,6 +73,7 @@ def with_running(
 ) -> tuple[Cluster, list[InputWarning]]:
     """Return the cluster with the running ``jobs`` of ``file``, and the rest of each node's use. Raises InputError."""
     room = cluster.free_by_node()
+    jobs, about_others = _on_these_nodes(jobs, table, room.keys(), file)
     figures = {name: Resources({**room[name], **use.used}) for name, use in table.use.items()}
     parts = [list(_parts(gang, where, table, room, file)) for gang, where in jobs]
     loads = _Loads([part for own in parts for part in own])
@@ -108,7 +109,19 @@ def with_running(
         caveats += (Caveat("unlisted use", text, effects=Effect.NONE),)
     queue = leaves_for(cluster)[0]
     pods += (pod for name, amounts in rest.items() for pod in _unlisted_pods(name, amounts, queue))
-    return replace(cluster, running=tuple(pods), statuses=tuple(statuses), caveats=caveats), warnings
+    return replace(cluster, running=tuple(pods), statuses=tuple(statuses), caveats=caveats), about_others + warnings
+
+
+def _on_these_nodes(
+    jobs: Sequence[_Job], table: NodeTable, nodes: Set[str], file: str
+) -> tuple[Sequence[_Job], list[InputWarning]]:
+    """Skip the jobs on other nodes, as when the user has picked one pool. In a typed file, such a name is a slip."""
+    here = [(gang, where) for gang, where in jobs if not nodes.isdisjoint(where.hosts)]
+    elsewhere = [f"{gang.name} on {where.hosts[0]}" for gang, where in jobs if nodes.isdisjoint(where.hosts)]
+    may_skip = table.slurm_command or (here and not table.is_strict)
+    if not (elsewhere and may_skip):
+        return jobs, []
+    return here, [InputWarning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)]
 
 
 def with_occupied(cluster: Cluster, table: NodeTable) -> tuple[Cluster, list[InputWarning]]:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Collection
 from typing import Final
 
+from reference.cluster_tables.states import job_state
 from reference.errors import InputError
 from reference.parsing.sheets import Sheet, read_sheet
 from reference.simulation.traces.values import NoJob
@@ -15,15 +16,19 @@ SCONTROL: Final = "scontrol -a -d show nodes"
 """Like that of squeue, its option -a shows hidden partitions too."""
 SQUEUE: Final = (
     "squeue -a -O 'JobArrayID:|,Partition:|,State:|,Reason:|,PriorityLong:|,NumNodes:|,NumTasks:|,tres-alloc:|,"
-    "tres-per-node:|,tres-per-job:|,tres-per-task:|,OverSubscribe:|,Reservation:|,ReqNodes:|,ExcNodes:|,"
-    "NodeList:|,Feature:'"
+    "tres-per-node:|,tres-per-job:|,tres-per-task:|,OverSubscribe:|,Reservation:|,ReqNodes:|,NodeList:|,Feature:'"
 )
-"""A field with a suffix and no width is never cut. A feature may contain a bar, so it comes last."""
+"""A field with a suffix and no width is never cut. A feature may contain a bar, so it comes last.
+
+We also read ExcNodes, but squeue has that field only from release 24.05.
+"""
 PARTITION_LABEL: Final = "partition"
 FEATURES_LABEL: Final = "features"
 GPU_SHARES: Final = ("shard", "mps")
 """These take parts of GPUs, without being counted as GPUs."""
 
+_SERIALISED: Final = re.compile(r"\b(data_parser|openapi)\\?/(v0\.0\.|slurm)")
+"""The plugin that has written it, which the part ``meta`` names."""
 _GRES: Final = re.compile(
     r"(?:gres[:/])?(?P<name>[a-z][\w.-]*)(?::(?P<type>[\w.+-]*?))??(?::no_consume)?(?:[:=](?P<count>[0-9]{1,18})[kmgt]?)?"
 )
@@ -63,6 +68,20 @@ def slurm_sheet(file: str, text: str, names: Collection[str], command: str) -> S
         if len(cells) != len(sheet.head.columns):
             raise lacking("the row has another number of values than the header", command, file, line)
     return sheet
+
+
+def refuse_other_output(file: str, text: str, command: str) -> None:
+    """Raise InputError for what Slurm prints with --json, --yaml or --noheader. ``command`` prints what we read."""
+    if _SERIALISED.search(text[:4096] + text[-4096:]):
+        raise lacking("Slurm's JSON and YAML are not read", command, file, None)
+    first_row = re.split(r"[\s|]+", text[:4096].strip().partition("\n")[0])
+    if command == SQUEUE:
+        has_id = any(re.fullmatch(r"[0-9]+([_+]\S+)?", cell) for cell in first_row)
+        is_row = has_id and any(cell.isupper() and job_state(cell) for cell in first_row)
+    else:
+        is_row = any(re.fullmatch(r"gpu:\S+|\(null\)|infinite|(idle|mix(ed)?|alloc(ated)?)\W?", c) for c in first_row)
+    if is_row:
+        raise lacking("this looks like Slurm's output without its header", command, file, 1)
 
 
 def lacking(problem: str, command: str, file: str, line: int | None) -> InputError:

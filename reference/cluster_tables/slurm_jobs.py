@@ -12,13 +12,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Cluster, TaskGroup
+from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
+from reference.cluster.reasons import CaveatCode
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
 from reference.cluster_tables.nodes import NodeTable
 from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
-from reference.cluster_tables.slurm_requests import NotModelled, Requests, Row
+from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Requests, Row
 from reference.cluster_tables.states import JobState, job_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.simulation.traces.queues import leaves_by_name, leaves_for
@@ -127,7 +128,7 @@ class _Queue:
         self._table = table
         self._command = command
         has_gpus = table.tres_has_gpus or any("gres/gpu" in row.get("TRES_ALLOC", "") for row in rows.values())
-        self._requests = Requests(cluster.nodes, tres_has_gpus=has_gpus)
+        self._requests = Requests(cluster.nodes, tres_has_gpus=has_gpus, unread=table.unread)
         self._groups: dict[str, list[TaskGroup]] = {}
         self._partitions: dict[str, str] = {}
         self._running: dict[str, Whereabouts] = {}
@@ -137,6 +138,7 @@ class _Queue:
         self._holds_whole_nodes: list[bool] = []
         """For each running job with OVER_SUBSCRIBE=NO."""
         self._maybe_exclusive: list[str] = []
+        self._without_room: set[str] = set()
         self._seen: dict[str, Row] = {}
         started = (row["JOBID"] for row in rows.values() if job_state(row["STATE"]) is JobState.RUNNING)
         self._running_tasks = Counter(name.partition("_")[0] for name in started)
@@ -162,7 +164,14 @@ class _Queue:
             if name not in absent
         ]
         trace = Trace(Workload(tuple(jobs)), tuple(InputWarning(text, self._file) for text in self._notes()))
-        return CurrentJobs(trace, self._running, is_slurm=True)
+        caveats = tuple(caveat for caveat in self._caveats() if caveat.gang not in absent)
+        return CurrentJobs(trace, self._running, is_slurm=True, without_room=self._without_room, caveats=caveats)
+
+    def _caveats(self) -> Iterator[Caveat]:
+        for name, node in self._requests.withheld_nodes.items():
+            if (gang := name.partition("+")[0]) in self._groups:
+                text = f"Slurm may also put {gang} on {node}, whose room for it is unknown"
+                yield Caveat.of(CaveatCode.UNKNOWN_ROOM, text, gang, effects=Effect.ADMITS)
 
     def _check_partitions(self) -> None:
         of_jobs = {row.get("PARTITION") for row in self._rows.values()}
@@ -223,6 +232,8 @@ class _Queue:
             groups = [replace(group, name=group.name + plus + component) for group in self._requests.waiting(row, name)]
             self._groups[gang] = [*self._groups.get(gang, []), *groups] if plus else groups
             self._partitions[gang] = row.get("PARTITION", "").lower()
+            if row.get("REASON") == NO_ROOM:
+                self._without_room.add(gang)
 
     @functools.cached_property
     def _marks_only_exclusive_jobs(self) -> bool:
@@ -258,7 +269,14 @@ class _Queue:
         if self._maybe_exclusive:
             jobs = sample(self._maybe_exclusive, 3)
             yield f"any --exclusive of {jobs} is ignored; if your squeue has the field Exclusive, add it"
+        if names := self._requests.open_counts:
+            yield f"assuming that {sample(names, 3)} may span any number of nodes; squeue does not show a limit by -N"
+        if names := self._requests.kept_counts:
+            yield f"assuming that {sample(names, 3)} cannot span more nodes than shown, which holds only with -N"
         has_waiting = len(self._groups) > len(self._running)
+        if has_waiting and (pinned := self._requests.pinned):
+            causes = [f"{name} ({rule})" for name, rule in pinned.items()]
+            yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
         if has_waiting and not all("REASON" in row for row in self._rows.values()):
             yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
         if has_waiting and self._requests.ignored:

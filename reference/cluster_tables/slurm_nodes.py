@@ -7,6 +7,7 @@ if AccountingStorageTRES lists them, so without GresUsed the GPUs in use may be 
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
@@ -27,7 +28,7 @@ from reference.cluster_tables.slurm_fields import (
     slurm_sheet,
 )
 from reference.cluster_tables.states import NodeState, node_state
-from reference.errors import InputError, series, shorten
+from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces.machine import node_with
@@ -67,18 +68,24 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
     """Raises InputError, with the command to use if the output lacks something."""
     nodes: dict[str, Node] = {}
     uses: dict[str, NodeUse] = {}
+    unread = defaultdict[str, list[str]](list)
     tres_has_gpus = False
     for line, record in _scontrol(text) if _NODE_NAME.search(text[:4096]) else _sinfo(file, text):
         if missing := [field for field in ("State", "Gres") if field not in record]:
             raise lacking(f"the nodes have no {series(missing)}", SCONTROL, file, line)
         try:
             node, use = _node(record, line)
+            why_unread = _why_unread(record)
         except NoJob as error:
             raise lacking(f"{error.cause} (found {shorten(error.example or '')!r})", SCONTROL, file, line) from None
         except InputError as error:
             raise InputError(error.found, error.expected, file, line) from None
         tres_has_gpus = tres_has_gpus or "gres/gpu" in record.get("CfgTRES", "")
-        for name in hosts_of(record["NodeName"], file, line):
+        names = hosts_of(record["NodeName"], file, line)
+        if why_unread:
+            unread[why_unread] += names
+            node = replace(node, schedulable=False)
+        for name in names:
             if name in nodes and nodes[name].schedulable == node.schedulable:
                 nodes[name] = _in_both_partitions(nodes[name], node)
             elif name not in nodes or node.schedulable:
@@ -98,7 +105,21 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
         has_names=True,
         slurm_command=SCONTROL,
         tres_has_gpus=tres_has_gpus,
+        unread={name for names in unread.values() for name in names},
+        warnings=tuple(
+            InputWarning(f"no job is placed on {sample(list(dict.fromkeys(names)), 3)}, because {why}", file)
+            for why, names in unread.items()
+        ),
     )
+
+
+def _why_unread(record: _Record) -> str:
+    """Return why the room of a node is unknown, although it may take jobs."""
+    if (state := node_state(record["State"])) is None:
+        return f"the state {shorten(record['State'])} is not understood"
+    in_use = {name for (name, _), count in gres_of(record.get("GresUsed", "")).items() if count}
+    shares = [name for name in GPU_SHARES if name in in_use or f"gres/{name}" in record.get("AllocTRES", "")]
+    return f"the use of GPUs as {shares[0]} is not modelled" if shares and state is not NodeState.CLOSED else ""
 
 
 def _scontrol(text: str) -> Iterator[tuple[int, _Record]]:
@@ -135,8 +156,9 @@ def _sinfo(file: str, text: str) -> Iterator[tuple[int, _Record]]:
 
 def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
     """Raises NoJob for a value that is not understood."""
-    if (state := node_state(record["State"])) is None or not record["State"]:
-        raise NoJob("the state is not understood", record["State"])
+    if not record["State"]:
+        raise NoJob("the state is not understood", "")
+    state = node_state(record["State"]) or NodeState.OPEN
     gres = gres_of(record["Gres"])
     capacity = {"gpu": gpus_in(gres) * DEVICE} if gpus_in(gres) else {}
     used = {}
@@ -148,7 +170,7 @@ def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
         capacity[MEMORY] = max(_number(record, "RealMemory") - _number(record, "MemSpecLimit"), 0) * _MIB
         if "AllocMem" in record:
             used[MEMORY] = min(_number(record, "AllocMem") * _MIB, capacity[MEMORY])
-    if "gpu" in capacity and (gpus := _gpus_in_use(record, state)) is not None:
+    if "gpu" in capacity and (gpus := _gpus_in_use(record)) is not None:
         used["gpu"] = min(gpus * DEVICE, capacity["gpu"])
     if state is NodeState.FULL and VCORE not in used:
         # All CPUs are allocated, so GPUs that are not in use take no job either.
@@ -162,13 +184,9 @@ def _node(record: _Record, line: int) -> tuple[Node, NodeUse]:
     return replace(node, schedulable=state is not NodeState.CLOSED), NodeUse(line, used, state)
 
 
-def _gpus_in_use(record: _Record, state: NodeState) -> int | None:
+def _gpus_in_use(record: _Record) -> int | None:
     allocated = record.get("AllocTRES", "")
     in_use = gres_of(record.get("GresUsed", ""))
-    for name in GPU_SHARES:
-        is_used = any(count for (own, _), count in in_use.items() if own == name) or f"gres/{name}" in allocated
-        if is_used and state is not NodeState.CLOSED:
-            raise InputError(f"{record['NodeName']} has GPUs in use as {name}, which is not modelled; leave it out", "")
     counts = [] if is_empty(record.get("GresUsed", "")) else [gpus_in(in_use)]
     if "gres/gpu" in record.get("CfgTRES", "") and "AllocTRES" in record:
         counts.append(int(tres_fields(allocated, "AllocTRES")["total_gpus"]) if allocated else 0)

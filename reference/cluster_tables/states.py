@@ -30,13 +30,14 @@ class JobState(enum.Enum):
 
 _NODE_WORDS: Final = {
     NodeState.OPEN: "ready|up|ok|online|healthy|active|enabled|available|schedulable|normal|planned|plnd|cloud"
-    "|dynamic(norm|future)?|power(ed)?down|power(ing)?up|resume",
+    "|dynamic(norm|future)?|power(ed)?down|power(ing)?up|resume|powdn|powereddn|powup|resm",
     NodeState.IDLE: "idle|free|empty|unused",
     NodeState.BUSY: "mix(ed)?|busy|(in)?used?|partial(ly)?|running|comp(leting)?",
     NodeState.FULL: "alloc(ated)?|full",
     NodeState.CLOSED: "down|off(line)?|drain(ed|ing)?|drng|cordon(ed)?|(scheduling)?disabled|unschedulable|notready"
     "|unhealthy|unavailable|inactive|broken|dead|error|fail(ed|ing|g)?|maint(enance)?|repair|resv|reserved|blocked"
-    "|block|inval(id(reg)?)?|future|futr|unk(nown)?|not?respond(ing)?|(re)?boot(requested|issued)?|poweringdown",
+    "|block|inval(id(reg)?)?|future|futr|unk(nown)?|not?respond(ing)?|(re)?boot(requested|issued)?|poweringdown"
+    "|powringdn|ext(ernal)?",
 }
 _CLOSING_MARKS: Final = "*$@^%"
 """Slurm's marks of a node that does not respond, is in maintenance, reboots or is powering down."""

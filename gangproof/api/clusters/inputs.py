@@ -127,6 +127,9 @@ def recognising_ray(paths: Sequence[str], system: str | None) -> Iterator[None]:
             yield
         except InputError:
             if system not in (None, RAY) or not is_ray_input(paths):
+                from gangproof.api.clusters.node_reading import refuse_slurms_output
+
+                refuse_slurms_output(paths)
                 raise
             text = "this is input for Ray's autoscaler, which this command does not answer; try review"
             raise RayInputError(text, "", paths[0]) from None

@@ -107,6 +107,7 @@ def objectives_for(source: Input) -> tuple[str, ...]:
 
 
 def _table_among(paths: Sequence[str], *, is_expected: bool) -> str | None:
+    from gangproof.api.clusters.node_reading import refuse_slurms_output
     from gangproof.api.clusters.table_reading import is_table_file
 
     if is_expected and len(paths) == 1 and not _is_manifest(paths[0]):
@@ -115,6 +116,7 @@ def _table_among(paths: Sequence[str], *, is_expected: bool) -> str | None:
     if len(tables) > 1:
         raise UsageError(f"{tables[0]} and {tables[1]} are both tables; give one of jobs, and any of nodes as `nodes`")
     if is_expected and not tables:
+        refuse_slurms_output(paths)
         raise UsageError(f"`nodes` and `columns` need a table of jobs, such as a CSV file, but got {paths[0]}")
     return tables[0] if tables else None
 

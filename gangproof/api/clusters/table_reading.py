@@ -13,10 +13,13 @@ from gangproof.api.clusters.node_reading import file_of, node_table, refuse_node
 from gangproof.api.clusters.simulation_input import SimulationInput, size_warnings, trace_warnings, with_cards
 from reference.cluster import Application, Caveat, Cluster, Effect
 from reference.cluster.distinct_nodes import HOSTNAME
+from reference.cluster_tables.job_columns import ACTIVITY_FIELDS
 from reference.cluster_tables.jobs import CurrentJobs, names_nodes, read_jobs
 from reference.cluster_tables.nodes import NodeTable
 from reference.cluster_tables.running import with_running
+from reference.cluster_tables.slurm_fields import SQUEUE, refuse_other_output
 from reference.cluster_tables.slurm_jobs import is_squeue, read_slurm_jobs
+from reference.cluster_tables.slurm_reasons import contradictions
 from reference.errors import InputError, InputWarning, series
 from reference.manifests.openb import recognise
 from reference.manifests.quantity import is_gpu
@@ -26,6 +29,7 @@ from reference.simulation import Workload
 from reference.simulation.settings_file import read_settings
 from reference.simulation.traces.machine import cluster_with, without_other_resources
 from reference.simulation.traces.read import is_trace, text_of
+from reference.simulation.traces.slurm import is_sacct
 
 _NOT_SLURM: Final = Caveat(
     "Slurm",
@@ -52,9 +56,7 @@ def on_nodes(nodes: Any, file: str, text: str, columns: Mapping[str, str] | None
             nodes, of_nodes, needs_names=is_in_memory and (is_squeue(text) or names_nodes(file, text, of_jobs))
         )
         cluster = cluster_with(table.nodes)
-        jobs = _jobs(file, text, cluster, table, of_jobs)
-        jobs = replace(jobs, trace=without_other_resources(jobs.trace, cluster, file))
-        return _job_table(Loaded(cluster, tuple(map(str, table.warnings))), table, jobs, file)
+        return _read(Loaded(cluster, tuple(map(str, table.warnings))), table, file, text, of_jobs)
 
 
 def on_cluster(loaded: Loaded, file: str, text: str, columns: Mapping[str, str] | None) -> JobTable:
@@ -62,19 +64,41 @@ def on_cluster(loaded: Loaded, file: str, text: str, columns: Mapping[str, str] 
     of_jobs, of_nodes = split_columns(columns)
     refuse_node_columns(of_nodes)
     table = NodeTable(nodes=loaded.cluster.nodes, has_names=True, has_queues=True)
-    return _job_table(loaded, table, _jobs(file, text, loaded.cluster, table, of_jobs), file)
+    return _read(loaded, table, file, text, of_jobs)
 
 
-def _jobs(file: str, text: str, cluster: Cluster, table: NodeTable, columns: Mapping[str, str]) -> CurrentJobs:
-    if not columns and (jobs := read_slurm_jobs(file, text, cluster, table)):
-        return jobs
-    jobs = read_jobs(file, text, cluster, table, columns)
-    if not jobs.trace.workload.jobs:
-        raise InputError("the table has no jobs", "", file)
-    return jobs
+def _read(loaded: Loaded, table: NodeTable, file: str, text: str, columns: Mapping[str, str]) -> JobTable:
+    """Read the jobs as the present of these nodes. A log that cannot be that is a list of jobs that all wait."""
+    try:
+        of_slurm = None if columns else read_slurm_jobs(file, text, loaded.cluster, table)
+        return _job_table(loaded, table, of_slurm or read_jobs(file, text, loaded.cluster, table, columns), file)
+    except InputError as error:
+        if _may_be_log(table, text, columns):
+            with suppress(InputError):  # if this fails too, the first error says more
+                jobs = read_jobs(file, text, loaded.cluster, table, columns, all_wait=True)
+                read = _job_table(loaded, table, jobs, file)
+                outcome = "only the ended jobs take part" if is_sacct(text) else "every row waits"
+                cause = error.cause.partition("; use the output")[0]
+                note = f"{outcome}, because the table does not show what runs on these nodes now: {cause}"
+                return replace(read, warnings=(InputWarning(note, file, error.line), *read.warnings))
+        if not (columns or is_trace(text)):
+            refuse_other_output(file, text, SQUEUE)
+        raise
+
+
+def _may_be_log(table: NodeTable, text: str, columns: Mapping[str, str]) -> bool:
+    """Return False if the input plainly asks about the present, so that a mistake in it must stay an error."""
+    if is_sacct(text) and not columns:
+        shows_nodes = table.has_names and "NodeList" in text[:4096]
+        return not (table.is_strict and (table.states_use or shows_nodes))
+    return not (table.is_strict or columns.keys() & ACTIVITY_FIELDS or (is_squeue(text) and not columns))
 
 
 def _job_table(loaded: Loaded, table: NodeTable, jobs: CurrentJobs, file: str) -> JobTable:
+    if not (jobs.trace.workload.jobs or jobs.is_slurm):
+        raise InputError("the table has no jobs", "", file)
+    if not table.has_queues:
+        jobs = replace(jobs, trace=without_other_resources(jobs.trace, loaded.cluster, file))
     defaults = read_settings(None, 0)
     read = with_cards(SimulationInput(loaded.cluster, trace=None, given=defaults, warnings=loaded.warnings), jobs.trace)
     cluster = read.cluster
@@ -94,8 +118,9 @@ def _job_table(loaded: Loaded, table: NodeTable, jobs: CurrentJobs, file: str) -
         cluster = replace(cluster, nodes=nodes, caveats=(*cluster.caveats, _NOT_SLURM))
     running = [(gang, jobs.running[gang.name]) for gang in gangs if gang.name in jobs.running]
     cluster, of_use = with_running(cluster, table, running, file)
+    caveats = (*cluster.caveats, *jobs.caveats, *contradictions(cluster, table, jobs.without_room))
     return JobTable(
-        cluster,
+        replace(cluster, caveats=caveats),
         warnings=(*map(InputWarning, read.warnings), *jobs.trace.warnings, *of_use, *map(InputWarning, doubts)),
         other_systems=loaded.other_systems,
         jobs=frozenset(gang.name for gang in waiting),

@@ -66,7 +66,7 @@ def likely_mapping(columns: Sequence[str]) -> dict[str, str]:
             mapping.setdefault("members", column)
         elif re.fullmatch("(job)?(name|id)|job", plain):
             mapping.setdefault("name", column)
-        elif column in ("queue", "priority_value"):
+        elif column in ("queue", "priority_value", "gpu_model"):
             mapping[column.removesuffix("_value")] = column
     return mapping
 

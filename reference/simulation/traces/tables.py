@@ -23,6 +23,8 @@ from reference.manifests.openb import GPU
 from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
+from reference.simulation.traces.columns import read_mapped
+from reference.simulation.traces.gpu_models import ModelColumn, model_column
 from reference.simulation.traces.lookalikes import (
     is_amount,
     is_like_count,
@@ -74,15 +76,16 @@ def read_table(
 ) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
     """Return the jobs in file order, warnings, and the row of each job. Raises InputError."""
     skipped, queues = skipped or Skipped(file), round_robin_queues(cluster)
-    head, sources, notes = _columns(file, text, cluster, reads_times=reads_times)
+    head, sources, models, notes = _columns(file, text, cluster, reads_times=reads_times)
     numbers = ["members", *(column for column, _ in sources.values())]
     shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
+    shared += [models.name] if models else []
     limit, limit_unit = sources.get("requested_ms", ("", 1))
     units = {column: (name, unit) for name, (column, unit) in sources.items()}
     jobs, rows = list[Job](), list[Field]()
     names, repeats = set[str](), list[str]()
     gangs: dict[object, Application] = {}  # most rows differ only in their names and times
-    for line, record in tables.records(file, text, head, {"name", *OPTIONAL, *numbers}):
+    for line, record in tables.records(file, text, head, {"name", *shared, *numbers}):
         try:
             row = whole_row(record, numbers, head.delimiter)
             if not row.setdefault("name", f"job-{line - head.line}"):
@@ -94,7 +97,7 @@ def read_table(
                 prepare_waiting_job(row, units, "members")
             requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
             key = tuple(map(row.get, shared))
-            like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources))
+            like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources, models))
         except NoJob as error:
             skipped.add(line, error)
             continue
@@ -116,15 +119,21 @@ def read_table(
     return Workload(tuple(jobs)), warnings, tuple(rows)
 
 
-def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tuple[tables.Header, _Sources, list[str]]:
+def _columns(
+    file: str, text: str, cluster: Cluster, *, reads_times: bool
+) -> tuple[tables.Header, _Sources, ModelColumn | None, list[str]]:
     """Return the header, what its columns hold, and a note on each column that is ignored."""
     offered = {name for each in cluster.nodes for name in each.capacity}
     offered |= {name for each in cluster.node_types for name in each.capacity}
     amounts = [*_TIMES, "cpu", GPU, VCORE, MEMORY, *sorted(offered)]
     known = ["name", *OPTIONAL, *_WHOLE_UNITS, *amounts]
-    head = tables.header(text, known) if reads_times else _header_without_times(file, text, known)
+    head = tables.header(text, known) if reads_times else _header_without_times(file, text, cluster, known)
     if {"cpu", VCORE} <= set(head.columns):
         raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
+    notes: list[str] = []
+    if models := model_column(file, text, head, cluster):
+        known.append(models.name)
+        notes += models.notes()
     others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
     if not reads_times:
         others = [column for column in others if "/" in column]
@@ -132,7 +141,7 @@ def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tu
         for _, row in tables.records(file, text, head, others):
             if not isinstance(row, int):
                 others = [c for c in others if "/" in c or tables.whole_number(without_spaces(row[c])) is not None]
-    sources, notes = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}, []
+    sources = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}
     for column in head.columns:
         if column in _WHOLE_UNITS and column not in offered:
             name, unit = _WHOLE_UNITS[column]
@@ -141,15 +150,18 @@ def _columns(file: str, text: str, cluster: Cluster, *, reads_times: bool) -> tu
                 notes.append(f"ignoring the column {column!r}: using {sources[name][0]!r}")
     ignored = [column for column in head.columns if column and column not in (*known, *others)]
     if reads_times:
-        return head, sources, notes + [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
+        notes += [f"ignoring the column {column!r}: it is not a resource" for column in ignored]
+        return head, sources, models, notes
     sources = {name: source for name, source in sources.items() if name not in _TIMES}
     if not sources:
-        raise _no_request(file, head.columns, head.line)
+        raise _no_request(file, text, cluster, head.columns, head.line)
     sources |= _with_kubernetes_units(file, text, head, sources)
-    _refuse_lookalikes(file, text, head, known, lacking=resource_columns(offered) - resource_columns(sources))
+    _refuse_lookalikes(file, text, cluster, head, known, lacking=resource_columns(offered) - resource_columns(sources))
     if ignored:
         notes.append(f"ignoring the column{'s' * (len(ignored) > 1)} {sample(ignored, 8)}")
-    return head, sources, notes
+    if "gpu_model" in ignored:
+        notes.append("gpu_model selects no nodes, because none of its values is the model of a node")
+    return head, sources, models, notes
 
 
 def _with_kubernetes_units(file: str, text: str, head: tables.Header, sources: _Sources) -> _Sources:
@@ -161,16 +173,18 @@ def _with_kubernetes_units(file: str, text: str, head: tables.Header, sources: _
     return {columns[column]: (column, 1000) for row in rows for column in columns if row[column].endswith("m")}
 
 
-def _header_without_times(file: str, text: str, known: Sequence[str]) -> tables.Header:
+def _header_without_times(file: str, text: str, cluster: Cluster, known: Sequence[str]) -> tables.Header:
     """Prefer a row with several known names, because a title above the table may have one."""
     heads = (tables.header(text, known, least) for least in (3, 2, 1))
     if (head := next((head for head in heads if head.columns), None)) is None:
         first = text.lstrip().partition("\n")[0]
-        raise _no_request(file, [cell.strip(' "') for cell in re.split("[,;\t]", first)], 1)
+        raise _no_request(file, text, cluster, [cell.strip(' "') for cell in re.split("[,;\t]", first)], 1)
     return head
 
 
-def _refuse_lookalikes(file: str, text: str, head: tables.Header, known: Sequence[str], lacking: set[str]) -> None:
+def _refuse_lookalikes(
+    file: str, text: str, cluster: Cluster, head: tables.Header, known: Sequence[str], lacking: set[str]
+) -> None:
     """Raise InputError for a column of amounts that seems to stand for members, or for a column in ``lacking``."""
     advice = {}
     for column in head.columns:
@@ -185,23 +199,32 @@ def _refuse_lookalikes(file: str, text: str, head: tables.Header, known: Sequenc
     for _, row in tables.records(file, text, head, advice):
         for column, what_to_do in advice.items():
             if not isinstance(row, int) and is_amount(row[column]):
-                problem = (
-                    f"the column {column!r} is not read; {what_to_do}{_mapping_advice(head.columns)}. If not, remove it"
-                )
+                mapping = _mapping_advice(file, text, cluster, head.columns)
+                problem = f"the column {column!r} is not read; {what_to_do}{mapping}. If not, remove it"
                 raise InputError(problem, "", file, head.line)
 
 
-def _mapping_advice(columns: Sequence[str]) -> str:
+def _mapping_advice(file: str, text: str, cluster: Cluster, columns: Sequence[str]) -> str:
     """A mapping reads only the columns that it names, so it is no advice for a table with rules that it lacks."""
     mapping = likely_mapping(columns)
-    if mapping.keys() <= {"name", "members", "queue"} or set(columns) & set(OPTIONAL) - {*mapping.values()}:
+    if mapping.keys() <= {"name", "members", "queue", "gpu_model"} or set(columns) & set(OPTIONAL) - {
+        *mapping.values()
+    }:
         return ""
+    try:
+        read_mapped(file, text, cluster, mapping, reads_times=False)
+    except InputError as error:
+        return f", and correct its cells: {error.cause}"
     option = shlex.quote(",".join(f"{field}={column}" for field, column in mapping.items()))
     return f", or add --column {option}"
 
 
-def _no_request(file: str, columns: Sequence[str], line: int) -> InputError:
-    mapping = _mapping_advice(columns) or ", or map yours, as in --column gpus=COLUMN,members=COLUMN"
+def _no_request(file: str, text: str, cluster: Cluster, columns: Sequence[str], line: int) -> InputError:
+    mapping = (
+        _mapping_advice(file, text, cluster, columns) or ", or map yours, as in --column gpus=COLUMN,members=COLUMN"
+    )
+    if any(map(str.isdigit, columns)):
+        mapping = ". Without a header, give the position of each column, as in --column name=1,gpus=2"
     problem = f"none of the columns {shorten(', '.join(columns))!r} says what a pod asks for"
     return InputError(f"{problem}; name one gpus, cpus or memory_gib{mapping}", "", file, line)
 
@@ -241,7 +264,7 @@ def _unit_notes(sources: _Sources, requests: Sequence[Resources], cluster: Clust
             yield advice
 
 
-def _gang(row: Row, sources: _Sources) -> Application:
+def _gang(row: Row, sources: _Sources, models: ModelColumn | None) -> Application:
     """Return the gang of a row, without its name."""
     asked = {name: _amount(row, *source) for name, source in sources.items() if name not in _TIMES}
     size = _whole(row, "members", 1, 1)
@@ -250,7 +273,10 @@ def _gang(row: Row, sources: _Sources) -> Application:
         raise NoJob("min_members is above members", row["min_members"])
     keys = tuple(dict.fromkeys(row.get("topology", "").split()))
     near = (TopologyConstraint(keys),) if keys else ()
-    group = TaskGroup("members", least, Resources(asked), _constraints(row), size if least < size else None, near)
+    rules = _constraints(row)
+    if models and any(amount and is_gpu(name) for name, amount in asked.items()):
+        rules = models.restrict(rules, row[models.name])
+    group = TaskGroup("members", least, Resources(asked), rules, size if least < size else None, near)
     weight, priority = _whole(row, "weight", 0, 1), _priority(row)
     return Application("", row.get("queue", ""), (group,), weight=weight, priority=priority)
 

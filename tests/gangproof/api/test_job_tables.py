@@ -142,7 +142,7 @@ def test_beside_a_cluster_the_rows_wait_behind_its_own_gangs(table):
         (JOBS, [{"gpu": 8000}], "name the column gpus"),
         (JOBS, [{"num_gpu": 8, "cpus": 64}], "name the column gpus"),
         (JOBS, [{"gpus": 8, "Cores": 64}], "name the column cpus"),
-        (JOBS, [{"gpus": 8, "ram": "512 GB"}], "name the column memory_gib"),
+        (JOBS, [{"gpus": 8, "ram": "512 GB"}], "give memory_gib in a column"),
         (JOBS, [{"name": "a", "size": 8}], "gpus, cpus or memory_gib"),
         (JOBS, [{"name": "a", "gpus": 8}] * 2, "two nodes"),
         ([{"num_gpus": 16, "cpus": 1}], "1:gpu=8,cpu=8", "name it gpus"),

@@ -53,6 +53,48 @@ def test_a_row_that_cannot_be_true_is_an_error_with_its_line(scheduled, jobs, ca
         scheduled(jobs, IDLE)
 
 
+NAMED = [{"name": name, "gpus": 8} for name in ("n1", "n2")]
+
+
+@pytest.mark.parametrize(
+    ("cells", "starts", "warning"),
+    [
+        ([{"host": "login1"}, {"host": "login1"}], ("a", "b"), "ignoring the column host"),
+        ([{"nodes": "g1"}, {"nodes": "g2"}], ("a", "b"), "ignoring the column nodes"),
+        ([{"node": "n1"}, {"node": "n1"}], ("a", "b"), "b overfills n1"),
+        ([{"node": "n1", "status": "approved"}, {}], ("a", "b"), "status=approved"),
+        ([{"node": "n1"}, {"node": "g1"}], (), "b on g1"),
+        ([{"host": "login1", "nodes": "n1"}, {"host": "login1"}], ("b",), "ignoring the column host"),
+    ],
+)
+def test_a_row_runs_only_if_the_input_can_say_so(cells, starts, warning):
+    jobs = [{"name": name, "gpus": 6, **own} for name, own in zip("ab", cells, strict=True)]
+    result = gangproof.schedule(jobs, "first-fit", nodes=NAMED)
+    assert result.placement.admitted == starts
+    assert warning in " ".join(result.warnings)
+
+
+def test_a_mapped_column_of_nodes_is_never_ignored():
+    with pytest.raises(UserError, match="a runs on login1"):
+        gangproof.schedule([{"name": "a", "gpus": 1, "host": "login1"}], nodes=NAMED, columns={"nodes": "host"})
+
+
+@pytest.mark.parametrize("column", ["gpu_model", "model"])
+@pytest.mark.parametrize(
+    ("cells", "hosts"),
+    [
+        (("H100", "a100"), [["h"], ["a"]]),
+        (("V100|H100", ""), [["h"], ["a"]]),
+        (("H100", "B200"), [["h"], []]),
+        (("llama", "gpt"), [["a"], ["a"]]),
+    ],
+)
+def test_a_column_of_models_selects_nodes_if_it_names_theirs(scheduled, column, cells, hosts):
+    jobs = f"name,gpus,{column}\nx,1,{cells[0]}\ny,1,{cells[1]}\n"
+    result = scheduled(jobs, "name,model,gpus\na,A100,8\nh,H100,8\n")
+    assert [list(row["nodes"]) for row in result.rows] == hosts
+
+
 def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):
     with pytest.raises(UserError, match="unknown how many GPUs are in use on n1"):
         scheduled("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")

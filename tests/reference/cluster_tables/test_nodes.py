@@ -113,6 +113,52 @@ def test_the_advised_options_read_the_tables(tmp_path, capsys):
     assert '"admitted": []' in capsys.readouterr().out.replace('":[', '": [')
 
 
+@pytest.mark.parametrize(
+    "nodes",
+    ["gpus,gpu_util\n8,40%", "gpus,load\n8,12.5", "gpus,cpu_load\n8,3", "num_gpus\n8", "gpus,used_mem\n8,5"],
+)
+def test_no_advised_option_fails_too(scheduled, nodes):
+    with pytest.raises(UserError) as refusal:
+        scheduled(JOB, nodes)
+    options = re.findall(r"--column (\S+)=(\w+)", str(refusal.value))
+    assert options
+    assert all(scheduled(JOB, nodes, columns={field: column}).placement.admitted for field, column in options)
+
+
+@pytest.mark.parametrize(
+    ("rows", "free", "is_ambiguous"),
+    [
+        ("n1,8,6\nn2,8,3", [2, 5], True),
+        ("n1,6,2\nn2,5,3", [6, 5], True),
+        ("n1,2,6\nn2,5,3", [2, 5], False),
+        ("n1,8,0\nn2,4,0", [8, 4], False),
+    ],
+)
+def test_available_beside_used_may_be_the_total(scheduled, rows, free, is_ambiguous):
+    result = scheduled(JOB, f"Node,Available(GPUs),Used(GPUs)\n{rows}\n")
+    assert (list(free_gpus(result).values()), bool(result.warnings)) == (free, is_ambiguous)
+
+
+def test_a_mapping_says_what_available_means(scheduled):
+    result = scheduled(JOB, "Node,Available GPUs,Used GPUs\nn1,8,6\n", columns={"nodes.free_gpus": "Available GPUs"})
+    assert (free_gpus(result), result.warnings) == ({"n1": 8}, ())
+
+
+def test_groups_add_to_a_file_of_nodes(tmp_path):
+    (tmp_path / "nodes.csv").write_text("name,nvidia.com/gpu,used_gpus,memory_gib\nn1,8,3,512\n")
+    jobs = [{"gpus": 8, "members": 2, "memory_gib": 64}]
+    result = gangproof.schedule(jobs, "first-fit", nodes=[tmp_path / "nodes.csv", "2:gpu=8"])
+    assert result.rows[0]["nodes"] == {"added-1": 1, "added-2": 1}
+
+
+@pytest.mark.parametrize(
+    "cells", [{"host": "h", "state": "idle"}, {"gpu_total": 8}, {"used_gpus": 9}, {"free_gpus": 9}], ids=str
+)
+def test_in_python_a_column_that_cannot_be_true_is_no_error(cells):
+    nodes = [{"gpus": 8, **cells}] * 2 + [{"gpus": 8, **{name: 0 for name in cells if name.startswith("used")}}]
+    assert gangproof.schedule([{"gpus": 1}], "first-fit", nodes=nodes).snapshot.nodes[2].schedulable
+
+
 def test_in_python_a_doubtful_column_stays_a_label_with_a_warning():
     nodes = [{"host": "a", "gpus": 8, "load": 0.5, "status": "sleepy", "rack": 1}]
     result = gangproof.schedule([{"gpus": 1, "node_selector": "status=sleepy"}], "first-fit", nodes=nodes)

@@ -139,9 +139,10 @@ def test_an_exclusive_job_needs_a_whole_node(scheduled, others, starts):
     ("tres", "gres", "name"),
     [(",gres/gpu:1g.10gb=1", "gpu:a100:1,gpu:1g.10gb:7", "1g.10gb"), (",gres/shard=2", "gpu:8,shard:64", "shard")],
 )
-def test_parts_of_gpus_are_refused_by_name(scheduled, tres, gres, name):
-    with pytest.raises(UserError, match=name):
-        scheduled(HEADER + job(1, 1, tres=tres), node("a", gres=gres))
+def test_a_job_that_asks_for_parts_of_gpus_is_left_out_by_name(scheduled, tres, gres, name):
+    result = scheduled(HEADER + job(1, 1, tres=tres) + job(2, 1), node("a", gres=gres))
+    assert [gang.name for gang in result.snapshot.applications] == ["2"]
+    assert name in " ".join(result.warnings)
 
 
 def test_ended_jobs_of_sacct_take_part_only_alone(scheduled):
@@ -219,3 +220,131 @@ def test_an_exclusive_that_cannot_be_told_gets_a_warning(scheduled):
 def test_no_task_or_row_is_lost(scheduled, jobs, cause):
     with pytest.raises(UserError, match=cause):
         scheduled(HEADER + jobs, node("a"))
+
+
+FULL_HEADER = "JOBID|PARTITION|STATE|REASON|NODES|TASKS|TRES_ALLOC|TRES_PER_NODE|TRES_PER_JOB|TRES_PER_TASK|NODELIST\n"
+MIG = "gpu:a100:1,gpu:1g.10gb:7"
+
+
+def full_row(name, gpus, reason, asks, nodes=1, tasks=1, host="", tres=""):
+    """``asks`` has the GRES for each node, for the job and for each task."""
+    totals = f"cpu={gpus},mem={gpus}M,node={nodes},gres/gpu={gpus}{tres}"
+    return f"{name}|gpu|{'RUNNING' if host else 'PENDING'}|{reason}|{nodes}|{tasks}|{totals}|{asks}|{host}\n"
+
+
+def doubted(result):
+    return {caveat.gang for caveat in result.caveats} - {""}
+
+
+@pytest.mark.parametrize(
+    ("row", "names"),
+    [
+        (job(1, 4), {"1"}),
+        (job(1, 4, "(Priority)"), set()),
+        (job(1, 7), set()),
+        (job(1, 4, nodes=2), {"1"}),
+        (job(1, 6, nodes=2), set()),
+        (job("1_[1-2]", 4), {"1_1", "1_2"}),
+    ],
+    ids=["fits", "not tried", "too large", "two nodes", "one node has room for both pods", "array"],
+)
+def test_a_job_for_which_slurm_found_no_room_is_doubted_if_it_fits(scheduled, row, names):
+    result = scheduled(HEADER + row, node("a", 2) + node("b", 6))
+    assert doubted(result) == names
+    assert set(result.doubts) == names & set(result.placement.admitted)
+
+
+@pytest.mark.parametrize(
+    ("row", "hosts", "is_assumed"),
+    [
+        (full_row(1, 8, "Priority", "||gres:gpu:1", tasks=8), {"a", "b"}, True),
+        (full_row(1, 8, "Priority", "|gres:gpu:8|"), {"a", "b"}, True),
+        (full_row(1, 8, "Resources", "|gres:gpu:8|"), set(), True),
+        (full_row(1, 8, "Priority", "gres:gpu:8||", tasks=8), set(), False),
+        (full_row(1, 8, "Priority", "||gres:gpu:8"), set(), False),
+        (full_row(1, 12, "Priority", "||gres:gpu:1", nodes=2, tasks=12), set(), False),
+    ],
+    ids=["tasks", "--gpus", "Slurm has tried", "--gres", "one task", "-N 2"],
+)
+def test_a_job_spans_more_nodes_than_shown_if_its_row_allows_it(scheduled, row, hosts, is_assumed):
+    result = scheduled(FULL_HEADER + row, node("a", 4) + node("b", 4) + node("c", 4))
+    assert set(result.rows[0]["nodes"]) == hosts
+    assert any("-N" in warning for warning in result.warnings) == is_assumed
+    assert not doubted(result)
+
+
+@pytest.mark.parametrize("asks", ["gres:gpu:4||", "gres:gpu:a100:4||"])
+def test_a_mig_node_pins_no_job_elsewhere(tmp_path, asks):
+    rows = [full_row(n, 4, "None", asks, host=host, tres=",gres/gpu:a100=4") for n, host in enumerate("ab", 1)]
+    (tmp_path / "squeue").write_text(FULL_HEADER + "".join(rows) + full_row(3, 8, "Resources", "gres:gpu:8||"))
+    (tmp_path / "nodes").write_text(node("a", 4) + node("b", 4) + node("m", partitions="mig", gres=MIG))
+    report = gangproof.compare(tmp_path / "squeue", "best-fit", nodes=tmp_path / "nodes")
+    assert len(report.comparison.policies[0].stranding.plan.moves) == 1
+
+
+def test_a_running_job_that_we_cannot_move_is_named(scheduled):
+    jobs = with_column("FEATURES", (job(41, 1, "a"), "[x*1&y*1]"), (job(2, 8), ""))
+    assert any("cannot be moved" in warning and "41" in warning for warning in scheduled(jobs, node("a", 1)).warnings)
+
+
+@pytest.mark.parametrize("partition", ["gpu", "other"])
+@pytest.mark.parametrize(
+    "odd",
+    [node("odd", gres=MIG), node("odd", state="IDLE+SLEEPY"), node("odd").replace("State", "GresUsed=shard:1 State")],
+    ids=["MIG", "state", "shard"],
+)
+def test_a_node_that_we_cannot_read_puts_only_the_jobs_that_may_use_it_in_doubt(scheduled, odd, partition):
+    nodes = node("a", 4) + odd.replace("Partitions=gpu", f"Partitions={partition}")
+    result = scheduled(HEADER + job(1, 8, tres=",gres/gpu:a100=8") + job(2, 1, "(Priority)"), nodes)
+    assert result.placement.admitted == ("2",)
+    assert set(result.doubts) == ({"1"} if partition == "gpu" else set())
+
+
+def test_a_job_on_a_node_that_was_deleted_from_the_file_is_skipped(scheduled):
+    result = scheduled(HEADER + job(1, 1, "gone") + job(2, 1, "(Priority)"), node("a"))
+    assert result.placement.admitted == ("2",)
+    assert any("gone" in warning for warning in result.warnings)
+
+
+def test_the_nameless_column_of_an_older_squeue_is_ignored(scheduled):
+    jobs = (HEADER + job(1, 1, "(Priority)")).replace("|NODELIST", "||NODELIST").replace("|(", "||(")
+    assert scheduled(jobs, node("a")).placement.admitted == ("1",)
+
+
+def test_added_nodes_join_the_partitions_and_do_not_contradict_slurm(tmp_path):
+    (tmp_path / "squeue").write_text(HEADER + job(1, 8, tres=",gres/gpu:a100=8"))
+    (tmp_path / "nodes").write_text(node("a", 4) + node("b", partitions="other"))
+    result = gangproof.schedule(tmp_path / "squeue", nodes=[tmp_path / "nodes", "1:gpu=8,cpu=96"])
+    assert (result.rows[0]["nodes"], doubted(result)) == ({"added-1": 1}, set())
+
+
+JSON = '{"meta": {"plugin": {"data_parser": "data_parser\\/v0.0.40"}}, "jobs": []}'
+
+
+@pytest.mark.parametrize(
+    ("jobs", "nodes", "command"),
+    [
+        (("squeue.json", JSON), ("nodes", node("a")), SQUEUE),
+        (("squeue.json", JSON), None, SQUEUE),
+        (("squeue", job(1, 1)), ("nodes", node("a")), SQUEUE),
+        (("squeue", HEADER), ("nodes.json", JSON), SCONTROL),
+        (("squeue", HEADER), ("nodes", "a1 gpu* idle gpu:8\n"), SCONTROL),
+    ],
+)
+def test_json_and_rows_without_a_header_get_the_command(tmp_path, jobs, nodes, command):
+    for name, text in filter(None, (jobs, nodes)):
+        (tmp_path / name).write_text(text)
+    with pytest.raises(UserError, match=re.escape(command)):
+        gangproof.schedule(tmp_path / jobs[0], nodes=tmp_path / nodes[0] if nodes else ())
+
+
+@pytest.mark.parametrize("nodes", ["2:gpu=8", [{"name": "n1", "gpus": 8}], "file"])
+@pytest.mark.parametrize("last", ["2026-01-01T00:05:10|Unknown|01:00:00|cpu=1,gres/gpu=4,node=1", "Unknown|Unknown|0|"])
+def test_an_accounting_that_cannot_show_the_present_gives_its_ended_jobs(tmp_path, nodes, last):
+    ended = "2026-01-01T00:01:10|2026-01-01T01:01:10|01:00:00|cpu=1,gres/gpu=4,node=1"
+    rows = (f"{number}|2026-01-01T00:01:00|{row}\n" for number, row in enumerate([ended, last], 1))
+    (tmp_path / "sacct").write_text("JobID|Submit|Start|End|Elapsed|AllocTRES\n" + "".join(rows))
+    (tmp_path / "file").write_text("name,gpus\nn1,8\n")
+    result = gangproof.schedule(tmp_path / "sacct", "first-fit", nodes=tmp_path / nodes if nodes == "file" else nodes)
+    assert result.placement.admitted == ("1",)
+    assert any("skipped 1 of 2" in warning for warning in result.warnings)
