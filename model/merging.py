@@ -84,6 +84,8 @@ def entered_blocks(part: ScopeVerdict) -> set[Location]:
     fired = [action for action in part.machine.actions if verdict.coverage.actions[action.name]]
     blocks = [block for action in fired for block in action.blocks]
     missed = set(verdict.never_entered)  # only the outermost
-    while inner := {block.at for block in blocks if block.outer in missed} - missed:
+    lines = {block.at for block in blocks}
+    # A helper's line may lie in a missed block in one place, and be entered in another.
+    while inner := lines - missed - {block.at for block in blocks if block.outer not in missed}:
         missed |= inner
     return {block.at for block in blocks if block.is_audited} - missed

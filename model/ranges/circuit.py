@@ -4,24 +4,28 @@ from __future__ import annotations
 
 import functools
 import operator
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from model.lowering.ground import Node
 
 if TYPE_CHECKING:
-    from oxidd.bcdd import BCDDFunction
+    from oxidd.bdd import BDDFunction
 
-Sets: TypeAlias = "BCDDFunction"
+Sets: TypeAlias = "BDDFunction"
 """The sets of values at which something is true."""
-Bits: TypeAlias = "list[BCDDFunction]"
+Bits: TypeAlias = "list[BDDFunction]"
 """An integer in two's complement, the lowest bit first. The last bit stands for all higher ones."""
 
 
 class Circuit:
-    """``cells`` has the bits of each cell's distance from its least value."""
+    """``cells`` has the bits of each cell's distance from its least value.
 
-    def __init__(self, true: Sets, cells: Mapping[int, Bits]) -> None:
+    One sum can take minutes, so ``tick`` is called for each bit of a result. It may raise an error.
+    """
+
+    def __init__(self, true: Sets, cells: Mapping[int, Bits], tick: Callable[[], None]) -> None:
+        self._tick: Final = tick
         self.true: Final = true
         self.false: Final = ~true
         self._cells: Final = cells
@@ -39,6 +43,7 @@ class Circuit:
     def where(self, condition: Node) -> Sets:
         """The sets at which a boolean node is true."""
         if (found := self._truths.get(condition)) is None:
+            self._tick()
             found = self._truths[condition] = self._truth(condition)
         return found
 
@@ -83,7 +88,7 @@ class Circuit:
             case "int":
                 return [self.where(node.args[0]), self.false]
             case "ite":
-                return _choice(self.where(node.args[0]), self._bits(node.args[1]), self._bits(node.args[2]), width)
+                return self._choice(self.where(node.args[0]), self._bits(node.args[1]), self._bits(node.args[2]), width)
             case "//" | "%":
                 return self._divided(node, width)
         left, right = map(self._bits, node.args)
@@ -93,9 +98,9 @@ class Circuit:
             case "-":
                 return self._sum(left, [~bit for bit in right], width, carry=self.true)
             case "min":
-                return _choice(self._less(left, right), left, right, width)
+                return self._choice(self._less(left, right), left, right, width)
             case "max":
-                return _choice(self._less(left, right), right, left, width)
+                return self._choice(self._less(left, right), right, left, width)
             case "*":
                 product = self._constant(0)
                 for shift, factor in enumerate(_resized(right, width)):
@@ -113,7 +118,7 @@ class Circuit:
         quotient = [self.false]
         for shift in reversed(range((greatest // divisor).bit_length())):
             fits = ~self._less(rest, self._constant(divisor << shift))
-            rest = _choice(fits, self._sum(rest, self._constant(-divisor << shift), wide), rest, wide)
+            rest = self._choice(fits, self._sum(rest, self._constant(-divisor << shift), wide), rest, wide)
             quotient.insert(0, fits)
         return self._sum(quotient, self._constant(below), width) if node.op == "//" else _resized(rest, width)
 
@@ -124,11 +129,19 @@ class Circuit:
         carry = self.false if carry is None else carry
         total = []
         for first, second in zip(_resized(left, width), _resized(right, width), strict=True):
+            self._tick()
             differ = first ^ second
             total.append(differ ^ carry)
             if len(total) < width:
                 carry = differ.ite(carry, first)
         return total
+
+    def _choice(self, condition: Sets, then: Bits, otherwise: Bits, width: int) -> Bits:
+        chosen = []
+        for first, second in zip(_resized(then, width), _resized(otherwise, width), strict=True):
+            self._tick()
+            chosen.append(condition.ite(first, second))
+        return chosen
 
     def _equal(self, left: Bits, right: Bits) -> Sets:
         return self.every(first.equiv(second) for first, second in _pairs(left, right))
@@ -137,6 +150,7 @@ class Circuit:
         *magnitude, (left_sign, right_sign) = _pairs(left, right)
         below = self.false
         for first, second in magnitude:  # the highest bit that differs decides
+            self._tick()
             below = (first ^ second).ite(second, below)
         return (left_sign ^ right_sign).ite(left_sign, below)
 
@@ -152,8 +166,3 @@ def _resized(bits: Bits, width: int) -> Bits:
 def _pairs(left: Bits, right: Bits) -> list[tuple[Sets, Sets]]:
     width = max(len(left), len(right))
     return list(zip(_resized(left, width), _resized(right, width), strict=True))
-
-
-def _choice(condition: Sets, then: Bits, otherwise: Bits, width: int) -> Bits:
-    pairs = zip(_resized(then, width), _resized(otherwise, width), strict=True)
-    return [condition.ite(first, second) for first, second in pairs]

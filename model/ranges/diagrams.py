@@ -8,7 +8,7 @@ import os
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from model.explore.search.memory import available_memory
 from model.lowering.ground import Node
@@ -16,6 +16,9 @@ from model.parameters.budget import Budget, OutOfRoom
 from model.ranges.box import Box, Numbers
 from model.ranges.circuit import Circuit, Sets
 from model.ranges.program import OpenProgram
+
+if TYPE_CHECKING:
+    from oxidd.bdd import BDDManager
 
 OUT_OF_MEMORY: Final = "memory ran out"
 _BYTES_PER_NODE: Final = 80
@@ -30,15 +33,37 @@ _TO_START: Final = 320 << 20
 _COST_PER_ITEM: Final = 4e-6
 _COST_PER_NODE: Final = 8e-7
 _ITEMS_PER_CHECK: Final = 256
+_MANY_NODES: Final = 500_000
 
 
 @dataclass
 class _Usage:
     """What all searches of one manager have counted."""
 
+    manager: BDDManager
+    budget: Budget
+    meanwhile: Callable[[], None]
     items: int = 0
     steps: int = 0
     nodes: int = 0
+
+    def count_step(self) -> None:
+        """Steps on large diagrams are slow, so the deadline cannot wait until the work is counted."""
+        self.steps += 1
+        if self.steps % _ITEMS_PER_CHECK == 0:
+            self._spend(_COST_PER_ITEM * _ITEMS_PER_CHECK)
+        elif self.nodes > _MANY_NODES:
+            self.budget.deadline.check()
+
+    def count_bit(self) -> None:
+        """Each bit of a circuit may double the nodes."""
+        self._spend(0.0)
+
+    def _spend(self, work: float) -> None:
+        nodes = self.manager.num_inner_nodes()
+        added, self.nodes = max(0, nodes - self.nodes), nodes
+        self.budget.spend(work + _COST_PER_NODE * added)
+        self.meanwhile()
 
 
 class Diagrams:
@@ -48,21 +73,20 @@ class Diagrams:
     """
 
     def __init__(self, opened: OpenProgram, box: Box, budget: Budget, meanwhile: Callable[[], None]) -> None:
-        self.meanwhile = meanwhile
         self._box: Final = box
-        self._budget: Final = budget
         memory = min(budget.memory, available_memory() - _TO_START) // 2
         if memory < _BYTES_PER_NODE * 1_000:
             raise OutOfRoom(OUT_OF_MEMORY)
         self._max_items: Final = memory // _BYTES_PER_ITEM
-        self._usage: Final = _Usage()
 
         # The default of 1 GiB for each thread aborts the process under `ulimit -v`.
         os.environ.setdefault("OXIDD_STACK_SIZE", str(_STACK_BYTES))
-        from oxidd.bcdd import BCDDManager
+        # Not its BCDDs: with those, the exclusive or of 40 nodes in a long sum has taken minutes, in one call.
+        from oxidd.bdd import BDDManager
 
         nodes = min(_MAX_NODES, memory // _BYTES_PER_NODE)
-        self._manager: Final = BCDDManager(nodes, min(nodes, _CACHE_ENTRIES), 1)
+        self._manager: Final = BDDManager(nodes, min(nodes, _CACHE_ENTRIES), 1)
+        self._usage: Final = _Usage(self._manager, budget, meanwhile)
         self.variables: Final[dict[str, Sequence[int]]] = {}
         """For each number, those of its distance from its least value, the highest bit first."""
         for number in _in_order(opened):
@@ -79,7 +103,7 @@ class Diagrams:
     def _turn_to(self, opened: OpenProgram) -> None:
         self._opened = opened
         bits = {cell: list(map(self._manager.var, self.variables[name]))[::-1] for name, cell in opened.cells.items()}
-        self.circuit = Circuit(self._manager.true(), bits)
+        self.circuit = Circuit(self._manager.true(), bits, self._usage.count_bit)
         self.whole_box = self.circuit.every(self._within(number, values) for number, values in self._box.ranges.items())
         self.sets = self.whole_box & self.circuit.where(opened.in_region)
 
@@ -92,13 +116,11 @@ class Diagrams:
 
     def count_step(self) -> None:
         """Count a few operations. Raises OutOfTime or OutOfWork."""
-        usage = self._usage
-        usage.steps += 1
-        if usage.steps % _ITEMS_PER_CHECK == 0:
-            nodes = self._manager.num_inner_nodes()
-            added, usage.nodes = max(0, nodes - usage.nodes), nodes
-            self._budget.spend(_COST_PER_ITEM * _ITEMS_PER_CHECK + _COST_PER_NODE * added)
-            self.meanwhile()
+        self._usage.count_step()
+
+    def end_race(self) -> None:
+        """Call ``meanwhile`` no more. It may refer to the findings, and a cycle would keep all nodes alive."""
+        self._usage.meanwhile = lambda: None
 
     def count(self, sets: Sets) -> int:
         """The number of ``sets``, which must be among those of the box."""
@@ -116,8 +138,12 @@ class Diagrams:
         def up_to(most: int) -> Sets:
             return sets & self.circuit.where(graph.less(distance, graph.const(most + 1)))
 
-        left = up_to(bisect.bisect_left(range(distance.high), True, key=lambda most: up_to(most).satisfiable()))
-        numbers = []
+        least = bisect.bisect_left(range(distance.high), True, key=lambda most: up_to(most).satisfiable())
+        return self.first(up_to(least))
+
+    def first(self, sets: Sets) -> Numbers:
+        """The one of ``sets`` whose first numbers are least. It is far cheaper to find than the `nearest`."""
+        left, numbers = sets, []
         for number, values in self._box.ranges.items():
             value = values[self._first_place(left, number, values)]
             left &= self._within(number, range(value, value + 1))

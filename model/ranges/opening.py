@@ -60,7 +60,9 @@ def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) 
         else:
             raise NeedsValues(_compared_last(path) or box.open_numbers, f"the open call fails: {path.error}")
     try:
-        programs = [OpenProgram(machine, box, region, member, names) for machine, region, member in accepting]
+        programs = [
+            OpenProgram(machine, box, region, member, names, budget.deadline) for machine, region, member in accepting
+        ]
     except SpecError as error:  # over the whole box it is too large, or may overflow
         raise NeedsValues(box.open_numbers, str(error)) from None
     programs.sort(key=lambda program: box.distance(program.nearest))

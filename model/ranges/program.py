@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
+from model.deadline import Deadline
 from model.language import Expr, Lookup, Machine, Op
 from model.language.terms.open_values import DIVISIONS, Open, is_number, is_open, names_in_term, term_of
 from model.language.terms.sizes import Names, Term
@@ -44,7 +45,9 @@ class OpenProgram:
     (``cells``).
     """
 
-    def __init__(self, machine: Machine, box: Box, region: Region, nearest: Numbers, names: Sequence[str] = ()) -> None:
+    def __init__(
+        self, machine: Machine, box: Box, region: Region, nearest: Numbers, names: Sequence[str], deadline: Deadline
+    ) -> None:
         self.box: Final = box
         self.region: Final = region
         self.nearest: Final = nearest
@@ -66,7 +69,7 @@ class OpenProgram:
         """The terms of the values with which each of these cells may start."""
         self.grounder: Final = _OpenGrounder(self.machine, self.cells)
         self.start_nodes: Final = {cell: list(map(self.grounder.term, terms)) for cell, terms in self.starts.items()}
-        self.program: Final = _OpenLowering(self.machine, self.grounder).program()
+        self.program: Final = _OpenLowering(self.machine, self.grounder, deadline).program()
         self.in_region: Final = self.program.graph.both(map(self.grounder.term, region))
 
     def contains(self, numbers: Numbers) -> bool:
@@ -189,8 +192,8 @@ class _OpenGrounder(Grounder):
 class _OpenLowering(Lowering):
     """A step is invalid if it leaves the range that the variable has in its own set."""
 
-    def __init__(self, machine: Machine, grounder: _OpenGrounder) -> None:
-        super().__init__(machine, lambda: None)
+    def __init__(self, machine: Machine, grounder: _OpenGrounder, deadline: Deadline) -> None:
+        super().__init__(machine, deadline.check)
         self.grounder, self.graph = grounder, grounder.graph
         self._term: Final = grounder.term
 

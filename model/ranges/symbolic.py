@@ -26,7 +26,7 @@ def search_symbolically(
     try:
         diagrams = Diagrams(opened, box, budget, meanwhile)
         SymbolicSearch(opened, diagrams, budget).decide(findings)
-        diagrams.meanwhile = lambda: None  # it may refer to the findings, and a cycle would keep all nodes alive
+        diagrams.end_race()
     except (MemoryError, RecursionError):
         raise OutOfRoom(OUT_OF_MEMORY) from None
 
@@ -59,6 +59,7 @@ class SymbolicSearch:
         diagrams = self._diagrams
         for name, sets in self.violations():
             if sets.satisfiable():
+                findings.witnesses.setdefault(name, diagrams.first(sets))  # in case the budget ends the next line
                 findings.witnesses[name] = diagrams.nearest(sets)
         for key, case in findings.cases.items():
             if (having := self.having(case)).satisfiable():
@@ -75,7 +76,7 @@ class SymbolicSearch:
         def having_it(results: dict[str, Sets]) -> frozenset[str]:
             return frozenset(name for name, sets in results.items() if (sets & only).satisfiable())
 
-        states = sum((sets & only).satisfiable() for sets in self.graph.reached.values())
+        states = len(self.graph.within(self.graph.reached, lambda _: only))
         return Summary(states, having_it(self.violating), having_it(self.undecided))
 
     def violations(self) -> Iterator[tuple[str, Sets]]:

@@ -17,6 +17,8 @@ from gangproof.testing import assert_holds
 from model.language import Machine, Sort, all_, by_size, implies, ite, record, require, sum_, when
 from model.ranges import check as range_check
 from model.ranges import deciding
+from model.ranges.circuit import Circuit
+from model.ranges.diagrams import Diagrams
 from model.ranges.program import OpenProgram
 from tests.helpers.gangproof.command_line import answer
 from tests.helpers.paths import ROOT
@@ -588,3 +590,60 @@ def test_a_start_outside_the_range_of_one_set_is_an_error(no_spot_checks):
 def test_a_range_that_is_read_is_built_for_each_value(no_spot_checks):
     spec = with_property(pool, lambda jobs, size, quota: type(range(quota)) is range and len(range(2, quota)) != 5)
     assert gangproof.check(spec, size=Between(1, 2), quota=Between(2, 9)).ranges.faulty == {"extra": 4}
+
+
+def test_a_block_that_is_dead_in_one_place_counts_in_another(engine, no_spot_checks):
+    def declare(m, count, parts, amount):
+        seen = m.scalar("seen", bool, False)
+
+        def note():
+            with when(count * parts == 28):
+                seen.next = True
+
+        @m.action
+        def look():
+            note()
+
+        @m.action
+        def look_again():
+            with when(count + amount == 12):
+                note()
+
+    assert check_counter(declare).outcome is Outcome.HOLDS
+
+
+def test_a_raise_inside_by_size_rejects_its_sets():
+    result = gangproof.check("yunikorn", capacity=Between(0, 2), size=Between(1, 2), only="node_capacity")
+    assert (result.outcome, result.ranges.searched, result.ranges.by_value) == (Outcome.HOLDS, 16, {})
+
+
+def rack(gpus: int | tuple[int, ...] = 4) -> Machine:
+    m = Machine("rack")
+    m.sort(Job, 32)
+    size = m.constant("gpus", Job, gpus)
+    runs = m.scalar("runs", bool, init=False)
+
+    @m.action
+    def toggle():
+        runs.next = ~runs
+
+    @m.always
+    def within_limit():
+        return sum_(ite(runs, size[j], 0) for j in Job) <= 135
+
+    return m
+
+
+def test_the_nearest_of_very_many_sets_is_found():
+    result = gangproof.check(rack, gpus=Between(1, 5))
+    assert sorted(result.scope_of(result["within_limit"]).scope.parameters["gpus"]) == [4] * 24 + [5] * 8
+
+
+def test_a_stop_ends_a_long_sum_and_keeps_the_fault(monkeypatch):
+    started, sums = [], []
+    nearest, add = Diagrams.nearest, Circuit._sum
+    monkeypatch.setattr(deciding.Decision, "sample", lambda *_, **__: None)
+    monkeypatch.setattr(Diagrams, "nearest", lambda *arguments: started.append(True) or nearest(*arguments))
+    monkeypatch.setattr(Circuit, "_sum", lambda *given, **named: sums.extend(started) or add(*given, **named))
+    result = gangproof.check(rack, gpus=Between(1, 5), stop=lambda: bool(sums))
+    assert (result.outcome, len(sums)) == (Outcome.VIOLATED, 1)

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from model.deadline import Deadline
 from model.explore import explore
 from model.language import (
+    Location,
     Machine,
     Sort,
     SpecError,
@@ -18,13 +19,17 @@ from model.language import (
     by_size,
     each,
     implies,
+    in_order,
     ite,
+    local,
     require,
     strong,
     sum_,
     weak,
     when,
 )
+from model.language.terms.components import DEFAULT_SCOPE
+from model.merging import entered_blocks
 from model.parameters.budget import Budget
 from model.ranges.box import Box
 from model.ranges.cases import cases_of
@@ -32,7 +37,7 @@ from model.ranges.explicit import ExplicitSearch
 from model.ranges.findings import Findings, Summary
 from model.ranges.opening import open_box
 from model.ranges.symbolic import search_symbolically
-from model.verdict import STOPS_AT_INVALID_STEP, Outcome
+from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict
 
 BOX = Box.of({}, {"size": (range(1, 3), range(-1, 2)), "limit": range(1, 4)}, {"size": (1, 1), "limit": 2})
 ARITHMETIC = {
@@ -53,6 +58,9 @@ conditions = st.tuples(st.sampled_from(list(COMPARISONS)), numbers, of_the_value
 recipes = st.fixed_dictionaries(
     {
         **dict.fromkeys(["start", "stop", "refund", "premise", "claim", "goal", "trigger", "end"], conditions),
+        **dict.fromkeys(["block", "after_block"], conditions),
+        "rejects": st.sampled_from([None, "==", "<"]),
+        "declares": st.sampled_from([by_size, lambda compute: compute()]),
         "spend": numbers,
         "is_bounded": st.sampled_from([True, True, True, False]),
         "initial": st.sampled_from(["zero", "limit", "constrained"]),
@@ -67,11 +75,17 @@ class Job(Sort):
 
 def spec_of(recipe):
     def spec(size, limit):
+        def refuse():
+            if recipe["rejects"] and COMPARISONS[recipe["rejects"]](limit, size[0]):
+                raise ValueError("the first job is too large")
+
+        by_size(refuse)
         m = Machine("generated")
-        m.sort(Job, 2)
+        m.sort(Job, 2, ordered=True)
         need = m.constant("need", Job, size)
         runs = m.variable("runs", Job, bool, init=False)
-        credit = m.scalar("credit", by_size(lambda: range(limit + 1)), 0 if recipe["initial"] == "zero" else limit)
+        credits_ = recipe["declares"](lambda: range(limit + 1))
+        credit = m.scalar("credit", credits_, 0 if recipe["initial"] == "zero" else limit)
 
         def value(term, j):
             if isinstance(term, tuple):
@@ -106,6 +120,15 @@ def spec_of(recipe):
             left = value(recipe["spend"], j)
             require(runs[j], ((left >= 0) & (left <= limit)) if recipe["is_bounded"] else credit > 0)
             credit.next = left
+
+        @m.action
+        def gather():
+            found = local(0)
+            for j in in_order(Job):
+                with when(value(recipe["block"], j)):
+                    found.next += 1
+            require(found == 1, for_some("after_block"))
+            credit.next = 0
 
         actions = [start, stop, spend]
         fairness = [
@@ -154,11 +177,12 @@ def spec_of(recipe):
     return spec
 
 
-def plain_verdict(spec, numbers):
+def plain_check(spec, numbers):
     try:
-        return explore(spec(**BOX.point(numbers)).finish())
-    except SpecError as error:
-        if "no initial state" not in error.message:
+        machine = spec(**BOX.point(numbers)).finish()
+        return ScopeVerdict(DEFAULT_SCOPE, explore(machine), machine)
+    except (SpecError, ValueError) as error:
+        if "no initial state" not in str(error) and "too large" not in str(error):
             raise
         return None
 
@@ -174,7 +198,9 @@ def summary_of(verdict):
 def compare(recipe):
     """Return the properties that some sets violate, and others do not."""
     spec, budget = spec_of(recipe), Budget(Deadline(None))
-    verdicts = {numbers: plain_verdict(spec, numbers) for numbers in itertools.product(*BOX.ranges.values())}
+    checks = {numbers: plain_check(spec, numbers) for numbers in itertools.product(*BOX.ranges.values())}
+    verdicts = {numbers: check and check.verdict for numbers, check in checks.items()}
+    entered = {numbers: entered_blocks(check) for numbers, check in checks.items() if check}
     plain = {numbers: summary_of(verdict) for numbers, verdict in verdicts.items()}
     accepted = [verdict for verdict in verdicts.values() if verdict is not None]
     faulty = Counter(name for summary in plain.values() for name in summary.violated)
@@ -187,7 +213,7 @@ def compare(recipe):
     for findings in (explicit, symbolic):
         assert findings.sets == len(accepted)
         for numbers, expected in plain.items():
-            found = findings.engine.summary(numbers)
+            found = findings.engine.summary(numbers) if program.contains(numbers) else summary_of(None)
             assert found == expected or ("values_in_range" in expected.violated and found.agrees_with(expected))
         assert has_invalid_steps or findings.witnesses.keys() == faulty.keys()
         for name, witness in findings.witnesses.items():
@@ -198,6 +224,9 @@ def compare(recipe):
             witness = findings.with_case.get(("action", action))
             firing = [verdict for verdict in accepted if action in verdict.coverage.fired]
             assert verdicts[witness] in firing if witness else not firing
+        blocks = {key: witness for key, witness in findings.with_case.items() if isinstance(key, Location)}
+        assert blocks.keys() == set().union(*entered.values())
+        assert all(line in entered[witness] for line, witness in blocks.items())
         reaching = [verdict for verdict in accepted if verdict["reached"].trace is not None]
         assert (("property", "reached") in findings.with_case) == bool(reaching)
     assert explicit.with_case.keys() == symbolic.with_case.keys()
