@@ -16,6 +16,26 @@ def in_sets(count: int, kind: str = "") -> str:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ExcludedSets:
+    """The ``sets`` that the spec accepts and an assumption excludes. A number is None if the budget ended first."""
+
+    sets: int | None
+    faulty: Mapping[str, int | None]
+    """For each property that some of them violate, how many do."""
+
+    @property
+    def finding(self) -> str:
+        """A sentence on their faults, or nothing."""
+        counts = [
+            f"{name} fails in {'some' if count is None else 'all' if count == self.sets else f'{count:,}'}"
+            for name, count in self.faulty.items()
+        ]
+        if counts:
+            return f" Among them, {listed(counts)}."
+        return "" if self.sets is None else " None of them has a fault."
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Covered:
     """Of all ``sets`` in the ``ranges``, some were ``searched`` in full, and the spec has ``rejected`` some.
 
@@ -37,6 +57,9 @@ class Covered:
     """The parameters that were built value by value, which is far slower, with the reason."""
     faulty: Mapping[str, int] = field(default_factory=dict)
     """For each violated property, the number of sets that violate it, if those were counted."""
+    assumption: str = ""
+    """The sets for which this is false are among the ``rejected``."""
+    excluded: ExcludedSets | None = None
 
     @property
     def ranges_text(self) -> str:
@@ -67,7 +90,9 @@ class Covered:
 
     @property
     def _accepted(self) -> str:
-        return " that the spec accepts" if self.rejected else ""
+        if not self.rejected:
+            return ""
+        return " that are left" if self.assumption else " that the spec accepts"
 
     def remarks(self, *, is_unknown: bool) -> Iterator[str]:
         """Yield what the count of sets includes and leaves out, and why an answer that ``is_unknown`` was slow."""
@@ -78,11 +103,25 @@ class Covered:
             yield f"Each element has its own value: {listed(own)}."
         if shared := [name for name, count in counts.items() if count == "1"]:
             yield f"All elements share one value of {listed(shared)}. For several, give a range for each: 1..3,1..3."
-        if self.rejected:
+        if self.assumption:
+            yield from self._remarks_on_assumption()
+        elif self.rejected:
             example = f", such as {self.rejection}" if self.rejection else ", or they have no initial state"
             yield f"The spec rejects {in_sets(self.rejected)}{example}"
 
+    def _remarks_on_assumption(self) -> Iterator[str]:
+        excluded = self.excluded or ExcludedSets(sets=None, faulty={})
+        if excluded.sets is not None:
+            yield f"The assumption excludes {in_sets(excluded.sets)}.{excluded.finding}"
+            if others := self.rejected - excluded.sets:
+                yield f"The spec itself rejects {in_sets(others)}."
+        elif self.rejected:
+            yield f"The assumption or the spec leaves out {in_sets(self.rejected)}.{excluded.finding}"
+        elif self.sets == self.searched:
+            yield "The assumption excludes no set."
+
     def to_json(self) -> RangesJson:
+        excluded = self.excluded
         return {
             "ranges": dict(self.ranges),
             "sets": self.sets,
@@ -93,4 +132,5 @@ class Covered:
             "lengths": {name: list(lengths) for name, lengths in self.lengths.items()},
             "by_value": dict(self.by_value),
             "faulty": dict(self.faulty),
+            "excluded": None if excluded is None else {"sets": excluded.sets, "faulty": dict(excluded.faulty)},
         }

@@ -32,6 +32,8 @@ def finding_text(verdict: Verdict, shown: str | None = None) -> str:
     """Return what follows the outcome in a headline. If ``shown`` is violated, it is about that property."""
     told = told_violation(verdict, shown)
     finding = told.name if told else reason_of(verdict) or holding_text(verdict)
+    if verdict.assumption:
+        finding += f" (assuming {verdict.assumption})"
     if verdict.draws is not None:
         finding += _draws_text(verdict, verdict.draws, told)
     elif verdict.ranges is not None:
@@ -200,8 +202,18 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
     if verdict.ranges is not None:
         yield from _remarks_on_goals(verdict)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
+        if verdict.assumption and verdict.outcome is Outcome.HOLDS:
+            yield _advice_on_rule(verdict, in_python)
     elif verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
+
+
+def _advice_on_rule(verdict: Verdict, in_python: bool) -> str:
+    if any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
+        further = "draws=100" if in_python else "--draws 100"
+    else:
+        further = "prove with any_values=True" if in_python else "`prove --any`"
+    return f"A rule that is right for small values may be unsafe beyond them. Test it with {further} too."
 
 
 def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:

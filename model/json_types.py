@@ -272,6 +272,13 @@ class UndeclaredViolationJson(TypedDict):
     command: str
 
 
+class ExcludedJson(TypedDict):
+    """The sets that only --assume rejects, and how many of them violate each property. null is an unknown number."""
+
+    sets: int | None
+    faulty: dict[str, int | None]
+
+
 class RangesJson(TypedDict):
     """The sets of values in the ranges. Some were searched in full, and the spec has rejected some, as for rejection.
 
@@ -289,6 +296,7 @@ class RangesJson(TypedDict):
     lengths: dict[str, list[int]]
     by_value: dict[str, str]
     faulty: dict[str, int]
+    excluded: NotRequired[ExcludedJson | None]
 
 
 class SmallValuesJson(TypedDict):
@@ -433,6 +441,7 @@ class CertificateJson(TypedDict):
     """Whether a certificate proves its claims. problem names the check that failed or ran out of time.
 
     any_size has the sizes and values that it covers, or is null for one machine. The parameters that it names are open.
+    assumption is the text of --assume.
     """
 
     file: str
@@ -442,6 +451,7 @@ class CertificateJson(TypedDict):
     problem: str | None
     claims: list[str]
     assumes: list[str]
+    assumption: NotRequired[str | None]
     k: int
     lemmas: int
     checks: int

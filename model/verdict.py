@@ -316,6 +316,8 @@ class Verdict(Displayed):
     """With the option ``draws``, what it has explored. The smallest set with a fault is the last of ``scopes``."""
     ranges: Covered | None = field(default=None, kw_only=True, repr=False)
     """If a parameter has a range, the sets that were searched. ``scopes`` then has those that were checked plainly."""
+    assumption: str = field(default="", kw_only=True, repr=False)
+    """The text of the option ``assume``. The verdict says nothing about the sets for which it is false."""
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
     changes: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)

@@ -12,7 +12,7 @@ import model.explore
 from gangproof._notebook import attribute_or_advice, short_repr
 from gangproof._progress import Status, shows_progress, states
 from gangproof.api.options.arguments import StrPath, bytes_of, fields_of, path_of, selection_of
-from gangproof.api.specs import Spec, machine, refuse_parameters, takes_parameters
+from gangproof.api.specs import Condition, Spec, machine, refuse_parameters, takes_parameters, with_assumption
 from gangproof.api.verification.exploring import Exploration, explained
 from gangproof.api.verification.outputs import Outputs, saving_to
 from gangproof.api.verification.searches import OneSetOptions, refuse_conflicts, search_for
@@ -66,6 +66,7 @@ def check(
     only: str | Sequence[str] | None = None,
     scopes: bool = False,
     draws: int | None = None,
+    assume: Condition | None = None,
     max_states: int | None = None,
     max_memory: int | str | None = None,
     time_limit: float | None = None,
@@ -99,8 +100,10 @@ def check(
     ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
     ``draws`` checks those scopes, and then looks for a fault in up to that many drawn sets of sizes and values.
     A parameter may be a `Between`. The verdict then covers every combination of the values.
+    ``assume`` leaves out the sets for which it is false, as in ``"max(size) <= quota"``.
     """
     refuse_parameters(spec, parameters)
+    spec = with_assumption(spec, assume)
     refuse_conflicts(
         spec,
         scopes=scopes,

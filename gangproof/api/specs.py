@@ -18,6 +18,7 @@ from model.language import Machine, SpecError, Variation
 from model.language import combine as combine_machine
 from model.language.terms.properties import BUILT_IN
 from model.language.variations.variation import UNNAMED
+from specs._support.assuming import assuming
 from specs._support.editions import EDITION, editions
 from specs._support.loading import Instance as Instance
 from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
@@ -30,6 +31,8 @@ R = TypeVar("R")
 
 
 Spec: TypeAlias = str | Callable[..., Machine] | Machine | Instance
+Condition: TypeAlias = str | Callable[..., object]
+"""A Python expression over parameters of a spec, or a function that takes some of them by name."""
 
 
 class UnknownPropertyError(UnknownKeyError):
@@ -127,6 +130,11 @@ def instance_for(spec: Spec, purpose: str) -> Instance:
     if not isinstance(spec, Instance):
         raise UsageError(needs_a_function(purpose, machine(spec)))
     return spec
+
+
+def with_assumption(spec: Spec, assume: Condition | None) -> Spec:
+    """Apply the option ``assume``, if it is given."""
+    return spec if assume is None else assuming(instance_for(spec, "`assume`"), assume)
 
 
 def check_properties(built: Machine, names: Iterable[str | None], *in_scopes: Machine) -> None:

@@ -66,6 +66,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         sizes: verdict.scopes and not verdict.ranges,
         "--strict": verdict.strict,
         "--vacuity": verdict.vacuity is not None,
+        f"--assume {shlex.quote(verdict.assumption)}": verdict.assumption,
     }
     return Suite(" ".join([*words, *(name for name, is_given in options.items() if is_given)]), (*cases, whole))
 

@@ -53,6 +53,21 @@ only_option = list_option(
     metavar="NAME,...",
     help="Let only these properties and the built-in checks decide the verdict. May be repeated.",
 )
+
+
+def _all_of(_context: click.Context, _option: click.Parameter, given: tuple[str, ...]) -> str | None:
+    if len(given) > 1:
+        return " and ".join(f"({condition})" for condition in given)
+    return given[0] if given else None
+
+
+assume_option = click.option(
+    "--assume",
+    metavar="EXPRESSION",
+    multiple=True,
+    callback=_all_of,
+    help='Leave out the sets for which this Python condition is false, such as "max(size) <= quota". May be repeated.',
+)
 cluster_input = click.argument("paths", nargs=-1, required=True, metavar="INPUT...")
 gang_seed_option = click.option(
     "--gang-seed",

@@ -78,7 +78,9 @@ def extent_text(certified: Certified, extent: AnySize) -> str:
     """Return the spec, the sizes and values that are covered, and the parameters that stay fixed."""
     fixed = [text for text in certified.parameters if text.partition("=")[0] not in extent.open_parameters]
     covered = f"{certified.spec} {covered_text(extent)}".rstrip()
-    return f"{covered}, with {' '.join(fixed)} fixed" if fixed else covered
+    if fixed:
+        covered += f", with {' '.join(fixed)} fixed"
+    return f"{covered} (assuming {certified.assumption})" if certified.assumption else covered
 
 
 def unclaimed_text(certified: Certified) -> list[str]:

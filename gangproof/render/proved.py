@@ -71,6 +71,8 @@ def finding_text(result: Proved) -> str:
     claim = one_size_text(result) if result.family is None else claim_text(result.family, result.refinement, result)
     if result.refusal and result.outcome is Outcome.UNKNOWN:
         claim = f"nothing can be proved for any size, because {result.refusal.why}"
+    if result.assumption:
+        claim += f" (assuming {result.assumption})"
     caution = caution_text(result)
     return f"{claim}. {caution}" if caution else claim
 

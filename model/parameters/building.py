@@ -7,6 +7,7 @@ from typing import Final
 
 from model.deadline import OutOfTime
 from model.language import Machine, SpecError
+from model.parameters.assumption import AssumptionError
 from model.parameters.budget import Budget
 from model.parameters.cost import cost_to_build
 from model.parameters.points import Build, Point
@@ -44,7 +45,7 @@ def machine_at(build: Build, point: Point, budget: Budget) -> Machine | Failure:
     budget.spent += COST_TO_CALL
     try:
         machine = build(**point).finish()
-    except OutOfTime:
+    except (OutOfTime, AssumptionError):
         raise
     except Exception as error:  # noqa: BLE001 - the user's function may raise anything
         return Failure(error)

@@ -19,6 +19,7 @@ from gangproof.errors import UsageError
 from model.deadline import OutOfTime
 from model.merging import deciding, merged
 from model.parameters.budget import Budget, OutOfRoom, OutOfWork
+from model.parameters.points import Build
 from model.ranges.box import Box, Numbers, parameter_of
 from model.ranges.cases import cases_of, set_to_try
 from model.ranges.deciding import AFTER_A_FAULT, Decision
@@ -67,6 +68,8 @@ class RangeCheck:
             ended_by = AFTER_A_VIOLATION
         if self._plain.parts:
             return self._tally.verdict(merged(self._plain.parts), self._plain, ended_by)
+        if ended_by is None and self._question.assumption:
+            raise UsageError(f"no set of the ranges that the spec accepts has {self._question.assumption}")
         if ended_by is None:
             raise UsageError(f"the spec rejects every set of the ranges, such as {self._plain.rejection}")
         return self._tally.verdict(unexplored(ended_by), self._plain, ended_by)
@@ -97,7 +100,7 @@ class RangeCheck:
             raise NeedsValues(sizes)
         self._plain.check(box.point(box.centre))
         alone = box.varying(sizes)
-        found = self._open(alone)
+        found = self._open(alone, question.without_assumption.build)
         if not found.programs:
             raise NeedsValues(sizes)
         # A comparison may choose a size, as in `3 if is_large > 0 else 2`. The wrong length is then rejected.
@@ -117,7 +120,7 @@ class RangeCheck:
         else:
             self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
             try:
-                found = self._open(box)
+                found = self._open(box, self._question.build)
             except NeedsValues as needs:
                 self._by_value[min(needs.parameters)] = needs.advice
                 self._cover_box(box)
@@ -128,13 +131,13 @@ class RangeCheck:
         is_tiny = box.count <= _MAX_PLAIN
         return next((number for number in box.open_numbers if is_tiny or parameter_of(number) in self._by_value), None)
 
-    def _open(self, box: Box) -> Opened:
+    def _open(self, box: Box, build: Build) -> Opened:
         """Raises NeedsValues for one parameter."""
         with self._budget.limited_to(self._work_left()):
             try:
-                return open_box(self._question.build, box, self._budget, self._names)
+                return open_box(build, box, self._budget, self._names)
             except NeedsValues as needs:
-                raise narrowed(needs, self._question.build, box, self._budget) from None
+                raise narrowed(needs, build, box, self._budget) from None
 
     def _cover_at_once(self, box: Box, found: Opened) -> None:
         for numbers in found.rejected:

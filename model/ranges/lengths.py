@@ -28,6 +28,7 @@ def lengths_of(question: Question, deadline: Deadline) -> dict[str, int] | None:
     """The length of each table, unless it must be one number. None if the spec rejects every set that was tried."""
     if not question.tables:
         return {}
+    question = question.without_assumption
     for point in _points(question):
         deadline.check()
         if machine := built(question.build, point):

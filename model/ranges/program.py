@@ -104,6 +104,8 @@ def _node(graph: Graph, numbers: Mapping[str, Node], term: Term) -> Node:
     operands = [_node(graph, numbers, left), _node(graph, numbers, right)]
     if sign in ("max", "min"):
         return graph.greatest(*operands) if sign == "max" else graph.least(*operands)
+    if sign in ("&", "|"):
+        return graph.both(operands) if sign == "&" else graph.either(operands)
     if sign in DIVISIONS and operands[1].op != "const":
         raise NeedsValues(names_in_term(right), _DIVISOR)
     return applied(graph, sign, operands)

@@ -19,6 +19,14 @@ class Question:
     ranges: Mapping[str, Range]
     defaults: Point
     tuples: Collection[str]
+    assumption: str = ""
+    """If there is one, ``build`` also rejects the sets for which it is false, and ``unassumed`` does not."""
+    unassumed: Build | None = None
+
+    @property
+    def without_assumption(self) -> Question:
+        """The question from which to learn the lengths of the tables. An assumption could exclude every trial."""
+        return self if self.unassumed is None else replace(self, build=self.unassumed, assumption="", unassumed=None)
 
     @property
     def tables(self) -> list[str]:

@@ -82,6 +82,7 @@ class Tally:
             lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
             by_value={name: why for name, why in self.by_value.items() if why},
             faulty={} if ended_by else counted,
+            assumption=question.assumption,
         )
         parameters = {**merged.parameters, **ranges}
         derived = plain.varied - ranges.keys()

@@ -17,8 +17,10 @@ from model.parameters.budget import Budget
 from model.parameters.points import RELOADING, Build, Reload
 from model.prove.any_size.family.kept_state import kept_state
 from model.ranges.check import RangeCheck
+from model.ranges.excluded import with_excluded
 from model.ranges.question import Question
 from model.verdict import Verdict
+from specs._support.assuming import assuming
 from specs._support.editions import EDITION, of_edition
 from specs._support.families import builder
 from specs._support.parameters import parameters_of
@@ -37,28 +39,39 @@ def typical_machine(instance: Instance) -> Machine:
 def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]) -> Verdict:
     """Check the properties ``names``, or all, for every set of values. ``explore`` checks one machine."""
     fixed = instance.without_ranges
-    build = builder(fixed, {})
-    if places := kept_state(instance.written):
-        # One call may leave a value for the next, so each gets a new load of the file, as a plain check does.
-        build = _reloading(build)
-        if not _is_renewed(instance):
-            why = f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
-            return unexplored(typical_machine(instance), why)
-    question = Question(
-        build,
-        given=fixed.values,
-        ranges=instance.ranges,
-        defaults=of_edition(fixed.function, {name: value for name, value in fixed.values.items() if name == EDITION}),
-        tuples=[parameter.name for parameter in parameters_of(fixed.function) if tuple in parameter.kinds],
-    )
-    check = RangeCheck(question, explore, budget, names)
+    if (places := kept_state(instance.written)) and not _is_renewed(instance):
+        why = f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
+        return unexplored(typical_machine(instance), why)
+    check = RangeCheck(question_of(instance), explore, budget, names)
     verdict = check.run(lambda why: unexplored(typical_machine(instance), why))
+    if instance.restriction is not None:
+        others = question_of(assuming(instance, instance.restriction.assumption.negated()))
+        verdict = with_excluded(verdict, others, explore, budget, names)
     parts = []
     for part in verdict.scopes:
         there = fixed.given(keywords={**fixed.values, **part.scope.parameters})
         parts.append(replace(part, command=check_command(there, part.verdict)))
     seconds = max(0.0, budget.deadline.spent - verdict.coverage.compile_seconds)
     return replace(verdict, scopes=tuple(parts), coverage=replace(verdict.coverage, seconds=seconds))
+
+
+def question_of(instance: Instance) -> Question:
+    """Return the sets that the ranges and the assumption of ``instance`` stand for."""
+    fixed = instance.without_ranges
+    builds = [builder(fixed, {}), builder(fixed.unrestricted, {})]
+    if kept_state(instance.written):
+        # One call may leave a value for the next, so each gets a new load of the file, as a plain check does.
+        builds = [_reloading(build) for build in builds]
+    build, unassumed = builds
+    return Question(
+        build,
+        given=fixed.values,
+        ranges=instance.ranges,
+        defaults=of_edition(fixed.function, {name: value for name, value in fixed.values.items() if name == EDITION}),
+        tuples=[parameter.name for parameter in parameters_of(fixed.function) if tuple in parameter.kinds],
+        assumption=instance.assumption,
+        unassumed=unassumed if instance.restriction else None,
+    )
 
 
 def _is_renewed(instance: Instance) -> bool:

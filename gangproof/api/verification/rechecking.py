@@ -22,6 +22,7 @@ from model.prove.certificate.check import Checked, Tell, tell_nobody
 from model.prove.certificate.earlier import check_in_any_release
 from model.prove.certificate.read import Certified, read_certificate
 from model.prove.solving import Deadline
+from specs._support.assuming import assuming
 from specs._support.families import SpecFamily, family_of
 from specs._support.subjects import subject_of
 from specs.registry import SHIPPED
@@ -66,11 +67,19 @@ def _instance(spec: Spec, /, **parameters: object) -> Instance:
 def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Deadline, tell: Tell) -> Checked:
     from model.prove.any_size.certificate.check import check_certificate, open_values
 
+    if certified.assumption:
+        instance = assuming(instance, certified.assumption)
     family = family_of(instance, open_values(certified))
     check_not_sliced(family)
     current_machine(family.machine)
     checked = check_certificate(certified, family.build, family.parameters, deadline, tell)
     return _with_subject(checked, family.machine)
+
+
+def check_has_text(instance: Instance) -> None:
+    """Raise UsageError if the assumption is a function, which a certificate cannot store."""
+    if instance.restriction and instance.restriction.assumption.function:
+        raise UsageError("`certificate` needs `assume` as a text, because a function cannot be stored")
 
 
 def check_not_sliced(family: SpecFamily) -> None:

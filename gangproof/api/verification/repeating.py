@@ -99,6 +99,9 @@ def _showing(call: str, instance: Instance, name: str) -> str:
 
 def _call(verb: str, instance: Instance, values: Mapping[str, object], options: Mapping[str, object]) -> str:
     """A spec that was given as a function gets a call in Python."""
+    # A function cannot be quoted. Without it the command is still right, because its values meet the assumption.
+    if verb != "simulate" and instance.restriction and instance.restriction.assumption.function is None:
+        options = {**options, "assume": instance.assumption}
     if not isinstance(instance.spec, str):
         keywords = [f"{key}={python_text(value)}" for key, value in {**values, **options}.items()]
         return f"gangproof.{verb}({', '.join([instance.name, *keywords])})"

@@ -27,10 +27,11 @@ from model.deadline import Deadline
 from model.explore import Saving
 from model.explore.search.checkpoint import machine_to_resume
 from model.language import Machine
-from model.language.terms.components import Scope
+from model.language.terms.components import DEFAULT_SCOPE, Scope
 from model.main_properties import main_properties
 from model.merging import merged
 from model.verdict import Outcome, Verdict
+from specs._support.assuming import is_excluded, nearest_included
 from specs._support.subjects import remark_on_code, subject_of, untested_limits
 
 
@@ -72,7 +73,7 @@ def search_for(spec: Spec, *, scopes: bool, draws: int | None, options: OneSetOp
         return Draws(instance_for(spec, "`draws`"), draws, are_required=scopes)
     if scopes:
         return Scopes(instance_for(spec, "`scopes`"))
-    return OneSet(machine(spec), options)
+    return OneSet(spec, options)
 
 
 def has_ranges(spec: Spec) -> bool:
@@ -95,7 +96,11 @@ def refuse_conflicts(spec: Spec, **options: object) -> None:
 class OneSet(Search):
     """Explores one machine."""
 
-    def __init__(self, built: Machine, options: OneSetOptions) -> None:
+    def __init__(self, spec: Spec, options: OneSetOptions) -> None:
+        built = machine(spec)
+        if isinstance(spec, Instance) and is_excluded(spec):
+            raise UsageError(f"{spec.assumption} is false for this set; give other values, ranges or `draws`")
+        self._assumption = spec.assumption if isinstance(spec, Instance) else ""
         self._options = options
         # A checkpoint of an earlier release needs the machine of that release.
         self.machine, self._notes = machine_to_resume(options.resume, built) if options.resume else (built, ())
@@ -109,7 +114,7 @@ class OneSet(Search):
         if options.vacuity:
             verdict = self._with_vacuity(verdict, exploration)
         verdict = replace(verdict, strict=options.strict, warnings=(*verdict.warnings, *self._notes))
-        return _described(verdict, self.machine, exploration.names)
+        return _described(verdict, self.machine, exploration.names, self._assumption)
 
     def _with_vacuity(self, verdict: Verdict, exploration: Exploration) -> Verdict:
         from model.explore.vacuity import vacuity, with_vacuity
@@ -133,14 +138,20 @@ class Scopes(Search):
     """Explores the given set and each scope that the spec declares, and merges the verdicts."""
 
     def __init__(self, instance: Instance, *, are_required: bool = True) -> None:
-        self.machine = instance.machine
+        self._first = nearest_included(instance)
+        self.machine = self._first.machine
         self._instance = instance
         self._are_required = are_required
 
     @functools.cached_property
-    def by_scope(self) -> list[tuple[Scope, Instance]]:
-        """The given set, and then the declared ones."""
+    def _declared(self) -> list[tuple[Scope, Instance]]:
         return in_scopes(self._instance, are_required=self._are_required)
+
+    @functools.cached_property
+    def by_scope(self) -> list[tuple[Scope, Instance]]:
+        """The given set, and then the declared ones that the assumption does not exclude."""
+        others = [(scope, instance) for scope, instance in self._declared[1:] if not is_excluded(instance)]
+        return [(DEFAULT_SCOPE, self._first), *others]
 
     def check_properties(self, names: Iterable[str | None]) -> None:
         # Only another scope may declare a property. Building the scopes is slow, so look there last.
@@ -157,8 +168,8 @@ class Scopes(Search):
             stop=exploration.stop,
         )
         verdict = merged(list(parts))
-        verdict = replace(verdict, warnings=(*verdict.warnings, *warnings_of_omitted(self.by_scope)))
-        return _described(verdict, self.machine, exploration.names)
+        verdict = replace(verdict, warnings=(*verdict.warnings, *warnings_of_omitted(self._declared)))
+        return _described(verdict, self.machine, exploration.names, self._instance.assumption)
 
 
 class Draws(Scopes):
@@ -175,7 +186,9 @@ class Draws(Scopes):
         started = time.monotonic()
         verdict = super().run(exploration)
         deadline = Deadline(exploration.time_limit, exploration.stop, spent=time.monotonic() - started)
-        return with_draws(verdict, scoped, self._count, exploration.explore, deadline, exploration.tell)
+        return with_draws(
+            verdict, scoped, self._count, exploration.explore, deadline, exploration.tell, fixed=self._instance.values
+        )
 
 
 class Ranges(Search):
@@ -206,10 +219,10 @@ class Ranges(Search):
         if verdict.coverage.complete:  # the defaults may have a property that no set of the ranges has
             first, *others = (part.machine for part in verdict.scopes)
             check_properties(first, exploration.names, *others)
-        return _described(verdict, self.machine, exploration.names)
+        return _described(verdict, self.machine, exploration.names, self._instance.assumption)
 
 
-def _described(verdict: Verdict, built: Machine, names: Sequence[str]) -> Verdict:
+def _described(verdict: Verdict, built: Machine, names: Sequence[str], assumption: str) -> Verdict:
     """Add what the verdict is about, and which properties lead the answer."""
     machines = [built, *(part.machine for part in verdict.scopes)]
     main = {claim.name: claim for owner in machines for claim in main_properties(owner, names)}
@@ -218,7 +231,7 @@ def _described(verdict: Verdict, built: Machine, names: Sequence[str]) -> Verdic
             if name in main and verdict[name].outcome is Outcome.HOLDS:
                 main[name] = replace(main[name], sentence=f"{main[name].sentence} {why}")
     verdict = replace(verdict, about=subject_of(built), main=tuple(main.values()), see_also=remark_on_code(built))
-    return replace(verdict, inherited_violations=inherited_violations(built, verdict))
+    return replace(verdict, assumption=assumption, inherited_violations=inherited_violations(built, verdict))
 
 
 def _with_properties_of(verdict: Verdict, built: Machine) -> Machine:

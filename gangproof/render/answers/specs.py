@@ -57,11 +57,13 @@ class CheckAnswer(VerdictJson):
     With --scopes, the answer is merged from scopes, the counts are sums, and trace_scope names the scope of trace.
     With --draws, the smallest set with a fault is the scope "drawn", and command is the plain check of trace_scope.
     about says in words what the spec models. caution says so if little was checked.
+    assumption is the text of --assume.
     """
 
     checkpoint: str | None
     about: NotRequired[str]
     caution: NotRequired[str | None]
+    assumption: NotRequired[str | None]
     manifests: NotRequired[ManifestsJson | None]
     left_out: NotRequired[list[PropertyJson]]
     scopes: NotRequired[list[ScopeJson]]
@@ -78,6 +80,7 @@ def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
         **result.to_json(shown),
         "about": result.about,
         "caution": result.caution or None,
+        "assumption": result.assumption or None,
         "checkpoint": None if result.checkpoint is None else str(result.checkpoint),
         "manifests": None if result.manifests is None else result.manifests.to_json(),
         "left_out": properties_json(result.left_out),
@@ -126,17 +129,18 @@ class ProveAnswer(ProofJson):
     """The properties that hold in runs of any length.
 
     left_out are those that only check decides. assumes are built-in properties that were not proved. All runs of up to
-    length steps were searched; -1 means none.
+    length steps were searched; -1 means none. assumption is the text of --assume.
     """
 
     slice: SliceUseJson | None
+    assumption: NotRequired[str | None]
 
 
 def prove_answer(result: Proved) -> ProveAnswer:
     """Write the answer of ``prove``."""
     family, report = result.family, result.refinement
     if family is None or family.slice_ is None or family.full is None:
-        return {**result.to_json(), "slice": None}
+        return {**result.to_json(), "slice": None, "assumption": result.assumption or None}
     used: SliceUseJson = {
         "of": family.full.name,
         "parameters": family.full.parameters,
@@ -146,7 +150,7 @@ def prove_answer(result: Proved) -> ProveAnswer:
         "stutters": None if report is None else report.stutters,
         "removed": family.slice_.removed,
     }
-    return {**result.to_json(), "slice": used}
+    return {**result.to_json(), "slice": used, "assumption": None}
 
 
 def certificate_answer(result: certificate.Checked) -> CertificateJson:

@@ -78,6 +78,7 @@ class Checked(Viewed):
             "problem": self.problem,
             "claims": list(self.certified.claims),
             "assumes": list(assumptions(self.certified.proved)),
+            "assumption": self.certified.assumption or None,
             "k": self.certified.k,
             "lemmas": self.lemmas,
             "checks": self.checks,

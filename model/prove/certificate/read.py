@@ -29,7 +29,7 @@ _LINEAGE = re.compile(
 )
 _RELEASE = re.compile(r"^; Written by gangproof (\S+)\.$", re.MULTILINE)
 _ONCE = (":gangproof-certificate", ":spec", ":k")
-_INFO = (*_ONCE, ":parameter", ":claim")
+_INFO = (*_ONCE, ":parameter", ":claim", ":assume")
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +47,8 @@ class Certified:
     is_for_any_size: bool = field(default=False, kw_only=True)
     release: str | None = field(default=None, kw_only=True)
     """For one size, the version that wrote it, if that is after 0.6.0. It is from a comment too."""
+    assumption: str = field(default="", kw_only=True)
+    """For any size, the text of ``--assume``. The checks are generated for the sets that meet it."""
 
     @property
     def proved(self) -> tuple[str, ...]:
@@ -83,7 +85,7 @@ def read_certificate(path: Path) -> Certified:
         match command.expr:
             case ("set-info", str(name), str(value)) if name in found:
                 text = unquoted(value)
-                if text is None or (found[name] and name in _ONCE):
+                if text is None or (found[name] and name in (*_ONCE, ":assume")):
                     raise FileError(f"{path}:{command.line}: {name} must appear once, with a string value")
                 found[name].append(text)
     for name in _ONCE:
@@ -100,8 +102,18 @@ def read_certificate(path: Path) -> Certified:
     parameters, claims = tuple(found[":parameter"]), tuple(found[":claim"])
     is_open = version == ANY_SIZE_VERSION
     release = written[1] if (written := _RELEASE.search(source)) else None
+    assumption = "".join(found[":assume"]) if is_open else ""
     return Certified(
-        path, found[":spec"][0], parameters, claims, int(k), read, lineage, is_for_any_size=is_open, release=release
+        path,
+        found[":spec"][0],
+        parameters,
+        claims,
+        int(k),
+        read,
+        lineage,
+        is_for_any_size=is_open,
+        release=release,
+        assumption=assumption,
     )
 
 

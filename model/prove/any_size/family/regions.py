@@ -10,6 +10,7 @@ from typing import Final, TypeAlias
 import z3
 
 from model.language.terms.open_values import OPERATORS, names_in_term, summary_name, summary_of
+from model.language.terms.open_values import negated as negated
 from model.language.terms.sizes import Term
 from model.language.terms.types import LARGEST
 from model.prove.arithmetic import Formula, Integers
@@ -18,16 +19,8 @@ from model.prove.solving import Deadline, OutOfTime, ask, limited_work
 Region: TypeAlias = tuple[Term, ...]
 """The values at which all these comparisons are true."""
 
-_NEGATED: Final = {"==": "!=", "!=": "==", "<": ">=", ">=": "<", ">": "<=", "<=": ">"}
 # In z3's resource units, about a second. Only products and quotients of parameters take that long.
 _MAX_WORK: Final = 3_000_000
-
-
-def negated(comparison: Term) -> Term:
-    """The opposite comparison."""
-    assert isinstance(comparison, tuple)
-    sign, left, right = comparison
-    return (_NEGATED[sign], left, right)
 
 
 class Regions:

@@ -1,0 +1,158 @@
+"""A condition on a spec's parameters, as in ``--assume "boot_time < idle_timeout"``.
+
+It means what ``raise ValueError`` means in the spec, because it becomes that statement:
+
+    def require(boot_time, idle_timeout):
+        if not (boot_time < idle_timeout):
+            raise Excluded
+
+The function has its source, like one that the user has written, so ranges and proofs follow it on open parameters.
+A certificate stores the text, so a text may only compute: it has no attributes, and calls only `_FUNCTIONS`.
+"""
+
+from __future__ import annotations
+
+import ast
+import builtins
+import dis
+import functools
+import inspect
+import linecache
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from types import CodeType, FunctionType
+from typing import Any, Final
+
+from gangproof.errors import UserError
+from model.language.python.source import source_of
+
+_FUNCTIONS: Final = ("abs", "all", "any", "enumerate", "len", "max", "min", "range", "set", "sorted", "sum", "zip")
+_REFUSED: Final = (ast.Attribute, ast.Lambda, ast.NamedExpr, ast.Await, ast.Yield, ast.YieldFrom, ast.JoinedStr)
+_CALLED: Final = "_condition"
+"""The name by which the generated source calls the user's function."""
+
+
+class Excluded(ValueError):
+    """The assumption is false for a set. Every search takes that for the spec's own rejection."""
+
+
+class AssumptionError(UserError):
+    """The assumption cannot be read or evaluated. This is no ValueError, so that no search takes it for a rejection."""
+
+
+@dataclass(frozen=True)
+class Assumption:
+    """The Python ``expression`` over the parameters ``names``. It calls ``function``, if that has no text."""
+
+    expression: str
+    names: tuple[str, ...]
+    function: Callable[..., object] | None = None
+
+    @classmethod
+    def of(cls, condition: str | Callable[..., object] | Assumption) -> Assumption:
+        """Read a text, or a function whose parameters are some of the spec's. Raises AssumptionError."""
+        if isinstance(condition, Assumption):
+            return condition
+        if isinstance(condition, str):
+            tree = _parsed(condition)
+            text = ast.unparse(tree) if "\n" in condition or "#" in condition else condition.strip()
+            return cls(text, tuple(dict.fromkeys(_free_names(tree))))
+        if not callable(condition):
+            raise AssumptionError(f"an assumption is a text or a function, not {type(condition).__name__}")
+        names = tuple(inspect.signature(condition).parameters)
+        if body := _text_of(condition):
+            return cls(body, names)
+        return cls(f"{_CALLED}({', '.join(f'{name}={name}' for name in names)})", names, condition)
+
+    @property
+    def text(self) -> str:
+        """How an answer quotes it."""
+        if self.function is None:
+            return self.expression
+        return f"{getattr(self.function, '__name__', 'a function')}({', '.join(self.names)})"
+
+    def negated(self) -> Assumption:
+        """The assumption that keeps just the sets which this one excludes."""
+        return replace(self, expression=f"not ({self.expression})")
+
+    def require(self, values: Mapping[str, Any]) -> None:
+        """Raise Excluded unless it is true of ``values``, which has each of ``names``."""
+        self._compiled(**values)
+
+    @functools.cached_property
+    def _compiled(self) -> Callable[..., None]:
+        file = f"<assume {self.expression}>"
+        lines = [
+            f"def require({', '.join(self.names)}):\n",
+            f"    if not ({self.expression}):\n",
+            "        raise _Excluded('the assumption is false')\n",
+        ]
+        linecache.cache[file] = (0, None, lines, file)
+        namespace: dict[str, Any] = {
+            "__name__": "gangproof_assumption",
+            "__builtins__": {name: getattr(builtins, name) for name in _FUNCTIONS},
+            "_Excluded": Excluded,
+            _CALLED: self.function,
+        }
+        exec(compile("".join(lines), file, "exec", dont_inherit=True), namespace)  # noqa: S102 - `_parsed` has checked it
+        require: Callable[..., None] = namespace["require"]
+        return require
+
+
+def _parsed(text: str) -> ast.expr:
+    try:
+        tree = ast.parse(text.strip(), mode="eval").body
+    except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
+        raise AssumptionError(f"the assumption {text!r} is no Python expression: {error.args[0]}") from None
+    for node in ast.walk(tree):
+        if isinstance(node, _REFUSED) or (isinstance(node, ast.Call) and ast.unparse(node.func) not in _FUNCTIONS):
+            allowed = f"parameters, operators, comprehensions and the functions {', '.join(_FUNCTIONS)}"
+            raise AssumptionError(f"an assumption cannot have {ast.unparse(node)}; it may use {allowed}")
+    if isinstance(tree, ast.GeneratorExp | ast.ListComp | ast.SetComp | ast.Tuple):
+        raise AssumptionError(f"the assumption {text!r} is a collection, and no condition; use all(...) or `and`")
+    return tree
+
+
+def _free_names(node: ast.AST, bound: frozenset[str] = frozenset()) -> Iterator[str]:
+    """Yield the names that ``node`` reads, apart from functions and the variables of its comprehensions."""
+    match node:
+        case ast.Name(id=name) if name not in bound:
+            yield name
+        case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
+            yield from _free_names(node.generators[0].iter, bound)
+            targets = (part for clause in node.generators for part in ast.walk(clause.target))
+            bound |= {target.id for target in targets if isinstance(target, ast.Name)}
+    for child in ast.iter_child_nodes(node):
+        if not (isinstance(node, ast.Call) and child is node.func):
+            yield from _free_names(child, bound)
+
+
+def _text_of(function: Callable[..., object]) -> str | None:
+    """The body of a function that is one expression, if it means the same as a text. A proof can follow more then."""
+    if not isinstance(function, FunctionType) or (source := source_of(function.__code__)) is None:
+        return None
+    code = function.__code__
+    match source.function(code):
+        case ast.Lambda(body=body) | ast.FunctionDef(body=[*_, ast.Return(value=ast.expr() as body)]):
+            text, names = ast.unparse(body), code.co_varnames[: code.co_argcount]
+        case _:
+            return None
+    try:
+        is_closed = set(_free_names(_parsed(text))) <= set(names)
+    except AssumptionError:
+        return None
+    called = (ast.unparse(call.func) for call in ast.walk(body) if isinstance(call, ast.Call))
+    if not is_closed or not function.__globals__.keys().isdisjoint(called):
+        return None
+    # The line may have another lambda, the function may have further statements, and its file may have been edited.
+    (again,) = (part for part in compile(f"lambda {', '.join(names)}: {text}", "", "eval").co_consts if _is_code(part))
+    return text if _instructions(again) == _instructions(code) else None
+
+
+def _is_code(value: object) -> bool:
+    return isinstance(value, CodeType)
+
+
+def _instructions(code: CodeType) -> list[tuple[str, object]]:
+    steps = dis.get_instructions(code)
+    return [(step.opname, _instructions(step.argval) if _is_code(step.argval) else step.argval) for step in steps]

@@ -1,0 +1,247 @@
+"""Applies an `Assumption` to a spec. `assuming` is the one call, and `families.builder` then rejects what it excludes.
+
+The assumption is evaluated before the spec's function, so it can also exclude a set at which that would crash.
+It sees each parameter as the function does, except that a table is always a tuple: with ``instances=3 capacity=2``,
+``sum(capacity)`` is 6.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import contextvars
+import enum
+import functools
+import itertools
+import random
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gangproof.errors import UserError
+from model.language import Machine
+from model.language.python.errors import explained
+from model.language.terms.open_values import BOUNDS, Open, repeated, unrecorded
+from model.language.terms.parameters import converted, converted_arguments
+from model.language.terms.sizes import Opaque, Size, Term
+from model.parameters.assumption import Assumption, AssumptionError, Excluded
+from model.parameters.outcomes import decide_at_once
+from model.parameters.points import Build, Point, built, value_of
+from model.parameters.rejections import is_crash
+from model.parameters.shape import Shape
+from model.parameters.tuples import changed, fitted, is_numeric, items_of
+from model.wording import format_values, typed
+from specs._support.editions import of_edition
+from specs._support.forwarding import may_derive_defaults
+from specs._support.loading import Instance
+from specs._support.parameters import parameters_of, shown
+
+_MAX_TRIED: Final = 5_000
+"""Sets, in the search for one that meets the assumption. Each takes well under a millisecond."""
+_MAX_BUILT: Final = 50
+"""Of those that meet it, the ones that are built, because the spec may reject them."""
+
+
+def assuming(instance: Instance, condition: str | Callable[..., object] | Assumption) -> Instance:
+    """Return ``instance`` without the sets for which ``condition`` is false. Raises AssumptionError."""
+    return replace(instance, restriction=Restriction(Assumption.of(condition), instance.unrestricted))
+
+
+class Restriction:
+    """An ``assumption`` about the parameters of one spec."""
+
+    def __init__(self, assumption: Assumption, instance: Instance) -> None:
+        self.assumption: Final = assumption
+        self._instance: Final = instance
+        known = {parameter.name: parameter for parameter in parameters_of(instance.function)}
+        if unknown := [name for name in assumption.names if name not in known]:
+            there_are = ", ".join(known) or "none"
+            raise self._error(f"{instance.name} has no parameter {unknown[0]!r}; there are {there_are}")
+        self._tables: Final = [name for name in assumption.names if tuple in known[name].kinds]
+        self._lengths: Final[dict[str, Term]] = {}
+        self._derives_defaults: Final = may_derive_defaults(instance.written)
+        self._refuse_table_as_number()
+
+    def build(self, build: Build, given: Point) -> Machine:
+        """Call ``build`` with the parameters ``given``, or raise Excluded."""
+        # A function with **sizes may compute a default, which only its machine shows.
+        machine = build(**given) if self._derives_defaults else None
+        try:
+            self.require(given, machine)
+        except AssumptionError as error:
+            message = str(error)
+        else:
+            return build(**given) if machine is None else machine
+        try:
+            build(**given)
+        except ValueError as error:
+            if not is_crash(error):
+                raise  # the spec rejects this set anyway, as it does a tuple that is too short for the assumption
+        if any(issubclass(type(item), Size | Opaque) for value in given.values() for item in _items(value)):
+            # The stand-ins may be the cause. This passes for a crash of the spec, after which a plain build decides.
+            raise ValueError(message) from AssumptionError(message)
+        raise AssumptionError(message)
+
+    def require(self, given: Point, machine: Machine | None = None) -> None:
+        """Raise Excluded if the assumption is false for the parameters ``given``. ``machine`` has the others."""
+        function = self._instance.function
+        point = of_edition(function, converted_arguments(function, given))
+        if machine is not None:
+            for name, value in machine.parameters.items():
+                if name not in given and name in point and is_numeric(point[name]):
+                    point[name] = tuple(value) if type(value) is list else value
+        if absent := [name for name in self.assumption.names if name not in point]:
+            raise self._error(f"this edition has no parameter {absent[0]}")
+        values = {name: self._value(name, point) for name in self.assumption.names}
+        require = functools.partial(self.assumption.require, values)
+        opened = [item for value in values.values() for item in _items(value) if type(item) is Open]
+        try:
+            bounds = BOUNDS.get()
+            is_met = decide_at_once(require, opened[0]._record, bounds) if opened and bounds else None
+            if is_met is None:
+                require()
+            elif not is_met:
+                raise Excluded("the assumption is false")
+        except Excluded:
+            raise
+        except Exception as error:  # noqa: BLE001 - the user's condition may raise anything
+            where = format_values({name: _plain(point[name]) for name in values})
+            tables = f". A table is a tuple here: {', '.join(self._tables)}" if self._tables else ""
+            raise self._error(f"with {where}: {explained(error)}{tables if type(error) is TypeError else ''}") from None
+
+    def _value(self, name: str, point: Point) -> object:
+        value = point[name]
+        if name in self._tables and type(value) in (int, Open):
+            count = value_of(self._length(name), point)
+            if type(count) is Open:
+                return repeated(name, (value,) * unrecorded(count), value, count)
+            return (value,) * count
+        if self.assumption.function is not None:
+            return value
+        return tuple(_comparable(name, item) for item in value) if type(value) is tuple else _comparable(name, value)
+
+    def _length(self, name: str) -> Term:
+        if name not in self._lengths:
+            # The search that asks may have set how specs are built, as `declarations_at` does.
+            self._lengths[name] = contextvars.Context().run(self._find_length, name)
+        return self._lengths[name]
+
+    def _find_length(self, name: str) -> Term:
+        """The number of elements that share the table ``name`` if it is one number."""
+        from specs._support.families import builder
+
+        instance = self._instance.without_ranges
+        build = builder(instance, {})
+        for given in (instance.values, {}):
+            point = of_edition(instance.function, given)
+            point[name] = max(items_of(point[name]), default=0)
+            if (machine := built(build, point)) is None:
+                continue
+            shape = Shape(build, point, machine)
+            if (length := shape.length_of(name)) is None:
+                continue
+            larger = (changed(point, {size: value_of(size, point) + 1}, shape.tied) for size in shape.sizes)
+            spread = ((other, {**other, name: fitted(point[name], value_of(length, other))}) for other in larger)
+            if all(built(build, as_tuple) or not built(build, other) for other, as_tuple in spread):
+                return length
+        raise self._error(f"it is not known how many elements {name} has; give a value or a range for each")
+
+    def _refuse_table_as_number(self) -> None:
+        """Python would take ``size != quota`` for true, whatever the items are."""
+        for node in ast.walk(ast.parse(self.assumption.expression)):
+            if isinstance(node, ast.Compare) and isinstance(node.ops[0], ast.Eq | ast.NotEq):
+                sides = [node.left, node.comparators[0]]
+                words = [ast.unparse(side) for side in sides if isinstance(side, ast.Name | ast.Constant)]
+                tables = [word for word in words if word in self._tables]
+                if len(words) == 2 and len(tables) == 1:
+                    raise self._error(f"{tables[0]} is a tuple; compare its items, as in all(... for x in {tables[0]})")
+
+    def _error(self, cause: str) -> AssumptionError:
+        return AssumptionError(f"in the assumption {self.assumption.text}: {cause}")
+
+
+@dataclass(frozen=True, eq=False)
+class _Choice:
+    """The value of an enum in a text, which compares it as in ``policy == 'fair'``. A misspelt word is an error."""
+
+    name: str
+    member: enum.Enum
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, _Choice):
+            return self.member is other.member
+        return self.member is converted(self.name, (type(self.member),), other)
+
+    __hash__ = None  # type: ignore[assignment]
+
+
+def _comparable(name: str, value: object) -> object:
+    return _Choice(name, value) if isinstance(value, enum.Enum) else value
+
+
+def _items(value: object) -> tuple[object, ...]:
+    return value if type(value) is tuple else (value,)
+
+
+def _plain(value: object) -> object:
+    return shown(tuple(map(unrecorded, _items(unrecorded(value)))))
+
+
+def is_excluded(instance: Instance) -> bool:
+    """Whether the assumption of ``instance`` is false for its own values."""
+    try:
+        if instance.restriction is not None:
+            instance.restriction.require(instance.values, instance.machine)
+    except Excluded:
+        return True
+    return False
+
+
+def nearest_included(instance: Instance) -> Instance:
+    """Return ``instance``, with other values for some defaults if its assumption excludes those.
+
+    Draws and proofs begin at a set that the spec accepts. Raises AssumptionError if none is found.
+    """
+    if instance.restriction is None or not is_excluded(instance):
+        return instance
+    for changes in itertools.islice(_meeting(instance, instance.restriction), _MAX_BUILT):
+        words = [f"{name}={typed(shown(value))}" for name, value in changes.items()]
+        other = instance.given([*instance.assignments, *words], {**instance.values, **changes})
+        with contextlib.suppress(UserError):  # the spec may reject it
+            if not is_excluded(other):
+                return other
+    raise AssumptionError(
+        f"found no set that the spec accepts and for which {instance.restriction.assumption.text} is true; "
+        "if there is one, give its values as NAME=VALUE"
+    )
+
+
+def _meeting(instance: Instance, restriction: Restriction) -> Iterator[Point]:
+    for changes in itertools.islice(_changes(instance, restriction.assumption), _MAX_TRIED):
+        with contextlib.suppress(Excluded, AssumptionError):
+            restriction.require({**instance.values, **changes})
+            yield changes
+
+
+def _changes(instance: Instance, assumption: Assumption) -> Iterator[Point]:
+    """Yield changes of the numbers that are not given: each alone, the nearest first, and then several at random."""
+    defaults = of_edition(instance.function, instance.values)
+    free = [
+        name for name in defaults if name not in instance.values and is_numeric(defaults[name]) and defaults[name] != ()
+    ]
+    free.sort(key=lambda name: name not in assumption.names)  # another may be the length of a table
+    greatest = {name: max(items_of(defaults[name])) for name in free}
+    seen = {*greatest.values(), *map(int, re.findall(r"\b\d+\b", f"{assumption.expression} {instance.values}"))}
+    numbers = sorted({*range(13), *(near for number in seen for near in (number, number + 1, 2 * number + 1))})
+
+    def like_default(name: str, items: tuple[int, ...]) -> object:
+        return fitted(items, len(defaults[name])) if type(defaults[name]) is tuple else items[0]
+
+    for name in free:
+        for number in sorted(numbers, key=lambda number: (number == 0, abs(number - greatest[name]))):
+            yield {name: like_default(name, (number,))}
+    draw = random.Random(0)
+    while free:
+        names = draw.sample(free, draw.randint(1, len(free)))
+        yield {name: like_default(name, tuple(draw.choices(numbers[1:], k=len(numbers)))) for name in names}
