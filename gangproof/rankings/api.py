@@ -153,15 +153,13 @@ def _play(
             for label, scorer in scorers.items():
                 if not scorer.failure:
                     with suppress(Disqualified):
-                        losses[label] = scorer.score(sample, tie_seed=f"{seed}/{number}/ties")
-                        if keeps_worst and scorer.draws_ties:
-                            scorer.score(sample)
+                        losses[label] = scorer.score(sample, tie_seed=f"{seed}/{number}/ties", is_random=True)
             if not losses:
                 break
             rounds.append(losses)
             progress(len(rounds), samples, "workloads")
         for number, scorer in enumerate(scorers.values()):
-            if keeps_worst and steps and not scorer.failure:
+            if keeps_worst and not scorer.failure:
                 progress(number, len(scorers), "worst cases")
                 with suppress(Disqualified):
                     search_worst(scorer, steps, seed)

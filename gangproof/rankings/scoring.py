@@ -8,15 +8,16 @@ from fractions import Fraction
 from typing import Final
 
 from gangproof.api.comparison.contenders import Row
+from gangproof.api.comparison.tie_outcomes import draws_ties
 from gangproof.rankings.results import SampleLoss
 from gangproof.rankings.sampling import Sample, Sampler
-from gangproof.systems import profile_of, scheduler_of
+from gangproof.systems import scheduler_of
 from reference.cluster import Caveat, Cluster, Placement, ReasonCode
 from reference.dynamics import Cycle
 from reference.external.errors import PolicyError
 from reference.framework import PolicyRun, get_policy
-from reference.framework.registry import is_external, without_validation
-from reference.framework.ties import DrawnTies
+from reference.framework.registry import without_validation
+from reference.framework.ties import TIE_SEED, DrawnTies
 from reference.validate import validate
 from solver_placement.comparison.held_back import LIMITS, cause_of
 
@@ -30,19 +31,19 @@ class Disqualified(Exception):
 class Scorer:
     """``worst`` is the sample with the largest loss so far, or the one that caused the ``failure``.
 
-    A scheduler that breaks ties at random does so on the random samples. By name, it would be first fit wherever all
-    nodes tie. ``worst`` is measured with ties by name, so that a comparison on its file shows the same loss.
+    A scheduler that breaks ties at random draws them from a seed. By name, it would be first fit wherever all nodes
+    tie. ``worst_tie_seed`` repeats the worst loss, and is empty if ties by name do.
     """
 
     def __init__(self, row: Row, sampler: Sampler) -> None:
         self.row = row
         self.sampler = sampler
         self._policy = get_policy(without_validation(row.policy))
-        is_reference = not is_external(row.policy) and profile_of(row.policy) is not None
-        self.draws_ties = is_reference and scheduler_of(row.policy, row.options).draws_nodes
+        self.draws_ties = draws_ties(row) and TIE_SEED not in (row.options or {})
         self.failure: str | None = None
         self.worst: Sample | None = None
         self.worst_loss = Fraction(0)
+        self.worst_tie_seed = ""
         self.caveats: dict[str, Caveat] = {}
         """The first caveat about each subject."""
         self.started = Counter[str]()
@@ -71,8 +72,8 @@ class Scorer:
         scheduler.choices = DrawnTies(tie_seed)
         return scheduler.cycle(workload)
 
-    def score(self, sample: Sample, *, tie_seed: str = "") -> SampleLoss:
-        """Return the loss on a sample that fits. Only a random one has a seed. Raises Disqualified and Stopped."""
+    def score(self, sample: Sample, *, tie_seed: str = "", is_random: bool = False) -> SampleLoss:
+        """Return the loss on a sample that fits. Raises Disqualified and Stopped."""
         placement = self.placement(sample, tie_seed)
         admitted = set(placement.admitted)
         sizes = {name: self.sampler.sizes[shape] for name, shape in sample.shape_of.items()}
@@ -87,12 +88,13 @@ class Scorer:
             waiting_gangs=len(waiting),
             held_back=sum(sizes[name] for name in held),
         )
-        if tie_seed:  # the search for a worst case must not change the advice
+        if is_random:  # the search for a worst case must not change the advice
             self.started.update(shape for name, shape in sample.shape_of.items() if name in admitted)
             if held and not self.held_back_example:
                 self.held_back_example = f"{sample.shape_of[held[0]]}: {placement.pending[held[0]]}"
-        if found.loss >= self.worst_loss and not (tie_seed and self.draws_ties):
+        if found.loss >= self.worst_loss:
             self.worst = sample
+            self.worst_tie_seed = tie_seed if self.draws_ties else ""
             self.worst_loss = found.loss
         return found
 

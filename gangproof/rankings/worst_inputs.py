@@ -18,6 +18,7 @@ from gangproof.rankings.results import WorstInput
 from gangproof.rankings.sampling import NO_TIME_LIMIT, Sample, numbered
 from gangproof.rankings.scoring import Scorer
 from reference.cluster import Cluster
+from reference.framework.ties import TIE_SEED
 from reference.manifests import to_native
 from solver_placement.comparison.worst_case import CannotSearch, find_worst_workload
 
@@ -29,8 +30,10 @@ _LONGEST_NAME: Final = 80
 def search_worst(scorer: Scorer, steps: int, seed: int) -> None:
     """Try up to about ``steps`` more workloads, so that ``scorer.worst`` gets worse. Raises as `Scorer.score` does."""
     reorderings = steps // _REORDERING_SHARE
+    tie_seed = scorer.worst_tie_seed
     try:
-        _search_counts(scorer, steps - reorderings, seed)
+        if steps:
+            _search_counts(scorer, steps - reorderings, seed, tie_seed)
     except CannotSearch:
         reorderings = steps  # a workload fits in any order, whatever its rules
     chance = random.Random(seed)
@@ -39,10 +42,12 @@ def search_worst(scorer: Scorer, steps: int, seed: int) -> None:
         shapes = list(scorer.worst.shape_of.values())
         moved = shapes.pop(chance.randrange(len(shapes)))
         shapes.insert(chance.randint(0, len(shapes)), moved)
-        scorer.score(replace(scorer.worst, shape_of=numbered(shapes)))
+        scorer.score(replace(scorer.worst, shape_of=numbered(shapes)), tie_seed=tie_seed)
+    if scorer.worst and tie_seed:
+        scorer.score(scorer.worst)  # if ties by name lose as much, the command needs no seed
 
 
-def _search_counts(scorer: Scorer, steps: int, seed: int) -> None:
+def _search_counts(scorer: Scorer, steps: int, seed: int, tie_seed: str) -> None:
     """Anneal the counts of the shapes and their order, on the nodes under their own names."""
     sampler = scorer.sampler
     node_names = {node.name: node.name for node in scorer.row.cluster.nodes}
@@ -54,14 +59,14 @@ def _search_counts(scorer: Scorer, steps: int, seed: int) -> None:
 
     found = find_worst_workload(
         sampler.workload(Sample(shape_of, node_names), scorer.row),
-        lambda cluster: scorer.placement(sample_of(cluster)),
+        lambda cluster: scorer.placement(sample_of(cluster), tie_seed),
         seed=seed,
         steps=steps,
         time_limit=NO_TIME_LIMIT,
         progress=lambda tried, loss: sampler.check_time(),
     )
     if shapes := list(sampler.fitting(sample_of(found.cluster), found.planted).shape_of.values()):
-        scorer.score(Sample(numbered(shapes), node_names))
+        scorer.score(Sample(numbered(shapes), node_names), tie_seed=tie_seed)
 
 
 def worst_files(folder: Path, rows: Sequence[Row]) -> dict[str, Path]:
@@ -84,4 +89,6 @@ def write_worst(scorer: Scorer, file: Path, resource: str) -> WorstInput | None:
     command = ["gangproof", "compare", str(file), "--policy", row.policy, "--resource", resource]
     for name, value in (row.options or {}).items():
         command += ["--option", f"{name}={value_text(value)}"]
+    if scorer.worst_tie_seed:
+        command += ["--option", f"{TIE_SEED}={scorer.worst_tie_seed}"]
     return WorstInput(str(file), shlex.join(command), None if scorer.failure else scorer.worst_loss)

@@ -39,6 +39,8 @@ def worst_case_sentences(result: WorstCase) -> Iterator[str]:
     else:
         gangs = f"all {resource_noun(result.resource)}" if result.resource else "every gang"
         yield f"{result.policy} admits {gangs} in all workloads that were tried."
+    if result.tie_seed is not None:
+        yield f"Ties between nodes fall at random. To repeat this loss, add --option tie_seed={result.tie_seed}."
     ending = ", when the time limit ended it" if result.is_out_of_time else ""
     tried = counted(result.steps, "workload")
     yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."

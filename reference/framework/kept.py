@@ -12,7 +12,7 @@ from typing import Any, Final, TypeVar, cast
 from reference.cluster import Reason
 from reference.framework.causes import DeferredCauses
 from reference.framework.choices import Choices
-from reference.framework.ties import NodeChoices
+from reference.framework.ties import TIE_SEED, DrawnTies, NodeChoices
 
 T = TypeVar("T")
 
@@ -35,6 +35,12 @@ class Kept:
     def ties(self) -> NodeChoices | None:
         """The same choices, if they include the ties between nodes. Otherwise the first name wins."""
         return self.choices if isinstance(self.choices, NodeChoices) else None
+
+    def apply_tie_seed(self, options: Mapping[str, object]) -> dict[str, object]:
+        """Draw the ties of this run from the option, unless it has its choices already. Return the other options."""
+        if TIE_SEED in options and self.choices is None:
+            self.choices = DrawnTies(str(options[TIE_SEED]))
+        return {name: value for name, value in options.items() if name != TIE_SEED}
 
     def next_run(self, rerun: Callable[[], Mapping[str, Reason]]) -> Kept:
         """Begin a run. ``rerun`` repeats it from nothing for its reasons, if those are read after the next one."""

@@ -12,6 +12,8 @@ from reference.framework.choices import Choices
 
 T = TypeVar("T")
 
+TIE_SEED: Final = "tie_seed"
+"""The option of a scheduler that draws its ties from this seed, instead of breaking them by name."""
 ALWAYS_SCORED_NODES: Final = 100
 """If more nodes have room for a pod, both schedulers score only a sample, so that any of them may win."""
 

@@ -23,6 +23,7 @@ from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
+from reference.framework.ties import TIE_SEED
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compare import MANY_NODES, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
@@ -111,6 +112,7 @@ def compare_rows(
         dropped_rules=dropped_for_all(lacking, list(runners), own_options),
         clusters={row.label: row.cluster for row in rows},
         plans=plans,
+        drawn_ties=frozenset(row.label for row in rows if TIE_SEED in (row.options or {})),
     )
 
 

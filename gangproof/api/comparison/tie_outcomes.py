@@ -17,6 +17,7 @@ from reference.cluster import Cluster, Placement
 from reference.dynamics import Model
 from reference.dynamics.ties import distinct_nodes
 from reference.framework.choices import Choices, every_outcome
+from reference.framework.registry import is_external
 from reference.framework.ties import ALWAYS_SCORED_NODES, NodeChoices, Nodes
 from solver_placement.comparison.ties import Outcomes
 
@@ -141,9 +142,15 @@ class TieSearch:
         return placement
 
 
+def draws_ties(row: Row) -> bool:
+    """Return whether the row is a reference scheduler whose real one breaks ties between nodes at random."""
+    is_reference = not is_external(row.policy) and profile_of(row.policy) is not None
+    return is_reference and scheduler_of(row.policy, row.options).draws_nodes
+
+
 def other_outcomes(row: Row, usual: Placement, budget: TieBudget, deadline: float, *, only_admission: bool) -> Outcomes:
     """Search the ties of a bundled policy, unless the budget would end before the first run does."""
-    if not (profile_of(row.policy) and scheduler_of(row.policy, row.options).draws_nodes):
+    if not draws_ties(row):
         return Outcomes((), 0, is_complete=True)
     if len(row.cluster.nodes) * len(usual.assignments) > budget.node_visits:
         return Outcomes((), 0, is_complete=False)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from pathlib import Path
 
@@ -15,6 +15,7 @@ from gangproof.api.clusters.job_table import Nodes, Table, objectives_for, polic
 from gangproof.api.clusters.setups import Setups, unread_settings, without_config
 from gangproof.api.clusters.simulation_input import check_outputs
 from gangproof.api.comparison.contenders import chosen_policies, rows_of
+from gangproof.api.comparison.tie_outcomes import draws_ties
 from gangproof.api.options.arguments import StrPath, with_checked_limits
 from gangproof.api.options.policy_grid import PolicyWithOptions
 from gangproof.api.place import objectives_of
@@ -23,6 +24,7 @@ from gangproof.files import write_text
 from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Placement
 from reference.framework import get_policy
+from reference.framework.ties import TIE_SEED
 from reference.manifests import to_native
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource
@@ -55,6 +57,8 @@ class WorstCase(AboutCluster):
     warnings: tuple[str, ...]
     resource: str | None = None
     """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
+    tie_seed: int | None = None
+    """The policy's option that repeats the loss. None if ties by name lose as much."""
 
     @property
     def weight(self) -> int:
@@ -109,10 +113,12 @@ def worst_case(
         )
         own = Setups(source, loaded, system, gang_seed, shared_gpus).of(row.policy, row.options)
         scheduler = get_policy(row.policy)
-        own_options = without_config(row.policy, row.options)
+        own_options = dict(without_config(row.policy, row.options) or {})
+        tie_seed = seed if TIE_SEED not in own_options and draws_ties(replace(row, options=own_options)) else None
+        drawing = own_options if tie_seed is None else {**own_options, TIE_SEED: tie_seed}
         found = find_worst_workload(
             own.cluster,
-            lambda workload: scheduler.run(workload, own_options).placement,
+            lambda workload: scheduler.run(workload, drawing).placement,
             seed=seed,
             steps=steps,
             time_limit=time_limit,
@@ -120,6 +126,11 @@ def worst_case(
             resource=resource,
         )
     run = scheduler.run(found.cluster, own_options)
+    loss = sum(worth(gang, resource) for gang in found.cluster.applications if gang.name not in run.placement.admitted)
+    if tie_seed is not None and loss < found.loss:
+        run = scheduler.run(found.cluster, drawing)
+    else:
+        tie_seed = None
     if output is not None:
         write_text(Path(output), json.dumps(to_native(found.cluster, omit_defaults=True), indent=1) + "\n")
     caveats = (*run.caveats, *unread_settings(own.cluster, own.other_systems, row.policy))
@@ -128,7 +139,7 @@ def worst_case(
         cluster=found.cluster,
         placement=run.placement,
         planted=found.planted,
-        loss=found.loss,
+        loss=max(loss, found.loss),
         mean_loss=found.mean_loss,
         samples=found.samples,
         steps=found.steps,
@@ -137,5 +148,6 @@ def worst_case(
         snapshot=own.cluster,
         caveats=caveats,
         warnings=own.warnings_with(caveats),
+        tie_seed=tie_seed,
         resource=resource,
     )

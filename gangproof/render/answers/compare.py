@@ -149,7 +149,8 @@ WORST_CASE = View(
     "WorstCaseAnswer",
     """The worst workload found. Its gangs all fit, and have this weight, of which the policy leaves out loss.
     mean_loss is over samples random workloads. cluster is in the native format, so it can be an INPUT.
-    Under the objective amount, all three are amounts of resource, with GPUs and CPUs in thousandths.""",
-    "policy resource loss weight mean_loss samples steps is_out_of_time seed caveats warnings release",
+    Under the objective amount, all three are amounts of resource, with GPUs and CPUs in thousandths.
+    If tie_seed is set, the policy needs it as an option to repeat the loss.""",
+    "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed caveats warnings release",
     cluster=At("cluster", _native),
 )

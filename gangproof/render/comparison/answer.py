@@ -78,7 +78,7 @@ def _of_placement(subject: Subject) -> Finding:
     if result.standing.falls_short:
         return _against_optimum(subject, losses)
     if tie_loss := tie_loss_text(result):
-        lost = f"Nothing if ties between nodes are broken by name, but {result.name} breaks them at random."
+        lost = f"Nothing if ties between nodes are broken {subject.tie_rule}, but {result.name} breaks them at random."
         return Finding([lost], [tie_loss])
     if result.is_cut_short:
         return Finding(["No loss was found, but running pods may fragment the nodes; raise --time-limit."])
@@ -218,7 +218,7 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
         return "Nothing in the model, but the real outcome is unknown."
     if result.placement.pending and subject.compared.comparison.moves:
         return "Nothing by packing, as long as no running pod moves."
-    ties = "" if result.all_ties_tried else ", if ties are broken by name"
+    ties = "" if result.all_ties_tried else f", if ties are broken {subject.tie_rule}"
     if result.placement.pending:
         return f"Nothing by packing or by order{ties}."
     return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."

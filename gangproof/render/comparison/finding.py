@@ -60,6 +60,11 @@ class Subject:
         """The steps for a stranded gang."""
         return self.compared.plans.get(self.result.name)
 
+    @property
+    def tie_rule(self) -> str:
+        """How the policy's run breaks the ties between nodes."""
+        return "by tie_seed" if self.result.name in self.compared.drawn_ties else "by name"
+
     def names(self, gangs: Sequence[str]) -> str:
         """Return the first few gangs, and the number of the others."""
         return series(gangs, 1 if self.brief else 3)

@@ -24,7 +24,7 @@ _REPLAY = "a replay of the running pods"
 def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
     """A replay does not know the jobs that have ended, so no gain is promised."""
     if setting := replay.setting:
-        opening = "With ties broken by name, that" if _rests_on_names(setting) else "That"
+        opening = f"With ties broken {subject.tie_rule}, that" if _rests_on_names(setting) else "That"
         effect = f"{opening} starts {subject.names(setting.started)} in {_REPLAY}"
         sentences = [f"For new pods, {setting.text}.", f"{effect}, but moves none of them."]
         pods = (*subject.cluster.running, *subject.cluster.foreign)
@@ -81,7 +81,7 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         return Change(f"No placement setting is advised: the best {effect}.{_untried(trials.untried)}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
-    opening = "On this input with ties broken by name," if _rests_on_names(best) else "On this input,"
+    opening = f"On this input with ties broken {subject.tie_rule}," if _rests_on_names(best) else "On this input,"
     if stated == best.policy:
         opening += " the same setting"
     elif stated and subject.brief:

@@ -32,6 +32,7 @@ from reference.dynamics.workloads import runs_in_stages
 from reference.framework import PolicyRun
 from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
+from reference.framework.ties import TIE_SEED
 from reference.manifests.kueue.system import UNMANAGED
 from reference.schedulers.kueue.admission import Changes
 from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted, delays_readiness, in_other_orders
@@ -84,7 +85,7 @@ class KueueScheduler(Scheduler):
         return _settings(cluster).preempts or _pods_may_preempt(cluster) or has_unequal_priorities(cluster)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
-        check_names("kueue", self.options)
+        check_names("kueue", self.options, [TIE_SEED])
         has_gangs = any(app.is_gang and app.members > 1 and app.queue != UNMANAGED for app in cluster.applications)
         assumed = (_ALL_PODS,) if has_gangs else ()
         if known and isinstance(known.state, Changes) and not (known.state.has_loops or known.state.has_uneven_victims):
@@ -92,6 +93,7 @@ class KueueScheduler(Scheduler):
         reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
         refuse_too_many_pods(reduced)
         withheld, looping, kept = dict[str, str](), set[str](), self.tables(cluster)
+        kept.apply_tie_seed(self.options)
         result, run = admit_and_bind(reduced, withheld, kept)
         others = in_other_orders(reduced, run)
         caveats += tuple(order_caveats(others))

@@ -73,7 +73,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     refuse_too_many_pods(cluster)
     _check_names(cluster)
     settings = cluster.settings.kubernetes or KubernetesSettings()
-    run = _Run(cluster, settings, Options.of(settings.profile, options), kept)
+    run = _Run(cluster, settings, Options.of(settings.profile, kept.apply_tie_seed(options)), kept)
     for _, level in itertools.groupby(run.gangs, key=lambda gang: gang.app.priority):
         run.settle(list(level))
     run.stop_preempting()

@@ -32,6 +32,7 @@ from reference.framework.options import check_names
 from reference.framework.policy import Policy
 from reference.framework.reasons import reworded
 from reference.framework.result import Obstacles
+from reference.framework.ties import TIE_SEED
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission, Order
 from reference.schedulers.kueue.binding import bind, is_below_admission
@@ -61,10 +62,12 @@ def place(cluster: Cluster) -> Placement:
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Admit and place the gangs of ``cluster``. Raises InputError for bad options and unsupported rules."""
-    check_names("kueue", options)
+    check_names("kueue", options, [TIE_SEED])
+    kept = Kept()
+    kept.apply_tie_seed(options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
-    result, run = admit_and_bind(cluster)
+    result, run = admit_and_bind(cluster, kept=kept)
     result = replace(result, caveats=(*result.caveats, *order_caveats(in_other_orders(cluster, run))))
     # An admission that was preempted again is not among those of the result.
     last_admission = {workload: position for position, workload in enumerate(run.order)}

@@ -47,7 +47,7 @@ def knows(options: Mapping[str, object]) -> frozenset[Feature]:
     """Return the supported features. The 2019 editions add namespace weights. Raises InputError for a bad option."""
     return (
         SUPPORTED_FEATURES
-        if Options.parse(options).edition is Edition.CURRENT
+        if Options.parse(Kept().apply_tie_seed(options)).edition is Edition.CURRENT
         else SUPPORTED_FEATURES | {Feature.NAMESPACE_WEIGHTS}
     )
 
@@ -72,7 +72,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
 
 
 def _settle(kept: Kept, cluster: Cluster, options: Mapping[str, object]) -> tuple[ScheduleResult, Snapshot]:
-    chosen = Options.parse(options)
+    chosen = Options.parse(kept.apply_tie_seed(options))
     refuse_too_many_pods(cluster)
     run = _Run(Snapshot(cluster, chosen, kept))
     ties = run.snapshot.scheduler.ties
