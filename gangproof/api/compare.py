@@ -26,9 +26,11 @@ from gangproof.moves.results import AdvisedPlan
 from gangproof.systems import default_policy
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, features
+from reference.framework.registry import is_external
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import MANY_NODES, Comparison, Studies
+from solver_placement.comparison.lazy_fields import replace_lazily
 from solver_placement.comparison.preferences import stated_preferences
 from solver_placement.comparison.scarce_resource import checked_resource
 from solver_placement.comparison.yardstick import decisive, fair_objectives
@@ -72,8 +74,8 @@ def compare(
     A policy has its own options as ``"volcano:config=tuned.yaml"`` or ``("volcano", {"config": [first, second]})``,
     with a row for each combination. ``seed`` draws the outcomes of random ties. ``regrets=False`` skips the search for
     the decisions that lose, and ``witness=False`` that for the smallest input on which a policy falls short.
-    ``resource``, such as ``gpu``, is that of the packing loss and of the objective ``amount``. It is by default the
-    scarce one.
+    For bundled policies, that input is sought when it is first read. ``resource``, such as ``gpu``, is that of the
+    packing loss and of the objective ``amount``. It is by default the scarce one.
 
     ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
     ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a file, a table or a cluster. Both may be Slurm's output. The default
@@ -110,10 +112,9 @@ def compare(
 
         # Run the policies and the solver, and then other settings of the policies that lose.
         deadline = time.monotonic() + time_limit - studies.spent_seconds
-        can_evict = not (isinstance(source, JobTable) and source.is_slurm)
-        found = compare_rows(
-            lineup.rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness, seeks_steps=can_evict
-        )
+        found = compare_rows(lineup.rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
+        if witness and studies.defers_witness and studies.witness_limit:  # leave it its part of the time limit
+            deadline = min(deadline, max(deadline - studies.witness_limit, time.monotonic() + studies.spare_seconds))
         found = with_settings_tried(lineup.rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
 
     report = _describe(found, source, lineup, named, compaction)
@@ -174,6 +175,9 @@ def _choose_studies(
         # Reading a small input takes only the time of our imports, which must not use up a short limit.
         spent_seconds=time.monotonic() - began if is_large else 0,
         most_gangs="nodes" not in named,
+        # A user's policy may have been edited by then, and its errors belong to this call.
+        defers_witness=not any(is_external(row.policy) for row in lineup.rows),
+        moves_whole_jobs=lineup.is_of_slurm,
     )
 
 
@@ -183,7 +187,7 @@ def _describe(
     """Add the notes and warnings about the input, and the fewest nodes in ``compaction`` trials."""
     if named and _has_only_a_gap_in_nodes(found.comparison):
         note = "the only gap is in nodes, for which no witness is sought"
-        found = replace(found, comparison=replace(found.comparison, witness_note=note))
+        found = replace(found, comparison=replace_lazily(found.comparison, witness_note=note))
     found = replace(found, caveats=(*found.caveats, *lineup.caveats))
     if isinstance(source, JobTable):
         plans = {label: _without_commands_for(source, plan) for label, plan in found.plans.items()}

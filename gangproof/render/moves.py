@@ -33,8 +33,20 @@ def plan_details(plan: AdvisedPlan | None, *, with_commands: bool = True) -> Ite
     """Yield the table of pods and the commands. A command is never wrapped, so that it can be copied."""
     if rows := move_rows(plan):
         yield table(MOVE_COLUMNS, rows)
+    if batches := batch_sentences(plan):
+        yield "\n".join(paragraph(sentence, indent="  ") for sentence in batches)
     if plan and plan.commands and with_commands:
         yield "\n".join([paragraph(HOW_TO_RUN), textwrap.indent(plan.script, "  ")])
+
+
+def batch_sentences(plan: AdvisedPlan | None) -> list[str]:
+    """Return every cordon and eviction, unless the commands or `plan_text` have them."""
+    if plan is None or plan.commands or (len(plan.turns) <= 1 and len(plan.cordoned) <= _MAX_NAMES):
+        return []
+    return [
+        f"Batch {number}: with only {', '.join(batch.cordoned) or 'no node'} cordoned, evict {', '.join(batch.pods)}."
+        for number, batch in enumerate(plan.turns, 1)
+    ]
 
 
 def _harm(plan: AdvisedPlan, brief: bool) -> Iterator[str]:

@@ -14,10 +14,12 @@ from gangproof.render.comparison.details import (
     WEIGHT,
     repacked_name,
     solver_sentences,
+    solvers_moves,
     unplaceable_table,
 )
 from gangproof.render.comparison.finding import Finding, Subject
 from gangproof.render.comparison.notes import notes, shown_caveats
+from gangproof.render.comparison.overview import headline
 from gangproof.render.comparison.table import (
     has_weights,
     loss_table,
@@ -29,7 +31,7 @@ from gangproof.render.comparison.table import (
 )
 from gangproof.render.losses import loss_lines
 from gangproof.render.metrics import compaction_text, metrics_text
-from gangproof.render.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
+from gangproof.render.moves import HOW_TO_RUN, MOVE_COLUMNS, batch_sentences, move_rows
 from gangproof.render.regrets import adds_to_losses, regret_lines
 from gangproof.render.text import counted
 from gangproof.views import figures
@@ -47,6 +49,8 @@ def comparison(report: ComparisonReport) -> Iterator[Block]:
     results = report.comparison.policies
     said = []
     picture: list[Block] = []
+    if len(results) > 1:
+        yield headline(report)
     for result in explained_policies(report):
         finding = answer(Subject(report, result, lists_moves=True))
         said += finding.lost + finding.why
@@ -55,9 +59,9 @@ def comparison(report: ComparisonReport) -> Iterator[Block]:
         yield from _answer(
             finding, report.plans.get(result.name), f": {row_name(report, result)}" * (len(results) > 1), own_picture
         )
+        if not move_rows(report.plans.get(result.name)) and (moves := solvers_moves(report, result)).rows:
+            yield Table(*moves, limit=None)
     yield Heading("Against the optimum")
-    if len(results) > 1:
-        yield Table(*loss_table(report), limit=None)
     yield Table(*placement_table(report), limit=None)
     yield " ".join(filter(None, [_COLUMNS, optimum_remark(report), WEIGHT * has_weights(report), GAP]))
     if len(results) > MAX_EXPLAINED_POLICIES:
@@ -83,6 +87,7 @@ def _answer(finding: Finding, plan: AdvisedPlan | None, suffix: str, picture: li
     yield from picture
     moves = Table(MOVE_COLUMNS, move_rows(plan), limit=None)
     yield Details("The pods to evict", [moves]) if len(moves.rows) > _MAX_OPEN_MOVES else moves
+    yield from batch_sentences(plan)
     if plan and plan.commands:
         yield Details("The commands", [HOW_TO_RUN, Preformatted(plan.script)])
 
@@ -146,7 +151,7 @@ def _notes(report: ComparisonReport, said: str) -> Iterator[Block]:
 
 
 def _details(report: ComparisonReport) -> Iterator[Block]:
-    blocks: list[Block] = []
+    blocks: list[Block] = [Table(*loss_table(report), limit=None)] if report.comparison.policies[1:] else []
     for result in explained_policies(report):
         cluster = report.clusters.get(result.name, report.cluster)
         blocks += [line.removeprefix("- ") for line in loss_lines(result, cluster)]

@@ -10,7 +10,9 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
+from functools import cache, partial
 
+from gangproof._interrupts import interruptible
 from reference.cluster import NOTHING, Cluster, Placement, Resources
 from reference.placement_metrics import PlacementMetrics, idle_resources, measure
 from reference.validate import validate
@@ -19,6 +21,8 @@ from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.fewest_nodes import with_same_pods
+from solver_placement.comparison.idle_room import Deficit
+from solver_placement.comparison.lazy_fields import Later, lazy_fields, replace_lazily
 from solver_placement.comparison.losses import Losses, LossSearch
 from solver_placement.comparison.most_gangs import breaks_ties_by_gangs
 from solver_placement.comparison.optima import Optima, distinct_questions
@@ -32,6 +36,7 @@ from solver_placement.comparison.preferences import (
 from solver_placement.comparison.regrets import Regrets, find_regrets
 from solver_placement.comparison.same_cause import keep_cause, keep_packing_cause
 from solver_placement.comparison.same_question import is_same_question
+from solver_placement.comparison.scarce_resource import amount_of, needed_by
 from solver_placement.comparison.stranding import Stranding, StrandingSearch
 from solver_placement.comparison.ties import Outcomes, Ties, worst_tie
 from solver_placement.comparison.turns import DecisionOrder, order_of_submission
@@ -82,6 +87,10 @@ class Studies:
     """What the caller has already used of the time limit."""
     most_gangs: bool = False
     """Whether the number of gangs breaks the ties of the objective ``amount``, before any ``nodes``."""
+    defers_witness: bool = field(default=False, kw_only=True)
+    """Whether the witnesses are sought only when somebody reads them. They then get the time that was left."""
+    moves_whole_jobs: bool = field(default=False, kw_only=True)
+    """Whether the move of a pod stops its whole job, as under Slurm."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,6 +139,8 @@ class PolicyResult:
     """The nodes with running or new pods, under the policy and under the best placement."""
     stranding: Stranding | None = field(default=None, kw_only=True)
     """Set if gangs wait only because of where the running pods are."""
+    deficit: Deficit | None = field(default=None, kw_only=True)
+    """What the nodes lack for the first of `waiting_gangs`, if counting shows that."""
     is_cut_short: bool = field(default=False, kw_only=True)
     """Whether ``losses`` or ``stranding`` is missing for lack of time."""
     same_pods: SamePodsOptimum | None = field(default=None, kw_only=True, repr=False)
@@ -160,7 +171,15 @@ class PolicyResult:
         """The number of admitted gangs."""
         return len(self.placement.admitted)
 
+    def waiting_gangs(self, cluster: Cluster, resource: str) -> list[str]:
+        """Return the pending gangs by age. Those for which enough seems idle come first, because they puzzle most."""
+        idle = amount_of(resource, self.idle)
+        gangs = sorted(cluster.applications, key=lambda gang: (needed_by(gang, resource) > idle, gang.submitted))
+        pending = self.placement.pending
+        return list(dict.fromkeys((*(gang.name for gang in gangs if gang.name in pending), *pending)))
 
+
+@lazy_fields("witness", "witness_note", "packing_witness")
 @dataclass(frozen=True, slots=True)
 class Comparison:
     """The results of the policies and of the solver.
@@ -268,25 +287,23 @@ def compare(
     moves = None
     if studies.moves and results and results[0].standing.proven and not results[0].refusals:
         moves = helpful_moves(cluster, results[0].placement, solution, names, _share(deadline) - time.monotonic())
-    found, note = None, "the search was skipped"
-    of_packing = None
-    if witness:
-        if studies.witness_limit is not None:
-            deadline = min(deadline, time.monotonic() + studies.witness_limit)
-        # The first policy that falls short has the first claim to the time.
-        short = [result for result in results if result.standing.falls_short]
-        losing = short or [result for result in results if result.losses and result.losses.has_loss]
-        if losing:
-            name = losing[0].name
-            search = Search(name, policies[name], deadline - time.monotonic(), seed, objectives=names)
-            of_packing = _packing_witness(known[name].cluster, search, losing[0], solution)
-        if of_packing and short:
-            found, note = of_packing, ""
-        else:
-            left = max(deadline - time.monotonic(), 0.0)
-            found, note = _witness(cluster, policies, tuple(results), solution, left, seed, names, known)
     metrics = measure(questions[0].cluster, solution.placement)
-    return Comparison(tuple(results), solution, refused, metrics, found, note, moves=moves, packing_witness=of_packing)
+    found = Comparison(tuple(results), solution, refused, metrics, None, "the search was skipped", moves=moves)
+    if not witness:
+        return found
+    left = max(deadline - time.monotonic(), 0.0)
+    if studies.witness_limit is not None:
+        left = min(left, studies.witness_limit)
+    seek = partial(_with_witnesses, found, cluster, policies, known, seconds=left, seed=seed, objectives=names)
+    if not studies.defers_witness:
+        return seek()
+    sought = cache(interruptible("the search for a witness")(seek))
+    return replace_lazily(
+        found,
+        witness=Later(lambda: sought().witness),
+        witness_note=Later(lambda: sought().witness_note),
+        packing_witness=Later(lambda: sought().packing_witness),
+    )
 
 
 def _share(deadline: float) -> float:
@@ -319,8 +336,10 @@ def _with_losses(
         for_losses = replace(allowance, deadline=allowance.deadline - (_share(allowance.deadline) - time.monotonic()))
         losses = search.losses(best, policy, for_losses, explains=studies.regrets)
     if losses and not result.placement.moves:
-        stranded = StrandingSearch(search, losses, hopeless)
+        stranded = StrandingSearch(search, losses, hopeless, moves_whole_jobs=studies.moves_whole_jobs)
         result = replace(result, stranding=stranded.stranding(allowance), is_cut_short=stranded.is_cut_short)
+        if waiting := result.waiting_gangs(contender.cluster, losses.packing.resource):
+            result = replace(result, deficit=stranded.deficit(waiting[0]))
     if result.stranding:
         contender.on_stranding(result.stranding)
     if not has_regrets:
@@ -431,6 +450,31 @@ def _run(cluster: Cluster, policy: Policy) -> _Run:
     seconds = time.monotonic() - began
     refusals = tuple(str(violation) for violation in validate(cluster, placement))
     return _Run(placement, Objective(weight_of(cluster, placement), placement.nodes_used()), refusals, seconds)
+
+
+def _with_witnesses(
+    found: Comparison,
+    cluster: Cluster,
+    policies: Mapping[str, Policy],
+    contenders: Mapping[str, Contender],
+    *,
+    seconds: float,
+    seed: int,
+    objectives: tuple[str, ...],
+) -> Comparison:
+    """Add the smallest cases. The first policy that falls short has the first claim to the time."""
+    deadline = time.monotonic() + seconds
+    short = [result for result in found.policies if result.standing.falls_short]
+    of_packing = None
+    if losing := short or [result for result in found.policies if result.losses and result.losses.has_loss]:
+        name = losing[0].name
+        search = Search(name, policies[name], seconds, seed, objectives=objectives)
+        of_packing = _packing_witness(contenders[name].cluster, search, losing[0], found.solution)
+    if of_packing and short:
+        return replace(found, witness=of_packing, witness_note="", packing_witness=of_packing)
+    left = max(deadline - time.monotonic(), 0.0)
+    witness, note = _witness(cluster, policies, found.policies, found.solution, left, seed, objectives, contenders)
+    return replace(found, witness=witness, witness_note=note, packing_witness=of_packing)
 
 
 def _packing_witness(cluster: Cluster, search: Search, result: PolicyResult, best: Solution) -> Witness | None:

@@ -6,14 +6,25 @@ import functools
 import itertools
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from reference.cluster import PODS, Application, Cluster, Constraints, Node, Resources, RunningPod, TaskGroup, total
+from reference.cluster import (
+    PODS,
+    VCORE,
+    Application,
+    Cluster,
+    Constraints,
+    Node,
+    Resources,
+    RunningPod,
+    TaskGroup,
+    total,
+)
 from reference.cluster.distinct_nodes import needs_distinct_nodes
 from reference.cluster.edits import without_pods
 from reference.cluster.status import required_pods
 from solver_placement.comparison.repacking import Repacking
-from solver_placement.comparison.scarce_resource import amount_of
+from solver_placement.comparison.scarce_resource import CPU, amount_of
 from solver_placement.disruption import was_placed
 
 
@@ -31,6 +42,16 @@ class Shortage:
     nodes: int
     lacking: str = ""
     also_lacking: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Deficit:
+    """What a gang needs of a resource, and what its nodes have idle. If that is enough, there is a ``shortage``."""
+
+    resource: str
+    needed: int
+    idle: int
+    shortage: Shortage | None = None
 
 
 class IdleRoom:
@@ -57,6 +78,22 @@ class IdleRoom:
         """Return what is idle on the nodes that the pods of these gangs which ask for the resource may use."""
         groups = [group for gang in gangs for group in gang.task_groups if amount_of(resource, group.pod_resource)]
         return amount_of(resource, self._totals(frozenset(group.constraints for group in groups))[started])
+
+    def deficit(self, gang: Application, preferred: str) -> Deficit | None:
+        """Return what is lacking after all the policy's starts, if possible in the ``preferred`` resource."""
+        pods = list(least_pods(gang))
+        # Another choice of the gang's optional groups may need less, and without nodes the cause is a selector.
+        has_choice = gang.task_groups[1:] and (gang.composites or any(count > own.min_member for own, count in pods))
+        if has_choice or not all(self.nodes(group.constraints) for group, _ in pods):
+            return None
+        started = len(self._repacking.started)
+        asked = total(group.min_resource * count for group, count in pods)
+        names = (preferred, *(CPU if name == VCORE else name for name in asked))
+        amounts = [Deficit(name, amount_of(name, asked), self.amount([gang], name, started)) for name in names]
+        if lacking := next((amount for amount in amounts if amount.needed > max(amount.idle, 0)), None):
+            return lacking
+        shortage = self.shortage(gang, preferred, started)
+        return replace(amounts[0], shortage=shortage) if shortage else None
 
     def has_places(self, gang: Application, started: int) -> bool:
         """Return False if the nodes have too few places for one of the task groups."""

@@ -6,7 +6,7 @@ from __future__ import annotations
 import itertools
 import math
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Final, NamedTuple
@@ -71,12 +71,13 @@ def plan_moves(
     allowance: Allowance,
     *,
     harm_first: bool = False,
+    kept_jobs: Collection[str] = (),
 ) -> MovePlan:
     """Make room at ``turn`` for as many of ``gangs`` as possible, the earlier ones first.
 
-    With ``harm_first``, the plan does the least harm, and only then has the fewest moves.
+    With ``harm_first``, the plan does the least harm, and only then has the fewest moves. ``kept_jobs`` stay.
     """
-    search = _MoveSearch(repacking, idle, turn, resource, allowance, harm_first)
+    search = _MoveSearch(repacking, idle, turn, resource, allowance, harm_first=harm_first, kept_jobs=kept_jobs)
     if sum(map(len, search.movable.values())) <= _MAX_PODS:
         plan = search.on_all_nodes(gangs)
     else:
@@ -110,7 +111,15 @@ class _Opening(NamedTuple):
 
 class _MoveSearch:
     def __init__(
-        self, repacking: Repacking, idle: IdleRoom, turn: Turn, resource: str, allowance: Allowance, harm_first: bool
+        self,
+        repacking: Repacking,
+        idle: IdleRoom,
+        turn: Turn,
+        resource: str,
+        allowance: Allowance,
+        *,
+        harm_first: bool,
+        kept_jobs: Collection[str],
     ) -> None:
         self._repacking = repacking
         self._idle = idle
@@ -120,7 +129,8 @@ class _MoveSearch:
         self._harm_first = harm_first
         self._harms = harm_by_pod(repacking.cluster)
         self.fixed = fixed_pods(repacking.cluster)
-        names = {pod.name for pod in self.fixed}
+        self._kept = {pod.name for pod in repacking.cluster.running if pod.application in kept_jobs}
+        names = {pod.name for pod in self.fixed} | self._kept
         self.movable = {node: [pod for pod in pods if pod.name not in names] for node, pods in idle.placed.items()}
 
     def on_all_nodes(self, gangs: Sequence[str]) -> MovePlan:
@@ -183,7 +193,9 @@ class _MoveSearch:
             held = frozenset(cell for cell in own.partial if cell.application not in weights)
             holders = frozenset(flavor.application for flavor in own.flavors if flavor.application in own.pending)
             turn = replace(turn, held_pods=held, quota_holders=holders)
-        return self._repacking.question(turn, weights, kept_weight=2 ** len(asked))
+        cluster, start = self._repacking.question(turn, weights, kept_weight=2 ** len(asked))
+        running = (replace(pod, is_pinned=True) if pod.name in self._kept else pod for pod in cluster.running)
+        return replace(cluster, running=tuple(running)), start
 
     def _solve(self, cluster: Cluster, start: Placement | None) -> Solution | None:
         if not (seconds := self._allowance.take()):

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
-from reference.cluster import Cluster, Placement
+from reference.cluster import Cluster, Move, Placement
 from reference.cluster.features import features
 from solver_placement.answer import Solution
 from solver_placement.classes.problem import ProblemTooLarge
@@ -41,6 +41,7 @@ class Moves:
     objectives: tuple[str, ...]
     gangs: tuple[str, ...] = ()
     pods: int = 0
+    moves: tuple[Move, ...] = field(default=(), kw_only=True)
 
 
 def stated_preferences(cluster: Cluster, objectives: Sequence[str]) -> list[str]:
@@ -105,5 +106,5 @@ def helpful_moves(
         each.value for each in best.phases[: len(weights)]
     ]:
         gangs = tuple(name for name in moved.placement.admitted if name not in best.placement.admitted)
-        return Moves(names, gangs, len(moved.placement.moves))
+        return Moves(names, gangs, len(moved.placement.moves), moves=moved.placement.moves)
     return None if all(phase.proven for phase in weights) else undecided

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Final
 
 from reference.cluster import Application, Cluster, ReasonCode
@@ -16,9 +17,10 @@ from reference.cluster.distinct_nodes import needs_distinct_nodes
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.allowance import Allowance
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
-from solver_placement.comparison.idle_room import IdleRoom, Shortage
+from solver_placement.comparison.idle_room import Deficit, IdleRoom, Shortage
 from solver_placement.comparison.losses import Losses, LossSearch
 from solver_placement.comparison.moves import MovePlan, plan_moves
+from solver_placement.comparison.requeues import stopping_less
 from solver_placement.comparison.scarce_resource import needed_by, scarce_resource
 from solver_placement.comparison.turns import Turn
 from solver_placement.solve import solve
@@ -48,7 +50,10 @@ class Stranding:
 class StrandingSearch:
     """Looks at the gangs that ``losses`` do not explain. ``hopeless`` says why some do not fit even alone."""
 
-    def __init__(self, search: LossSearch, losses: Losses, hopeless: Mapping[str, str]) -> None:
+    def __init__(
+        self, search: LossSearch, losses: Losses, hopeless: Mapping[str, str], *, moves_whole_jobs: bool = False
+    ) -> None:
+        self._moves_whole_jobs = moves_whole_jobs
         self._repacking = search.repacking
         self._room = search.room
         self._rules = search.rules
@@ -75,7 +80,7 @@ class StrandingSearch:
             resource = scarce_resource(waiting, repacking.placement)
         turn = turns[gangs[0]]
         gangs = [gang for gang in gangs if self._adds_up(gang, turn)]
-        plan = plan_moves(repacking, self._idle, turn, gangs, resource, allowance)
+        plan = self._plan(turn, gangs, resource, allowance)
         # If a gang fits alone, only a plan shows that the running pods are in its way, and not the new ones.
         gangs = [gang for gang in gangs if gang in plan.gangs or self._lacks_room_alone(gang)]
         if not gangs:
@@ -90,6 +95,27 @@ class StrandingSearch:
             self._idle.shortage(first, resource, turn.started),
             plan,
             later_gangs=tuple(repacking.started[turn.started :]),
+        )
+
+    def deficit(self, gang: str) -> Deficit | None:
+        """Return what the nodes lack for a pending gang, if the policy blames them and counting shows it."""
+        repacking = self._repacking
+        if gang not in repacking.pending or cause_of(self._rules.reason(gang)) not in NO_ROOM:
+            return None
+        if any(cell.application != gang for cell in repacking.placement.partial):
+            return None  # what other pending gangs hold would count as idle
+        return self._idle.deficit(repacking.gangs[gang], self._losses.packing.resource)
+
+    def _plan(self, turn: Turn, gangs: Sequence[str], resource: str, allowance: Allowance) -> MovePlan:
+        plan_for = partial(plan_moves, self._repacking, self._idle, turn, resource=resource)
+        first = plan_for(gangs, allowance=allowance)
+        if not self._moves_whole_jobs:
+            return first
+        return stopping_less(
+            first,
+            self._repacking.cluster,
+            resource,
+            lambda jobs: plan_for(first.gangs, allowance=Allowance(allowance.deadline), kept_jobs=jobs),
         )
 
     def _turns(self, allowance: Allowance) -> Iterator[tuple[str, Turn]]:

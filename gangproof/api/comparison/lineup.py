@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from gangproof.api.clusters.inputs import Input, Loaded
+from gangproof.api.clusters.inputs import Input, JobTable, Loaded
 from gangproof.api.clusters.job_table import policy_for
 from gangproof.api.clusters.setups import Setups, unread_settings
 from gangproof.api.comparison.contenders import Chosen, Row, configured, packers_beside, rows_of
@@ -22,6 +22,7 @@ class Lineup:
     """The input of each row."""
     caveats: Sequence[Caveat]
     """About the packers that are left out, and the settings that a policy does not get."""
+    is_of_slurm: bool
 
     @property
     def snapshot(self) -> Cluster:
@@ -51,4 +52,4 @@ def choose_lineup(
         inputs += [loaded] * len(packers)
     for row, own in zip(rows, inputs, strict=True):
         caveats += unread_settings(own.cluster, own.other_systems, row.policy)
-    return Lineup(rows, inputs, caveats)
+    return Lineup(rows, inputs, caveats, is_of_slurm=isinstance(source, JobTable) and source.is_slurm)

@@ -27,6 +27,7 @@ from reference.framework.ties import TIE_SEED
 from solver_placement.comparison.allowance import Allowance, calls_within
 from solver_placement.comparison.compare import MANY_NODES, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
+from solver_placement.comparison.lazy_fields import replace_lazily
 from solver_placement.comparison.stranding import Stranding
 from solver_placement.comparison.turns import DecisionOrder
 from solver_placement.comparison.yardstick import decisive
@@ -50,9 +51,8 @@ def compare_rows(
     *,
     seed: int,
     witness: bool,
-    seeks_steps: bool = True,
 ) -> Compared:
-    """Run each row and the solver on the rules that all of them support. With ``seeks_steps``, also plan moves."""
+    """Run each row and the solver on the rules that all of them support."""
     deadline = time.monotonic() + time_limit - studies.spent_seconds
     inputs = {row.label: row.cluster for row in rows}
     rows, caveats, lacking = with_common_rules(rows, (*objectives, *studies.preferences))
@@ -78,7 +78,7 @@ def compare_rows(
         if not is_external(row.policy) and profile_of(row.policy):
             ties = TieSearch(row.cluster, row.policy, row.options, budget, only_admission=only_admission, seed=seed)
             contender = replace(contender, outcomes=ties)
-        if seeks_steps and not is_external(row.policy):
+        if not (studies.moves_whole_jobs or is_external(row.policy)):  # Slurm has no cordons and evictions
             contender = replace(contender, on_stranding=partial(plan_moves, row))
         contenders[row.label] = contender
     found = compare_with_optimum(
@@ -94,7 +94,7 @@ def compare_rows(
     runs = {label: runner.whole for label, runner in runners.items() if runner.whole}
     results = tuple(runners[each.name].with_statuses(each) for each in found.policies)
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
-        found = replace(found, witness_note="no policy falls short in the model, but the real gap is unknown")
+        found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
@@ -104,7 +104,7 @@ def compare_rows(
     own_options = next((row.options for row in rows if is_external(row.policy)), None)
     return Compared(
         cluster,
-        replace(found, policies=results, solution=best),
+        replace_lazily(found, policies=results, solution=best),
         without_resource(objectives),
         tuple(dict.fromkeys(caveats)),
         runs,
@@ -120,7 +120,8 @@ class _Runner:
     """A row as a function of a cluster. The first call is on the whole input, and later ones are on parts of it."""
 
     def __init__(self, row: Row) -> None:
-        self._row = row
+        # A deferred search runs the policy after the caller may have changed the options.
+        self._row = replace(row, options=row.options and dict(row.options))
         self._policy = without_validation(row.policy)  # the comparison reports what the validator refuses
         self.whole: PolicyRun | None = None
         self.seconds = 0.0

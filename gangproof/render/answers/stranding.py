@@ -9,6 +9,7 @@ from gangproof.moves.results import AdvisedPlan
 from gangproof.render.answers.place import MOVE
 from gangproof.render.answers.views import At, View, each
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.stranding import Stranding
 
 if TYPE_CHECKING:
@@ -21,13 +22,16 @@ class Stranded(NamedTuple):
     stranding: Stranding
     replay: PodReplay
     advised_plan: AdvisedPlan | None = None
+    jobs_to_requeue: tuple[str, ...] = ()
 
 
 def stranded(compared: Compared, result: PolicyResult) -> Stranded | None:
     """Return None if the running pods strand no gang."""
     if result.stranding is None:
         return None
-    return Stranded(result.stranding, compared.replays.get(result.name, PodReplay()), compared.plans.get(result.name))
+    jobs = tuple(moves_by_job(compared.cluster, result.stranding.plan.moves)) if compared.is_of_slurm else ()
+    replay = compared.replays.get(result.name, PodReplay())
+    return Stranded(result.stranding, replay, compared.plans.get(result.name), jobs)
 
 
 def _moves_cannot_help(found: Stranded) -> bool:
@@ -52,8 +56,10 @@ STRANDED = View(
     room for gangs_after_moves, which need value. No fewer moves than fewest_moves would do, and none if
     moves_cannot_help. later_gangs do not count, because they start after the turn of the first gang.
     The policy starts the gangs in relocated, but the moves make room only if those take other nodes.
-    The search does not move fixed_pods, because of their volumes, rules or nodes. To act, use advised_plan.""",
+    The search does not move fixed_pods, because of their volumes, rules or nodes. To act, use advised_plan.
+    Under Slurm, the moves stop all pods of jobs_to_requeue, and are chosen to stop little.""",
     "stranding.resource stranding.idle stranding.gangs stranding.later_gangs stranding.plan.value replay",
+    "jobs_to_requeue",
     gangs_after_moves="stranding.plan.gangs",
     moves=each("stranding.plan.moves", MOVE),
     relocated="stranding.plan.relocated",

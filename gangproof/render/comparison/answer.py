@@ -13,7 +13,7 @@ from gangproof.api.comparison.report import Compared
 from gangproof.render.amounts import amount_text
 from gangproof.render.comparison.finding import Change, Finding, Subject, verb
 from gangproof.render.comparison.settings import setting_change
-from gangproof.render.comparison.stranded import stranded_finding
+from gangproof.render.comparison.stranded import deficit_text, requeue_text, stranded_finding
 from gangproof.render.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
 from gangproof.render.losses import held_back_text, loss_range, nothing_placed_hint
 from gangproof.render.regrets import amount_in_phase, decision_text, regret_text
@@ -24,35 +24,25 @@ from reference.framework.registry import is_external
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses, PackingLoss
-from solver_placement.comparison.scarce_resource import amount_of, needed_by
 
 MAX_EXPLAINED_POLICIES: Final = 3
+NO_SETTING: Final = "No setting is known for this policy."
 _EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."
 _AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off that cache."
 
 
 def explained_policies(compared: Compared) -> list[PolicyResult]:
     """Return the policies that get an answer of their own. Of many, these are the first that lose anything."""
-    return _worth_an_answer(compared)[:MAX_EXPLAINED_POLICIES]
+    return worth_an_answer(compared)[:MAX_EXPLAINED_POLICIES]
 
 
-def distinct_answers(compared: Compared, *, brief: bool, lists_moves: bool) -> list[tuple[list[PolicyResult], Finding]]:
-    """Like ``explained_policies``, with each answer once. Running pods cost most policies the same."""
-    answers: list[tuple[list[PolicyResult], Finding]] = []
-    for result in _worth_an_answer(compared):
-        finding = answer(Subject(compared, result, brief, lists_moves))
-        if alike := next((results for results, known in answers if known == finding), None):
-            alike.append(result)
-        else:
-            answers.append(([result], finding))
-    return answers[:MAX_EXPLAINED_POLICIES]
-
-
-def _worth_an_answer(compared: Compared) -> list[PolicyResult]:
+def worth_an_answer(compared: Compared) -> list[PolicyResult]:
+    """Of many policies, return those that lose anything, or else those that leave a gang waiting."""
     results = list(compared.comparison.policies)
     if len(results) <= MAX_EXPLAINED_POLICIES:
         return results
-    return [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
+    losers = [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
+    return losers or [row for row in results if row.placement.pending]
 
 
 def answer(subject: Subject) -> Finding:
@@ -132,7 +122,7 @@ def _by_packing(subject: Subject, losses: Losses) -> Finding:
     if not (changes or subject.result.stranding):
         has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
         choice = "cards or nodes" if has_cards else "nodes"
-        changes = [Change(f"The choice of {choice}. No setting is known for this policy.")]
+        changes = [Change(f"The choice of {choice}. {NO_SETTING}")]
     return Finding(lost, why, changes)
 
 
@@ -174,19 +164,29 @@ def _against_optimum(subject: Subject, losses: Losses) -> Finding:
 def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
     """No better placement is known. Gangs may still wait, and nodes or preferences may be wasted."""
     result = subject.result
-    waiting = _waiting(subject, losses)
+    waiting = result.waiting_gangs(subject.cluster, losses.packing.resource)
     # Beside a waiting gang, its cause must come first. The notes and the table have the rest.
     smaller_losses = [] if waiting else [*preference_losses(result), *filter(None, [extra_nodes_text(result)])]
     found = Finding([_verdict(subject, losses, is_qualified=bool(smaller_losses))])
     if waiting:
         found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
         held = next((held for held in losses.held_back if held.gang == waiting[0]), None)
-        found.why.append(f"{held.gang}: {held_back_text(held)}." if held else subject.reason(waiting[0]))
-        found.why += [] if held else _hidden_limit(subject, waiting[0])
+        if held:
+            found.why.append(f"{held.gang}: {held_back_text(held)}.")
+        else:
+            found.why += [*_why_it_waits(subject, waiting[0]), *_hidden_limit(subject, waiting[0])]
         found.changes += _setting_or_hint(subject, losses)
     found.changes[:0] = _moves_of_optimum(subject)
     found.lost += smaller_losses
     return found
+
+
+def _why_it_waits(subject: Subject, gang: str) -> list[str]:
+    """Give the figures of a shortage. A real scheduler's reason may add why other nodes do not count."""
+    if (deficit := subject.result.deficit) is None:
+        return [subject.reason(gang)]
+    has_own_words = not subject.brief and not subject.compared.is_of_table
+    return [deficit_text(subject, gang, deficit), *[subject.reason(gang)] * has_own_words]
 
 
 def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
@@ -196,6 +196,9 @@ def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
         return
     pending = subject.result.placement.pending
     if gangs := [gang for gang in moves.gangs if cause_of(pending.get(gang, "")) in NO_ROOM]:
+        if subject.compared.is_of_slurm:
+            yield Change(requeue_text(subject, moves.moves, gangs))
+            return
         room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
         steps = "" if subject.compared.is_of_table else " `gangproof what-if --gang NAME --moves` looks for steps."
         yield Change(f"{room}.{steps}")
@@ -222,15 +225,6 @@ def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
     if result.placement.pending:
         return f"Nothing by packing or by order{ties}."
     return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
-
-
-def _waiting(subject: Subject, losses: Losses) -> list[str]:
-    """Return the pending gangs by age. Those for which enough seems idle come first, because they puzzle most."""
-    resource = losses.packing.resource
-    idle = amount_of(resource, subject.result.idle)
-    gangs = sorted(subject.cluster.applications, key=lambda gang: (needed_by(gang, resource) > idle, gang.submitted))
-    pending = subject.result.placement.pending
-    return list(dict.fromkeys((*(gang.name for gang in gangs if gang.name in pending), *pending)))
 
 
 def _setting(subject: Subject, losses: Losses) -> Iterator[Change]:

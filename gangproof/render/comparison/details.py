@@ -10,7 +10,7 @@ from typing import Final
 from gangproof.api.comparison.report import ComparisonReport
 from gangproof.render.amounts import show_limit
 from gangproof.render.comparison.answer import explained_policies
-from gangproof.render.comparison.table import Rows, objective_table, optima
+from gangproof.render.comparison.table import Rows, loss_table, objective_table, optima
 from gangproof.render.gap import bound_text
 from gangproof.render.losses import loss_lines
 from gangproof.render.metrics import metrics_text
@@ -19,8 +19,10 @@ from gangproof.render.placement import cut, snapshot_text
 from gangproof.render.regrets import adds_to_losses, phase_noun, regret_lines
 from gangproof.render.text import counted, paragraph, table
 from gangproof.render.witness import free, left_out, merged_rows, whole_request
+from reference.cluster import Move
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.witness import Witness
 from solver_placement.objectives.amount import without_resource
 
@@ -34,11 +36,13 @@ _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
 def details(report: ComparisonReport) -> Iterator[str]:
     """Yield the paragraphs and tables of ``--verbose``."""
+    if len(report.comparison.policies) > 1:
+        yield table(*loss_table(report))
+    yield from _all_moves(report)
     for result in explained_policies(report):
         cluster = report.clusters.get(result.name, report.cluster)
         if lines := list(loss_lines(result, cluster)):
             yield _lines(lines)
-        yield from plan_details(report.plans.get(result.name))
         if adds_to_losses(result):
             heading, *regrets = regret_lines(result, cluster)
             yield _lines([heading, *(f"- {regret}" for regret in regrets)])
@@ -60,10 +64,42 @@ def _lines(lines: Iterable[str]) -> str:
     return "\n".join(paragraph(line, indent="  ") for line in lines)
 
 
+def _all_moves(report: ComparisonReport) -> Iterator[str]:
+    """Yield the moves of each policy. Equal ones come once."""
+    names: dict[tuple[str, ...], list[str]] = {}
+    for result in report.comparison.policies:
+        parts = tuple(plan_details(report.plans.get(result.name)))
+        if not parts and (moves := solvers_moves(report, result)).rows:
+            parts = (table(*moves),)
+        if parts:
+            names.setdefault(parts, []).append(result.name)
+    for parts, alike in names.items():
+        if len(report.comparison.policies) > 1:
+            yield paragraph(f"The moves for {series(alike, len(alike))}:")
+        yield from parts
+
+
 def move_table(result: PolicyResult) -> Rows:
     """Return the fewest moves that make room for the stranded gangs, whatever the scheduler then does."""
-    moves = result.stranding.plan.moves if result.stranding else ()
+    return _pods_to_move(result.stranding.plan.moves if result.stranding else ())
+
+
+def _pods_to_move(moves: Iterable[Move]) -> Rows:
     return Rows(["pod to move", "from", "to"], [(move.pod, move.source, move.target) for move in moves])
+
+
+def solvers_moves(report: ComparisonReport, result: PolicyResult) -> Rows:
+    """Return the moves that make room for a stranded gang, or else for those that the optimum would add."""
+    of_optimum = report.comparison.moves if result is report.comparison.policies[0] else None
+    plan = result.stranding.plan if result.stranding else of_optimum
+    moves = plan.moves if plan else ()
+    if not report.is_of_slurm:
+        return _pods_to_move(moves)
+    rows = [
+        (job, ", ".join(f"from {move.source} to {move.target}" for move in own))
+        for job, own in moves_by_job(report.cluster, moves).items()
+    ]
+    return Rows(["job to requeue", "change of nodes"], rows)
 
 
 def unplaceable_table(report: ComparisonReport) -> Rows:
@@ -88,7 +124,7 @@ def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> It
     if any(result.placement.evictions for result in comparison.policies):
         yield "Each policy is measured against the best placement with the same evictions."
     for plan in (result.stranding.plan for result in comparison.policies if result.stranding):
-        if plan.moves:
+        if plan.moves and not report.is_of_slurm:
             proof = "the fewest possible" if plan.fewest >= len(plan.moves) else f"at least {plan.fewest:,} are needed"
             count = counted(len(plan.moves), "move")
             yield f"If pods could be put on any node, {count} would make room for {series(plan.gangs, 3)} ({proof})."

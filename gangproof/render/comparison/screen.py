@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Final
 
 from gangproof.api.comparison.report import ComparisonReport
-from gangproof.render.comparison.answer import distinct_answers
 from gangproof.render.comparison.details import details, placements_text
 from gangproof.render.comparison.finding import Finding
 from gangproof.render.comparison.notes import caveat_paragraphs, notes, shown_caveats
-from gangproof.render.comparison.table import loss_table, optimum_remark, placement_table, row_name
+from gangproof.render.comparison.overview import distinct_answers, headline
+from gangproof.render.comparison.table import optimum_remark, placement_table, row_name, with_equal_rows_merged
 from gangproof.render.metrics import compaction_text
 from gangproof.render.notices import other_warnings, slips_of
 from gangproof.render.owners import showing_owners
-from gangproof.render.text import counted, paragraph, table
+from gangproof.render.text import WIDTH, counted, paragraph, table
 from reference.errors import series
 
 MAX_LINES: Final = 25
@@ -57,7 +58,9 @@ def finding_text(finding: Finding) -> str:
         lines += [f"{heading}:"] * is_list
         for text, option in paragraphs:
             lines.append(paragraph(f"- {text}" if is_list else f"{heading}: {text}", indent=_INDENT))
-            if option:
+            if len(2 * _INDENT + option) > WIDTH:  # the options of several policies
+                lines += (2 * _INDENT + own for own in re.split(" (?=--policy )", option))
+            elif option:
                 lines.append(2 * _INDENT + option)
     return "\n".join(lines)
 
@@ -90,15 +93,13 @@ def _screen(
     report: ComparisonReport, caveats: int | None, *, brief_notes: bool = False, brief_answer: bool = False
 ) -> str:
     has_several = len(report.comparison.policies) > 1
-    parts = []
+    parts = [paragraph(headline(report), indent=_INDENT)] if has_several else []
     said = []
     for results, finding in distinct_answers(report, brief=brief_answer, lists_moves=caveats is None):
         said += finding.lost + finding.why
         heading = paragraph(series([row_name(report, result) for result in results], 4), indent=_INDENT)
         parts.append(f"{heading}\n" * has_several + finding_text(finding))
-    if has_several:
-        parts.append(table(*loss_table(report)))
-    parts.append(table(*placement_table(report)))
+    parts.append(table(*with_equal_rows_merged(placement_table(report), len(report.comparison.policies))))
     footnotes = [optimum_remark(report)]
     footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said))]
     footnotes += caveat_paragraphs(shown_caveats(report), caveats)

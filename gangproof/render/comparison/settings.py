@@ -18,6 +18,8 @@ from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from solver_placement.comparison.scarce_resource import CPU, amount_of
 from solver_placement.disruption import was_placed
 
+ON_THIS_INPUT = "On this input"
+"""Begins the effect of a setting."""
 _REPLAY = "a replay of the running pods"
 
 
@@ -81,7 +83,7 @@ def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Ch
         return Change(f"No placement setting is advised: the best {effect}.{_untried(trials.untried)}")
     replay = subject.compared.replays.get(subject.result.name)
     stated = replay.setting.policy if replay and replay.setting else ""
-    opening = f"On this input with ties broken {subject.tie_rule}," if _rests_on_names(best) else "On this input,"
+    opening = f"{ON_THIS_INPUT} with ties broken {subject.tie_rule}," if _rests_on_names(best) else f"{ON_THIS_INPUT},"
     if stated == best.policy:
         opening += " the same setting"
     elif stated and subject.brief:

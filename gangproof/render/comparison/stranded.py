@@ -2,16 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Sequence
+from typing import Final
+
 from gangproof.render.amounts import amount_text, resource_noun
 from gangproof.render.comparison.finding import Change, Finding, Subject
 from gangproof.render.comparison.settings import replay_change
 from gangproof.render.moves import plan_text
 from gangproof.render.text import counted
+from reference.cluster import Move
 from reference.cluster.amounts import resource_name
 from reference.cluster.distinct_nodes import needs_distinct_nodes
 from reference.errors import series
+from solver_placement.comparison.idle_room import Deficit, Shortage
 from solver_placement.comparison.moves import MovePlan
+from solver_placement.comparison.requeues import moves_by_job
+from solver_placement.comparison.scarce_resource import amount_of
 from solver_placement.comparison.stranding import Stranding
+
+_MAX_JOBS: Final = 8
 
 
 def stranded_finding(subject: Subject, stranding: Stranding) -> Finding:
@@ -33,23 +42,49 @@ def stranded_finding(subject: Subject, stranding: Stranding) -> Finding:
     changes = [Change(_moves_text(subject, stranding))]
     if (replay := subject.compared.replays.get(subject.result.name)) and (change := replay_change(subject, replay)):
         changes.append(change)
-    return Finding(lost, [_shortage_text(subject, stranding)], changes)
+    shortage = stranding.shortage
+    why = _shortage_text(subject, gang, stranding.resource, shortage) if shortage else subject.reason(gang)
+    return Finding(lost, [why], changes)
 
 
-def _shortage_text(subject: Subject, stranding: Stranding) -> str:
-    gang = stranding.gangs[0]
-    if (shortage := stranding.shortage) is None:
-        return subject.reason(gang)
-    pods = f"{counted(shortage.pods, 'pod')} of {amount_text(stranding.resource, shortage.size)}"
+def deficit_text(subject: Subject, gang: str, deficit: Deficit) -> str:
+    """Return what a gang needs, and what the nodes that it may use have idle."""
+    needed, idle = (amount_text(deficit.resource, max(amount, 0)) for amount in (deficit.needed, deficit.idle))
+    more = " more" * any(pod.application == gang for pod in subject.cluster.running)
+    when = " after the other starts" * bool(subject.result.placement.admitted)
+    if deficit.shortage:
+        return f"{_shortage_text(subject, gang, deficit.resource, deficit.shortage)} In all, {idle} stay idle{when}."
+    return f"{gang} needs {needed}{more}, and its nodes have {idle} idle{when}."
+
+
+def _shortage_text(subject: Subject, gang: str, resource: str, shortage: Shortage) -> str:
+    pods = f"{counted(shortage.pods, 'pod')} of {amount_text(resource, shortage.size)}"
     groups = (group for app in subject.cluster.applications if app.name == gang for group in app.task_groups)
     if any(needs_distinct_nodes(group.neighbours) for group in groups):
         pods += " on distinct nodes"
-    nodes = f"The {counted(shortage.nodes, 'node')} with idle {resource_noun(stranding.resource)}"
+    nodes = f"The {counted(shortage.nodes, 'node')} with idle {resource_noun(resource)}"
     room = f"only {shortage.places:,}" if shortage.places else "none"
     if shortage.lacking:
         names = (resource_name(name, subject.cluster.system) for name in (shortage.lacking, *shortage.also_lacking))
         room += f", for lack of {' or '.join(names)}"
     return f"{gang} needs {pods}. {nodes} {'has' if shortage.nodes == 1 else 'have'} room for {room}."
+
+
+def requeue_text(subject: Subject, moves: Sequence[Move], gangs: Sequence[str]) -> str:
+    """Slurm moves a job only by requeueing all of it."""
+    jobs = list(moves_by_job(subject.cluster, moves))
+    hint = " --verbose lists all." * (len(jobs) > _MAX_JOBS)
+    effect = f"That stops {_stopped(subject, jobs)} until {'they start' if jobs[1:] else 'it starts'} anew"
+    return f"Requeue {series(jobs, _MAX_JOBS)}. {effect}, and makes room for {subject.names(gangs)}.{hint}"
+
+
+def _stopped(subject: Subject, jobs: Collection[str], pods: Collection[str] = ()) -> str:
+    """Return what these whole jobs and single pods hold."""
+    assert subject.result.losses
+    resource = (subject.result.stranding or subject.result.losses.packing).resource
+    bound = (*subject.cluster.running, *subject.cluster.foreign)
+    stopped = (pod for pod in bound if pod.application in jobs or pod.name in pods)
+    return amount_text(resource, sum(amount_of(resource, pod.resources) for pod in stopped))
 
 
 def _moves_text(subject: Subject, stranding: Stranding) -> str:
@@ -58,14 +93,17 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
     if advised and advised.turns:
         hint = f" --verbose has the {'commands' if advised.commands else 'moves'}."
         hint = " See --verbose." if subject.brief else hint
-        return plan_text(advised, brief=subject.brief) + hint * (not subject.lists_moves)
+        text = plan_text(advised, brief=subject.brief)
+        if subject.lists_moves or subject.compared.is_of_table:
+            jobs = {*advised.harm.ends, *advised.harm.may_end, *advised.harm.interrupts}
+            text += f" The moves stop {_stopped(subject, jobs, {move.pod for move in advised.moves})}."
+        return text + hint * (not subject.lists_moves)
     if advised and advised.has_room:
         return plan_text(advised)
     if plan.gangs:
-        text = f"{counted(len(plan.moves), 'move')} would make room for {subject.names(plan.gangs)}"
         if subject.compared.is_of_slurm:
-            moves = series([f"{move.pod} from {move.source} to {move.target}" for move in plan.moves], 3)
-            return f"{text}: {moves}. Slurm moves a job only by requeueing it."
+            return requeue_text(subject, plan.moves, plan.gangs)
+        text = f"{counted(len(plan.moves), 'move')} would make room for {subject.names(plan.gangs)}"
         if advised is None:
             return f"{text}. Steps are sought only for a bundled policy."
         first = stranding.later_gangs or plan.relocated

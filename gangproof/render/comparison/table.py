@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import operator
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from gangproof.api.clusters.about import DESIGN, DESIGN_POLICY
 from gangproof.api.comparison.report import ComparisonReport
@@ -17,8 +17,11 @@ from gangproof.render.text import counted, percent
 from reference.cluster import Cluster, Placement
 from solver_placement.answer import Phase, Solution
 from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.yardstick import ObjectiveGap
 from solver_placement.objectives.amount import AMOUNT, counted_resource
+
+_MANY_POLICIES: Final = 8
 
 
 class Rows(NamedTuple):
@@ -64,9 +67,22 @@ def placement_table(report: ComparisonReport) -> Rows:
         rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result, admitted)))
     plan = first.stranding.plan if report.is_of_slurm and first.stranding else report.plans.get(first.name)
     if plan and (moved := plan.placement):
-        name = f"with {counted(len(moved.moves), 'move')}"
+        count = len(moves_by_job(report.cluster, moved.moves) if report.is_of_slurm else moved.moves)
+        name = f"with {counted(count, 'move')}"
         rows.append(row(name, report.clusters.get(first.name, report.cluster), moved, moved.nodes_used(), "-"))
     return Rows(["policy", *["weight"] * has_weights(report), "starts", "gangs", "nodes", "gap"], rows)
+
+
+def with_equal_rows_merged(plain: Rows, policies: int) -> Rows:
+    """If many policies have the same figures, give those once. The names then come last, where they can wrap."""
+    names: dict[tuple[object, ...], list[str]] = {}
+    for name, *figures in plain.rows[:policies]:
+        names.setdefault(tuple(figures), []).append(str(name))
+    if policies < _MANY_POLICIES or 2 * len(names) > policies:
+        return plain
+    rows = [[*figures, ", ".join(alike)] for figures, alike in names.items()]
+    rows += ([*figures, name] for name, *figures in plain.rows[policies:])
+    return Rows([*plain.head[1:], "policies"], rows)
 
 
 def optima(report: ComparisonReport) -> Iterator[tuple[str, PolicyResult, Solution]]:
