@@ -137,7 +137,7 @@ def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
     patterns = all_patterns(problem)
     if patterns is None and node_variables(problem) > FEW_NODE_VARIABLES:
         return search(problem, start, effort)
-    short = replace(effort, workers=1, patience=0.2)
+    short = replace(effort, workers=1, patience=0.2, all_linear=True)
     known = bounded(problem, start, short)
     if known.settled(problem, effort):
         effort.watch.tell(problem.weight(start), known.bound)
