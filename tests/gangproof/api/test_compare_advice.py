@@ -1,0 +1,161 @@
+"""The advice of a comparison can be followed from its text, and a worst case can be repeated."""
+
+import dataclasses
+import json
+import pickle
+import shlex
+from fractions import Fraction
+
+import pytest
+
+import gangproof as gp
+from gangproof.cli import run
+from gangproof.render.comparison import comparison_text
+from solver_placement.comparison import compare as engine
+
+BADLY_PACKED = [{"name": "tune", "members": 2, "gpus": 2, "cpus": 8}, {"name": "train", "gpus": 8, "cpus": 8}]
+ONLY_TIES = [{"name": "one", "gpus": 1}, {"name": "two", "gpus": 2}, {"name": "whole", "gpus": 8}]
+
+
+def words(result, **options):
+    return " ".join(comparison_text(result, **options).split())
+
+
+def on_slurm(tmp_path, nodes, running, waiting):
+    """``running`` has the GPUs on each node, and the numbers of the nodes. ``waiting`` is a number of whole nodes."""
+    jobs = ["JOBID|STATE|NODES|TRES_ALLOC|TRES_PER_NODE|NODELIST(REASON)"]
+    jobs.append(f"99|PENDING|{waiting}|cpu={waiting},node={waiting},gres/gpu={8 * waiting}|gres:gpu:8|(Resources)")
+    for number, (gpus, hosts) in enumerate(running, 101):
+        tres = f"cpu={len(hosts)},node={len(hosts)},gres/gpu={gpus * len(hosts)}"
+        jobs.append(f"{number}|RUNNING|{len(hosts)}|{tres}|gres:gpu:{gpus}|{','.join(f'n{i}' for i in hosts)}")
+    (tmp_path / "squeue.txt").write_text("\n".join(jobs) + "\n")
+    table = [{"name": f"n{number}", "gpus": 8, "cpus": 64} for number in range(nodes)]
+    return gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=table)
+
+
+def requeued(result):
+    return gp.to_json(result)["policies"][0]["stranded"]["jobs_to_requeue"]
+
+
+def test_small_jobs_are_requeued_instead_of_a_part_of_a_wide_one(tmp_path):
+    result = on_slurm(tmp_path, 6, [(4, [0, 1, 2, 3]), (2, [4]), (2, [4]), (2, [5]), (2, [5])], waiting=1)
+    assert requeued(result) in (["102", "103"], ["104", "105"])
+    assert "stops 4 GPUs" in words(result)
+
+
+def test_a_wide_job_that_must_move_counts_in_full(tmp_path):
+    result = on_slurm(tmp_path, 4, [(4, [0, 1]), (3, [2, 3])], waiting=1)
+    assert requeued(result) == ["102"]
+    assert "stops 6 GPUs" in words(result)
+
+
+@pytest.mark.extended
+def test_every_job_to_requeue_is_listed(tmp_path):
+    result = on_slurm(tmp_path, 12, [(1, [node]) for node in range(12)], waiting=10)
+    assert len(requeued(result)) == 10
+    assert all(f" {job} from n" in words(result, verbose=True) for job in requeued(result))
+
+
+@pytest.mark.extended
+def test_every_batch_of_a_table_has_its_cordons():
+    jobs = [{"name": f"job{node}", "members": 1, "gpus": 1, "nodes": f"n{node}"} for node in range(4)]
+    jobs.append({"name": "big", "members": 3, "gpus": 8, "nodes": ""})
+    result = gp.compare(jobs, "best-fit", nodes=[{"name": f"n{node}", "gpus": 8} for node in range(4)])
+    text = words(result, verbose=True)
+    assert len(result.plans["best-fit"].cordoned) == 3
+    for batch in result.plans["best-fit"].turns:
+        assert f"{', '.join(batch.cordoned)} cordoned, evict {', '.join(batch.pods)}" in text
+    assert "stop 3 GPUs" in text
+
+
+@pytest.mark.parametrize(
+    ("job", "expected"),
+    [
+        ({"members": 3, "gpus": 8, "cpus": 1}, ("gpu", 24_000, 16_000)),
+        ({"members": 3, "gpus": 1, "cpus": 8}, ("cpu", 24_000, 20_000)),
+        ({"members": 3, "gpus": 5, "cpus": 1}, ("gpu", 15_000, 16_000)),
+        ({"members": 2, "gpus": 8, "cpus": 1, "node_selector": "model=a"}, ("gpu", 16_000, 8_000)),
+    ],
+)
+def test_a_shortage_has_its_resource_and_amounts(job, expected):
+    nodes = tuple(gp.Node(name, gp.Resources(gpu=8000, vcore=10_000), {"model": name}) for name in "ab")
+    cluster = gp.Cluster(nodes, gp.Queue("root", children=(gp.Queue("root.default"),)), ())
+    result = gp.compare([{"name": "big", **job}], "best-fit", nodes=cluster)
+    deficit = result.comparison.policies[0].deficit
+    assert (deficit.resource, deficit.needed, deficit.idle) == expected
+    assert f"{deficit.idle // 1000} {deficit.resource.upper()}s" in words(result).partition("Why:")[2]
+
+
+@pytest.mark.extended
+def test_all_policies_get_a_headline_each_setting_and_one_table():
+    result = gp.compare(BADLY_PACKED, "all", nodes="2:gpu=8,cpu=96")
+    lines = comparison_text(result).splitlines()
+    assert len(lines) <= 35
+    assert "8 GPUs" in lines[0]
+    assert sum(line.startswith("---") for line in lines) == 1
+    text = words(result)
+    assert text.count("What is lost") == 1
+    advised = [trials.best.policy for trials in result.settings.values() if trials.best]
+    assert len(advised) == 5
+    assert all(f"--policy {policy}" in text for policy in advised)
+    assert all(policy.name in text.rpartition("---")[2] for policy in result.comparison.policies)
+
+
+def test_the_headline_does_not_reassure_about_a_lucky_tie():
+    result = gp.compare(ONLY_TIES, ["kubernetes", "best-fit"], nodes="2:gpu=8")
+    kubernetes, best_fit = " ".join(comparison_text(result).split("\n\n")[0].split()).split(". ")
+    assert not result.comparison.policies[0].gap
+    assert "ties" in kubernetes
+    assert "best-fit loses nothing" in best_fit
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("policy", ["kubernetes", "volcano", "kueue"])
+def test_a_worst_case_draws_ties_and_its_command_repeats_it(policy, tmp_path, capsys):
+    (ranked,) = gp.rank(ONLY_TIES, policy, nodes="4:gpu=8", samples=6, worst_case=tmp_path, steps=20).policies
+    assert ranked.worst_case.loss >= ranked.worst_loss > 0
+    assert run([*shlex.split(ranked.worst_case.command)[1:], "--json", "--placements"]) == 0
+    admitted = json.loads(capsys.readouterr().out)["policies"][0]["admitted"]
+    sizes = {job.name: job.placeholder_ask["gpu"] for job in gp.load(ranked.worst_case.file).cluster.applications}
+    assert 1 - Fraction(sum(map(sizes.get, admitted)), sum(sizes.values())) == ranked.worst_case.loss
+
+
+def test_a_worst_case_without_a_ranking_draws_ties_too():
+    worst = gp.worst_case(ONLY_TIES, "kubernetes", nodes="2:gpu=8", steps=30)
+    again = gp.schedule(worst.cluster, "kubernetes", options={"tie_seed": worst.tie_seed}).placement
+    assert worst.loss >= worst.mean_loss > 0
+    assert again.admitted == worst.placement.admitted
+
+
+@pytest.fixture
+def searches(monkeypatch):
+    """The inputs on which a witness has been sought."""
+    inputs = []
+    find = engine.find_witness
+    monkeypatch.setattr(engine, "find_witness", lambda *own, **more: inputs.append(own[0]) or find(*own, **more))
+    return inputs
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    "read",
+    [
+        lambda result: result.comparison.witness.policy,
+        lambda result: gp.to_json(result)["witness"]["policy"],
+        lambda result: pickle.loads(pickle.dumps(result.comparison)).witness.policy,
+        lambda result: dataclasses.replace(result.comparison, moves=None).packing_witness.policy,
+    ],
+)
+def test_the_witness_is_sought_once_when_it_is_first_read(read, searches):
+    options = {"scoring_strategy": "LeastAllocated"}
+    result = gp.compare(BADLY_PACKED, "kubernetes", nodes="2:gpu=8,cpu=96", options=options)
+    options["scoring_strategy"] = "MostAllocated"
+    assert str(result)
+    assert not searches
+    assert read(result) == read(result) == "kubernetes"
+    assert len(searches) == 1
+
+
+def test_the_witness_of_a_users_policy_is_sought_at_once(searches):
+    gp.compare(BADLY_PACKED, lambda cluster: {}, nodes="2:gpu=8,cpu=96")
+    assert searches
