@@ -27,7 +27,7 @@ def headline(compared: Compared) -> str:
     names: dict[tuple[int, str, str], list[str]] = {}
     for result in results:
         names.setdefault(_outcome(result, is_varied=is_varied), []).append(result.name)
-    sentences = []
+    sentences: list[str] = []
     for (_, plural, rest), alike in sorted(names.items(), key=lambda item: item[0][0]):
         who = series(alike, _MAX_NAMES)
         if len(alike) == len(results) > _MAX_NAMES:
