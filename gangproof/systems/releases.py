@@ -24,6 +24,8 @@ class Effect(enum.Enum):
     """The gang may start although it stays pending in the model."""
     VICTIMS = "release victims"
     """The gang may evict other pods than in the model."""
+    EVICTS = "release evicts"
+    """The gang may evict pods although it stays pending in the model."""
     NODES = "release nodes"
     """An autoscaler may launch or terminate other nodes than in the model."""
 
@@ -33,6 +35,7 @@ class Effect(enum.Enum):
             Effect.BLOCKS: CaveatEffect.BLOCKS | CaveatEffect.SKIPS_EVICTION,
             Effect.ADMITS: CaveatEffect.ADMITS,
             Effect.VICTIMS: CaveatEffect.NONE,
+            Effect.EVICTS: CaveatEffect.EVICTS,
             Effect.NODES: CaveatEffect.BLOCKS,
         }
         return Caveat(self.value, text, gang, effects=effects[self])

@@ -61,6 +61,23 @@ def _reclaiming_above_deserved(now: Prediction) -> Iterator[Application]:
             yield app
 
 
+def _reclaiming_beyond_capability(now: Prediction) -> Iterator[Application]:
+    """Yield the enqueued gangs that a capability keeps out, in a queue that deserves more of another resource."""
+    if not (_settings(now).plugin("capacity") and "reclaim" in _settings(now).actions):
+        return
+    cluster = now.cluster
+    queues = {queue.name: queue for queue in cluster.queues}
+    lenders = {pod.queue for pod in cluster.running if pod.queue in queues and queues[pod.queue].reclaimable}
+    for app in now.pending():
+        used, deserved = cluster.queue_usage(app.queue), queues[app.queue].deserved
+        requests = (group.min_resource.without_pods() for group in app.task_groups)
+        is_owed = any(used.amount(key) + n <= deserved.amount(key) for own in requests for key, n in own.items() if n)
+        reason = Reason.of(now.placement.pending[app.name])
+        is_capped = reason.code is ReasonCode.QUOTA and reason.details.get("refused_by") != "enqueue"
+        if is_capped and is_owed and lenders - {app.queue}:
+            yield app
+
+
 def _beside_a_partly_bound_group(now: Prediction) -> Iterator[Application]:
     inqueue = {each.name for each in _settings(now).pod_groups if each.phase == "Inqueue"}
     queues = {pod.queue for pod in now.cluster.running if pod.application in inqueue}
@@ -137,6 +154,14 @@ RELEASES: Final = Releases(
             ("1.13.1", "1.14.0"),
             Effect.BLOCKS,
             _reclaiming_above_deserved,
+        ),
+        Difference(
+            "reclaims beyond a queue's capability, so it may evict pods again and again for a job that cannot start",
+            "commit f28e22fbc",
+            ("1.15.0",),
+            Effect.EVICTS,
+            _reclaiming_beyond_capability,
+            since="1.13.1",
         ),
         Difference(
             "counts the bound pods of an Inqueue PodGroup twice, which can keep another job from being enqueued",

@@ -306,3 +306,22 @@ def test_the_label_of_a_flavor_is_no_selector_of_the_pod(tmp_path, selector):
     ]
     (tmp_path / "cluster.json").write_text(json.dumps(objects))
     assert bool(gangproof.schedule(tmp_path / "cluster.json").doubts) == bool(selector)
+
+
+@pytest.mark.parametrize(
+    ("tag", "verdict"),
+    [
+        ("v1.13.0", Verdict.HOLDS),
+        ("v1.13.1", Verdict.UNKNOWN),
+        ("v1.14.4", Verdict.UNKNOWN),
+        ("v1.15.0", Verdict.HOLDS),
+    ],
+)
+def test_a_release_that_reclaims_beyond_a_capability_may_evict(tag, verdict, load):
+    conf, job, north, *others = borrowed()
+    north["spec"] = {"deserved": {"cpu": 1, "memory": "1Gi"}, "capability": {"cpu": 1}}
+    job["spec"]["tasks"][0]["template"]["spec"]["containers"][0]["resources"]["requests"]["memory"] = "1Mi"
+    conf = volcano_conf(HIERARCHY.replace("enqueue, ", "").replace(", enableHierarchy: true", ""))
+    with_memory = make("v1", "Node", "m", status={"allocatable": {"cpu": 4, "memory": "4Gi", "pods": 9}})
+    cluster = load(f"volcanosh/vc-scheduler:{tag}", with_memory, conf, job, north, *others)
+    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is verdict
