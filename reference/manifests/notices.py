@@ -35,6 +35,16 @@ class Place:
         return f"{self.file}:{self.line}" if self.line is not None else self.file
 
 
+@dataclass(frozen=True, slots=True)
+class Unread:
+    """A skipped object, and the message about it. One that ``is_in_use`` holds a quota or a node."""
+
+    kind: str
+    field: Field
+    text: str
+    is_in_use: bool
+
+
 @dataclass(slots=True)
 class _Entry:
     warning: InputWarning
@@ -72,6 +82,7 @@ class Notices:
         """See ``Cluster.unread_work``."""
         self.errors: list[InputError] = []
         """The errors for which objects were skipped."""
+        self.unread: dict[str, Unread] = {}
         self._entries: dict[str, _Entry] = {}
         self._places: dict[tuple[PlaceOf, str], Field] = {}
 
@@ -92,12 +103,13 @@ class Notices:
         self.add(field, text, kind or text)
         self._entries[kind or text].is_finding = True
 
-    def skipped(self, field: Field, what: str, error: InputError) -> str:
-        """Report an object of a live cluster that cannot be read. Return the message."""
+    def skipped(self, field: Field, what: str, error: InputError, *, kind: str = "", is_in_use: bool = False) -> str:
+        """Report a live object that cannot be read. Return the message."""
         text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
         self.errors.append(error)
         self.finding(field, text, f"unreadable {error.expected or error.found}")
         self.caveats[Caveat("unreadable object", text, effects=Effect.HIDES_USAGE)] = None
+        self.unread[text] = Unread(kind, field, text, is_in_use)
         return text
 
     def caveat(self, field: Field, caveat: Caveat) -> None:
@@ -146,7 +158,7 @@ class Notices:
     def restore(self, saved: Notices) -> None:
         """Forget what has been reported since ``save``."""
         self.caveats, self._places = dict(saved.caveats), dict(saved._places)
-        self._namespace_caveats = dict(saved._namespace_caveats)
+        self._namespace_caveats, self.unread = dict(saved._namespace_caveats), dict(saved.unread)
         self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
     def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:

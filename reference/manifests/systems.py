@@ -22,6 +22,7 @@ from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.assembly.uncounted_usage import usage_doubts
+from reference.manifests.assembly.unread_objects import unread_doubts
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
@@ -86,7 +87,10 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
             skipped += not is_template
             collection.notices.restore(saved)
             collection.index.remove(culprit)
-            text = collection.notices.skipped(culprit.field, f"{culprit.kind} {culprit.display_name}", error)
+            field, what = culprit.field, f"{culprit.kind} {culprit.display_name}"
+            is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
+            is_in_use = bool(is_bound or field.peek("status", "admission"))
+            text = collection.notices.skipped(field, what, error, kind=culprit.kind, is_in_use=is_in_use)
             collection.unreadable[culprit.name] = collection.unreadable[culprit.display_name] = text
     return _read_cluster(collection, system)
 
@@ -168,6 +172,8 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
         notices.general_caveat(caveat)
     notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))
     notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
+    for unread in notices.unread.values():
+        notices.caveats.update(dict.fromkeys(unread_doubts(unread, cluster)))
     check_enforcement(builder, cluster)
     note_policies(builder.collection, cluster)
     note_missing_services(builder.collection, cluster, builder.pods)

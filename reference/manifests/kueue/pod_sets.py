@@ -7,8 +7,10 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import (
     Application,
+    Caveat,
     CompositeGroup,
     Constraints,
+    Effect,
     Reason,
     TopologyConstraint,
 )
@@ -88,7 +90,7 @@ class PodSetReader:
             group = request.get("podSetGroupName") if request else None
             topology = self._topology(request, flavor) if request else ()
             part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
-            inner, composite = self._sliced(part, request, flavor)
+            inner, composite = self._sliced(part, request, flavor, admitted=name if held is not None else "")
             parts += inner
             specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
             if composite:
@@ -158,11 +160,20 @@ class PodSetReader:
         topology = next((each for each in self.builder.topologies if each.name == flavor.topology), None)
         return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
 
-    def _sliced(self, part: Part, request: Field | None, flavor: Flavor) -> tuple[list[Part], CompositeGroup | None]:
+    def _sliced(
+        self, part: Part, request: Field | None, flavor: Flavor, *, admitted: str
+    ) -> tuple[list[Part], CompositeGroup | None]:
+        """``admitted`` names the gang if it has quota, which it keeps even if its slices leave pods over."""
         level = request.get("podSetSliceRequiredTopology") if request else None
         if request is None or level is None:
             return [part], None
         size = request.need("podSetSliceSize", "the pods of a slice").integer(1, 2**31 - 1)
+        if part.size % size and admitted:
+            text = f"Kueue places only whole slices of {size} pods, so {part.size % size} of {part.size} may stay gated"
+            effects = Effect.BLOCKS | Effect.SPLITS_GANG
+            if not part.pods or any(pod.is_waiting for pod in part.pods):
+                self.builder.notices.caveat(request, Caveat("podSetSliceSize", text, admitted, effects=effects))
+            return [part], None
         if part.size % size:
             raise request.need("podSetSliceSize", "a size").error(f"a divisor of the count ({part.size})")
         near = (TopologyConstraint(self._keys(level, flavor)),)

@@ -1,0 +1,118 @@
+"""A live object that cannot be read puts in doubt the gangs that it can affect, and no others."""
+
+import json
+
+import pytest
+
+import gangproof
+from tests.helpers.reference.objects import node
+from tests.reference.manifests.test_live_states import stored
+
+KUEUE = "kueue.x-k8s.io/v1beta2"
+VOLCANO = "scheduling.volcano.sh/v1beta1"
+HOST = "kubernetes.io/hostname"
+
+
+def pod_spec(cpu=1, **more):
+    return {"restartPolicy": "Never", "containers": [{"resources": {"requests": {"cpu": cpu}}}], **more}
+
+
+def job(name, labels=None, **spec):
+    """A Job of one pod, in a namespace of the same name."""
+    metadata = {"name": name, "namespace": name, "labels": labels}
+    return {
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "metadata": metadata,
+        "spec": {"template": {"spec": pod_spec(**spec)}},
+    }
+
+
+def in_namespace(obj, namespace):
+    return obj | {"metadata": obj["metadata"] | {"namespace": namespace}}
+
+
+def kueue_team(name, **spec):
+    groups = [
+        {"coveredResources": ["cpu"], "flavors": [{"name": "f", "resources": [{"name": "cpu", "nominalQuota": 3}]}]}
+    ]
+    return [
+        stored(KUEUE, "ClusterQueue", name, spec={"namespaceSelector": {}, "resourceGroups": groups, **spec}),
+        in_namespace(stored(KUEUE, "LocalQueue", "q", spec={"clusterQueue": name}), name),
+        job(name, {"kueue.x-k8s.io/queue-name": "q"}),
+    ]
+
+
+def workload(pod_set, **status):
+    assignment = {"name": "main", "count": 3, "flavors": {"cpu": "f"}, "resourceUsage": {"cpu": 3}}
+    admission = {"clusterQueue": "a", "podSetAssignments": [assignment]}
+    spec = {"queueName": "q", "podSets": [{"count": 3, "template": {"spec": pod_spec()}, **pod_set}]}
+    return in_namespace(stored(KUEUE, "Workload", "w", spec=spec, status={"admission": admission, **status}), "a")
+
+
+def volcano_team(name):
+    spec = {"queue": name, "tasks": [{"replicas": 1, "template": {"spec": pod_spec()}}]}
+    metadata = {"name": name, "namespace": name}
+    return [
+        stored(VOLCANO, "Queue", name, spec={"capability": {"cpu": 1}}),
+        {"apiVersion": "batch.volcano.sh/v1alpha1", "kind": "Job", "metadata": metadata, "spec": spec},
+    ]
+
+
+def volcano_gang(**spec):
+    pod = stored("v1", "Pod", "p", spec=pod_spec(schedulerName="volcano", nodeName="n1"))
+    pod["metadata"]["annotations"] = {"scheduling.k8s.io/group-name": "g"}
+    return [stored(VOLCANO, "PodGroup", "g", spec={"queue": "a", **spec}), pod]
+
+
+FLAVOR = stored(KUEUE, "ResourceFlavor", "f")
+UNDER_KUEUE = [FLAVOR, *kueue_team("a"), *kueue_team("b")]
+IN_COHORT = [FLAVOR, *kueue_team("a", cohortName="c"), *kueue_team("b")]
+UNDER_VOLCANO = [*volcano_team("a"), *volcano_team("b")]
+PLAIN = [job("a", nodeSelector={HOST: "n1"}), job("b", nodeSelector={HOST: "n2"})]
+FINISHED = [{"type": "Finished", "status": "True"}]
+
+
+@pytest.fixture
+def scheduled(tmp_path):
+    def schedule(*objects):
+        nodes = [node(name, cpu="8") for name in ("n1", "n2")]
+        for each in nodes:
+            each["metadata"]["labels"] = {HOST: each["metadata"]["name"]}
+        (tmp_path / "cluster.json").write_text(json.dumps([*nodes, *objects]))
+        return gangproof.schedule(tmp_path / "cluster.json")
+
+    return schedule
+
+
+@pytest.mark.parametrize(
+    ("objects", "doubted"),
+    [
+        ([*UNDER_KUEUE, workload({"minCount": 9})], {"a/a", "a/w"}),
+        ([*UNDER_KUEUE, workload({"minCount": 9}, conditions=FINISHED)], set()),
+        ([*IN_COHORT, stored(KUEUE, "ClusterQueue", "x", spec={"cohortName": "c", "resourceGroups": 1})], {"a/a"}),
+        ([*IN_COHORT, stored(KUEUE, "Cohort", "c", spec={"resourceGroups": 1})], {"a/a"}),
+        ([*UNDER_VOLCANO, *volcano_gang(minMember="many")], {"a/a"}),
+        ([*PLAIN, stored("v1", "Pod", "p", spec=pod_spec("lots", nodeName="n1"))], {"a/a"}),
+        ([*PLAIN, in_namespace(stored("v1", "ResourceQuota", "r", spec={"hard": {"cpu": "lots"}}), "a")], {"a/a"}),
+    ],
+    ids=["Workload", "finished Workload", "ClusterQueue", "Cohort", "PodGroup", "Pod", "ResourceQuota"],
+)
+def test_only_the_gangs_that_it_can_affect_are_doubted(scheduled, objects, doubted):
+    result = scheduled(*objects)
+    assert "unreadable object" in {caveat.subject for caveat in result.caveats}
+    assert set(result.doubts) == doubted
+    assert "b/b" in result.placement.admitted
+
+
+def test_a_workload_whose_slices_leave_a_pod_over_keeps_its_quota(scheduled):
+    slices = {"topologyRequest": {"podSetSliceRequiredTopology": HOST, "podSetSliceSize": 2}}
+    result = scheduled(*UNDER_KUEUE, workload(slices))
+    assert "a/a" in result.placement.pending
+    assert "a/w" in result.doubts
+
+
+def test_an_unreadable_job_may_be_waiting(tmp_path):
+    broken = stored("batch/v1", "Job", "j", spec={"parallelism": "many", "template": {"spec": pod_spec()}})
+    (tmp_path / "cluster.json").write_text(json.dumps([node(), broken]))
+    assert gangproof.explain_pending(tmp_path / "cluster.json").has_unread_work
