@@ -1,4 +1,4 @@
-"""The scenarios README lists exactly what the readers take: given an unknown name, each says which ones it knows."""
+"""docs/reference/scenarios.md lists exactly what the readers take: given an unknown name, each says which ones it knows."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from reference.errors import InputError
 from reference.scenarios import systems
 from tests.helpers.docs.console_blocks import ROOT
 
-PAGE = (ROOT / "examples" / "scenarios" / "README.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "reference" / "scenarios.md").read_text(encoding="utf-8")
 SECTIONS = {text.partition("\n")[0].lower(): text for text in PAGE.split("\n## ")[1:]}
 BEFORE: dict[str, list[Any]] = {
     "": [],
