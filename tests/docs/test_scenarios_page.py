@@ -1,4 +1,4 @@
-"""docs/reference/scenarios.md lists exactly what the readers take: given an unknown name, each says which ones it knows."""
+"""The page on scenarios lists exactly what the readers take: given an unknown name, each says which ones it knows."""
 
 from __future__ import annotations
 
