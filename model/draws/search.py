@@ -7,7 +7,7 @@ import functools
 import itertools
 import math
 from collections import deque
-from collections.abc import Callable, Collection, Container, Iterable, Iterator
+from collections.abc import Collection, Container, Iterable, Iterator
 from dataclasses import replace
 from typing import Final, TypeVar
 
@@ -15,7 +15,7 @@ from model.deadline import OutOfTime
 from model.draws import examples
 from model.draws.counterexamples import Finder, Found
 from model.draws.faults import promises_progress, with_missing_actions
-from model.draws.shrinking import lowered, restored, shrunk
+from model.draws.shrinking import lowered, shrunk
 from model.draws.space import space_of
 from model.draws.strategies import drawn_points
 from model.draws.thresholds import numbers_in_source, thresholds_in
@@ -24,7 +24,6 @@ from model.language.machine.out_of_date import Note
 from model.language.terms.properties import BUILT_IN
 from model.parameters.budget import OutOfWork
 from model.parameters.building import COST_TO_CALL, Failure, machine_at
-from model.parameters.declarations import Declarations, declarations_at
 from model.parameters.points import Point
 from model.parameters.shape import Shape
 from model.parameters.trials import Trials
@@ -39,9 +38,6 @@ _FIRST_EXAMPLES: Final = 7
 """With two limits, these are all the examples for the first sort, which is usually the gangs."""
 _MAX_ELEMENTS: Final = 200
 """A spec may mention a number of elements at which it would take minutes to build."""
-
-Shortcut = Callable[[Point], tuple[PropertyVerdict, ...] | None]
-"""Returns the likely violations at a point without building it, or None if it cannot tell."""
 
 
 class DrawnSearch:
@@ -119,17 +115,15 @@ class DrawnSearch:
         self._visited.add(key)
         return self.faults_at(point, names)
 
-    def shrunk(
-        self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK, shortcut: Shortcut | None = None
-    ) -> Found:
+    def shrunk(self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK) -> Found:
         """Return the point found with the shortest run to ``fault``, which is one of the violations in ``found``.
 
         Among equals it is the simplest. A stuck run must not lose further actions, or it would shrink to a cluster in
         which nothing fits.
         """
-        trials = _Shortening(self, found, fault, shortcut, end=self.budget.spent + work)
+        trials = _Shortening(self, found, fault, end=self.budget.spent + work)
         halfway = self.budget.spent + work / 2
-        start = restored(self.space, found.point, trials.still_fails) if shortcut else found.point
+        start = found.point
         steps = trials.shortest
         low = lowered(self.space, start, lambda point: self.budget.spent < halfway and trials.still_fails(point))
         best = shrunk(self.space, low if trials.shortest < steps else start, trials.still_fails)
@@ -147,12 +141,6 @@ class DrawnSearch:
             f"run there fires {listed(found.violations[0].missing_actions)}, so perhaps no gang fits. To make it "
             "count, state how runs end, with `m.terminal` or a liveness property."
         )
-
-    def declarations(self, point: Point) -> Declarations | None:
-        """What the spec declares at ``point`` before its first action, or None if it rejects the point."""
-        self.budget.deadline.check()
-        self.budget.spent += COST_TO_CALL
-        return declarations_at(self.finder.build, point)
 
     def built(self, point: Point) -> Machine | None:
         """The machine at ``point``, or None if the spec rejects it."""
@@ -207,12 +195,9 @@ class _Shortening:
     The answer for a point never changes, because Hypothesis asks again.
     """
 
-    def __init__(
-        self, search: DrawnSearch, found: Found, fault: PropertyVerdict, shortcut: Shortcut | None, end: float
-    ) -> None:
+    def __init__(self, search: DrawnSearch, found: Found, fault: PropertyVerdict, end: float) -> None:
         self._search: Final = search
         self._fault: Final = fault
-        self._shortcut: Final = shortcut
         self._end: Final = end
         self._built: Final = {tuple(found.point.values()): found}
         self._answers: Final = dict.fromkeys(self._built, True)
@@ -224,9 +209,7 @@ class _Shortening:
             if self._search.budget.spent >= self._end:
                 raise OutOfWork
             try:
-                violations = self._shortcut(point) if self._shortcut else None
-                if violations is None:
-                    violations = found.violations if (found := self.confirmed(point)) else ()
+                violations = found.violations if (found := self.confirmed(point)) else ()
             except OutOfTime:
                 raise OutOfWork from None
             length = min(self._lengths(violations), default=math.inf)

@@ -2,23 +2,26 @@
 
 A number goes from 1, or from 0 if the spec declares that, up to 3 or its greatest default. A position takes each value.
 Sizes, switches, amounts such as ``percent=120``, and what Python reads keep their values. The draws first sample this
-box, and at their end decide it, or else the largest part of it that their budget allows.
+box, and at their end decide it. If it is too costly, they fall back to its `parts`.
 """
 
 from __future__ import annotations
 
 import contextlib
-import math
-from collections.abc import Collection, Iterator, Sequence
+import itertools
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 from model.drawn import SmallValues
+from model.draws.parts import LOWEST_TOP, Parts
+from model.draws.sampling import Sampler
 from model.draws.screening import Batch, Suspect
 from model.draws.search import DrawnSearch
 from model.draws.space import MAX_COUNTED, Space, Value
 from model.language.terms.properties import BUILT_IN
-from model.parameters.budget import Budget, OutOfRoom, OutOfWork
+from model.parameters.budget import OutOfRoom, OutOfWork
 from model.parameters.points import Point, value_of
+from model.parameters.tuples import items_of
 from model.ranges.box import Box, parameter_of
 from model.ranges.deciding import Decision
 from model.ranges.findings import Findings, Summary
@@ -26,93 +29,139 @@ from model.ranges.opening import narrowed, open_box
 from model.ranges.program import NeedsValues
 from model.ranges.spot_checks import Differs, spot_check
 
-_TOPS: Final = (3, 2)
-"""Beyond 3, the diagrams of a real design rarely end."""
+_TOP: Final = 3
+"""Beyond this, the diagrams of a real design rarely end."""
 _TO_OPEN: Final = 8.0
 """In units of `parameters.cost`. A variation of a large design needs half of this."""
-_PER_BATCH: Final = 0.3
-_PER_SET: Final = 4.0
-"""If one set costs more, the box is out of reach."""
+_PER_SET_OF_DIAGRAMS: Final = 0.1
+"""If one set costs the explorer more, it alone has more states than the diagrams can visit within our budget."""
 _MAX_STATES: Final = 2_000_000
 
 
 class SmallValueSearch:
-    """Searches ``space`` for violations of the properties ``names``, or of all. It charges its work to ``search``."""
+    """Searches ``space`` for violations of the properties ``names``, or of all, within the budget of ``search``."""
 
     def __init__(self, search: DrawnSearch, space: Space, names: Sequence[str]) -> None:
         self._search: Final = search
         self._names: Final = names
         self._space: Final = space
-        self._budget: Final = Budget(search.budget.deadline, search.budget.tell, max_states=_MAX_STATES)
-        self._values = [value for value in self._space.values if _is_small(self._space, value)]
-        self._decisions: list[Decision] | None = None
-        """None until the numbers are opened. It is empty if that has failed, or if the box is out of reach."""
-        self._rejects_some = False
+        self._budget: Final = search.budget
+        self._budget.max_states = _MAX_STATES  # only the engines of ranges read it
+        self._ranges = {value.name: _small_range(space, value) for value in space.values if _is_small(space, value)}
+        """A parameter that Python reads is removed once that is known."""
+        self._sampler: Sampler | None = None
+        self._has_tried_to_open = False
         self._reported: Final[set[str]] = set()
         self.decided: SmallValues | None = None
         """The largest box in which every set was searched."""
+        self.is_complete = False
+        """Whether that is all that was opened."""
         self.doubt: str | None = None
         """A warning, if a spot check has failed."""
 
     @property
     def ranges(self) -> dict[str, str]:
         """The range of each parameter in the whole box, as on a command line."""
-        return _ranges_of(self._box())
+        return _as_text(self._ranges)
 
     @property
-    def spent(self) -> float:
-        """The work so far."""
-        return self._budget.spent
+    def opened(self) -> Collection[str]:
+        """The parameters that this search varies."""
+        return self._sampler.parts.parameters if self._sampler else ()
 
     def from_zero(self) -> SmallValueSearch:
         """A new search, in which each number starts at 0."""
         return SmallValueSearch(self._search, self._space.widened(), self._names)
 
+    def open(self, work: float) -> None:
+        """Open the whole box, unless that has been tried."""
+        if not self._has_tried_to_open:
+            self._has_tried_to_open = True
+            self._open(self._ranges, work)
+
     def samples(self) -> Iterator[Batch]:
-        """Yield the results of the explorer at random sets."""
-        active = list(self._opened(_TO_OPEN))
-        while active := [decision for decision in active if decision.can_sample]:
-            for decision in active:
-                sets = decision.findings.sets
-                with self._working(_PER_BATCH + _PER_SET):
-                    decision.sample(_PER_BATCH, ends_at_a_fault=False)
-                if not self._decisions:
-                    return
-                yield self._batch(decision, decision.findings.sets - sets)
+        """Yield the results of the explorer at random sets of the open box, and at those of its pairs."""
+        if self._sampler is not None:
+            yield from itertools.starmap(self._batch, self._sampler.samples())
 
     def decide(self, work: float) -> Iterator[Batch]:
-        """Decide what ``work`` allows, and yield the violations that this meets."""
-        end = self.spent + work
-        decisions = self._opened(min(work, _TO_OPEN))
-        work = end - self.spent
-        with self._working(work):
-            for decision in decisions:
-                decision.sample(_PER_BATCH)
-        if not self._decisions:
+        """Decide what ``work`` allows of the whole box, and yield the violations that this meets."""
+        end = self._budget.spent + work
+        self.open(work)
+        if (sampler := self._sampler) is None:
             return
-        whole = self._box()
-        cost_per_set = sum(decision.cost_per_set for decision in decisions)
+        work = end - self._budget.spent
+        if not all(sampler.sample(decision, end - self._budget.spent) for decision in sampler.decisions):
+            return
+        cost_per_set = sum(decision.cost_per_set for decision in sampler.decisions)
+        work_to_list = sampler.work_to_list
         # First the largest part that the explorer is sure to finish, and then the whole box, mostly with diagrams.
-        if sum(decision.work_to_list for decision in decisions) > work / 2:
-            parts = (self._box(top) for top in _TOPS)
+        if work_to_list > work / 2:
+            parts = (sampler.parts.up_to(top) for top in (_TOP, LOWEST_TOP))
             if part := next((box for box in parts if box.count * cost_per_set <= work / 2), None):
-                yield from self._decide([decision.within(part) for decision in decisions], part, end)
-        if self.decided is None or self.decided.top < max(_TOPS):
-            yield from self._decide(decisions, whole, end)
+                yield from self._decide(sampler, part, end)
+        is_feasible = work_to_list <= work or cost_per_set <= _PER_SET_OF_DIAGRAMS * len(sampler.decisions)
+        if is_feasible and (self.decided is None or self.decided.top < _TOP):
+            yield from self._decide(sampler, sampler.parts.whole, end)
 
-    def _decide(self, decisions: Sequence[Decision], box: Box, end: float) -> Iterator[Batch]:
+    def fall_back(self, work: float) -> Iterator[Batch]:
+        """Search the pairs of parameters. If no box is decided yet, also decide one with fewer parameters."""
+        end = self._budget.spent + work
+        if self._sampler is None:
+            self._open(self._narrower_ranges(), work / 2)
+        if (sampler := self._sampler) is None:
+            return
+        yield from self._pairs(sampler, end=self._budget.spent + (end - self._budget.spent) / 4)
+        if self.decided is None:
+            part = sampler.parts.widest((end - self._budget.spent) / 2 / sampler.cost_per_set_of_a_pair)
+            if part is not None:
+                yield from self._decide(sampler, part, end)
+        if not self.is_complete:
+            yield from self._pairs(sampler, end)
+
+    def _narrower_ranges(self) -> dict[str, range]:
+        """Ranges that reach only to 2 or the defaults. A 0 often selects a branch in Python, which needs a program."""
+        ranges = {}
+        for value in self._space.values:
+            items = items_of(self._space.given[value.name])
+            if value.name in self._ranges and max(items) > 0:
+                narrower = range(min(1, *items), max(LOWEST_TOP, *items) + 1)
+                ranges[value.name] = self._ranges[value.name] if value.positions_in else narrower
+        return ranges
+
+    def _open(self, ranges: dict[str, range], work: float) -> None:
+        """Open the box of ``ranges``. A parameter that is in the way is removed from them, and keeps its value."""
+        build, budget = self._search.finder.build, self._budget
+        with contextlib.suppress(OutOfWork, OutOfRoom), budget.limited_to(min(work, _TO_OPEN)):
+            while (box := self._box(ranges)).count > 1:
+                try:
+                    found = open_box(build, box, budget, self._names)
+                except NeedsValues as needs:
+                    for name in narrowed(needs, build, box, budget).parameters:
+                        del ranges[name]
+                    continue
+                positions = [value.name for value in self._space.values if value.positions_in]
+                self._sampler = Sampler(Parts(box, positions), found, budget)
+                return
+
+    def _pairs(self, sampler: Sampler, end: float) -> Iterator[Batch]:
+        while self._budget.spent < end and (sample := next(sampler.pairs, None)):
+            yield self._batch(*sample)
+
+    def _decide(self, sampler: Sampler, box: Box, end: float) -> Iterator[Batch]:
+        is_whole = box is sampler.parts.whole
+        decisions = sampler.decisions if is_whole else [decision.within(box) for decision in sampler.decisions]
         is_checked = False
-        with self._working(end - self.spent, ends_all=False):
+        with contextlib.suppress(OutOfWork, OutOfRoom), self._budget.limited_to(end - self._budget.spent):
             for decision in decisions:
                 decision.run(counts_faults=False)
             is_checked = all(decision.findings.is_complete for decision in decisions)
         yield from (self._batch(decision, 0) for decision in decisions)
         sets = sum(decision.findings.sets for decision in decisions)
-        counts = [values for number, values in box.ranges.items() if not self._value_of(number).positions_in]
-        if not (is_checked and sets and counts):  # positions alone are no "values from 1 to 3"
+        if not (is_checked and sets):
             return
         try:
-            if sets != box.count and not self._rejects_some:
+            if sets != box.count and not sampler.rejects_some:
                 raise Differs(box.point(box.centre))
             for decision in decisions:
                 spot_check(decision.opened, box, decision.findings, self._plain_summary)
@@ -121,77 +170,48 @@ class SmallValueSearch:
             return
         except OutOfRoom:
             return
-        violated = (name for each in decisions for name in (*each.findings.witnesses, *each.findings.undecided))
-        self.decided = SmallValues(
-            ranges=_ranges_of(box),
-            least=max(values[0] for values in counts),
-            top=min(values[-1] for values in counts),
+        self.is_complete = box.count == sampler.parts.whole.count
+        self.decided = self._statement(sampler.parts, box, [decision.findings for decision in decisions])
+
+    def _statement(self, parts: Parts, box: Box, findings: Sequence[Findings]) -> SmallValues | None:
+        """What an answer may say once ``box`` is decided. Positions alone are no "values from 1 to 3"."""
+        space = self._space
+        kept = set(parts.parameters).difference(map(parameter_of, box.open_numbers))
+        ranges = {parameter_of(number): values for number, values in box.ranges.items()}
+        ranges = {name: values for name, values in ranges.items() if name not in kept}
+        amounts = [values for name, values in ranges.items() if name not in parts.positions]
+        if not amounts:
+            return None
+        sets = sum(found.sets for found in findings)
+        others = [value.name for value in space.values if value.name not in ranges]
+        violated = (name for found in findings for name in (*found.witnesses, *found.undecided))
+        return SmallValues(
+            ranges=_as_text(ranges),
+            least=max(values[0] for values in amounts),
+            top=min(values[-1] for values in amounts),
             sets=sets,
             rejected=box.count - sets,
-            fixed=self._fixed_numbers(),
-            derived=self._space.derived,
+            fixed={name: space.given[name] for name in (*others, *space.off, *space.kept)},
+            derived=space.derived,
             violated=tuple(dict.fromkeys(violated)),
         )
 
-    def _opened(self, work: float) -> list[Decision]:
-        """A search of each program. A parameter that is in the way keeps its value."""
-        if self._decisions is None:
-            self._decisions = []
-            build = self._search.finder.build
-            with self._working(work):
-                while (box := self._box()).count > 1:
-                    try:
-                        found = open_box(build, box, self._budget, self._names)
-                    except NeedsValues as needs:
-                        in_the_way = narrowed(needs, build, box, self._budget).parameters
-                        self._values = [value for value in self._values if value.name not in in_the_way]
-                        continue
-                    self._decisions = [Decision(program, box, self._budget, Findings()) for program in found.programs]
-                    self._rejects_some = found.rejects_some
-                    break
-        return self._decisions
-
-    @contextlib.contextmanager
-    def _working(self, work: float, *, ends_all: bool = True) -> Iterator[None]:
-        """Leave the block at a limit. That ``ends_all`` searches, because none can go on from there."""
-        before = self.spent
-        try:
-            with self._budget.limited_to(work):
-                yield
-        except (OutOfWork, OutOfRoom):
-            if ends_all:
-                self._decisions = []
-        finally:
-            self._search.budget.spent += self.spent - before
-
-    def _box(self, top: int | None = None) -> Box:
-        """Up to ``top``, or else the whole box."""
-        space = self._space
+    def _box(self, ranges: Mapping[str, range]) -> Box:
+        given, lengths = self._space.given, self._space.lengths
         parameters: dict[str, range | tuple[range, ...]] = {}
-        for value in self._values:
-            values = range(value.least, (top or max(*_TOPS, space.greatest(value.name))) + 1)
-            if value.positions_in:
-                values = range(value_of(value.positions_in, space.given))
-            parameters[value.name] = (values,) * value_of(value.length, space.given) if value.length else values
-        return Box.of(space.given, parameters, space.given)
-
-    def _value_of(self, number: str) -> Value:
-        return next(value for value in self._values if value.name == parameter_of(number))
-
-    def _fixed_numbers(self) -> dict[str, object]:
-        space = self._space
-        others = [value.name for value in space.values if value not in self._values]
-        return {name: space.given[name] for name in (*others, *space.off, *space.kept)}
+        for name, values in ranges.items():
+            parameters[name] = (values,) * value_of(lengths[name], given) if name in lengths else values
+        return Box.of(given, parameters, given)
 
     def _batch(self, decision: Decision, count: int) -> Batch:
         box, widened = decision.opened.box, self._space.widened()
         witnesses = decision.findings.witnesses
         if not self._reported.issuperset(witnesses):
             self._reported.update(witnesses)
-            with self._working(math.inf):
+            with contextlib.suppress(OutOfRoom):
                 decision.move_nearer()
         suspects = [Suspect(name, widened.point(box.point(numbers))) for name, numbers in witnesses.items()]
-        return Batch(count, [value.name for value in self._values], suspects)
+        return Batch(count, self.opened, suspects)
 
     def _plain_summary(self, values: Point) -> Summary | None:
         search, point = self._search, {**self._space.given, **values}
@@ -210,5 +230,11 @@ def _is_small(space: Space, value: Value) -> bool:
     return bool(value.positions_in) or (value.least >= -MAX_COUNTED and space.greatest(value.name) <= MAX_COUNTED)
 
 
-def _ranges_of(box: Box) -> dict[str, str]:
-    return {parameter_of(number): f"{values[0]}..{values[-1]}" for number, values in box.ranges.items()}
+def _small_range(space: Space, value: Value) -> range:
+    if value.positions_in:
+        return range(value_of(value.positions_in, space.given))
+    return range(value.least, max(_TOP, space.greatest(value.name)) + 1)
+
+
+def _as_text(ranges: Mapping[str, range]) -> dict[str, str]:
+    return {name: f"{values[0]}..{values[-1]}" for name, values in ranges.items()}

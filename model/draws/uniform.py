@@ -1,7 +1,7 @@
 """Draws points at the given sizes, with each small value as likely as the default.
 
 Some faults need one parameter changed and the others as given, and some have nothing in common with the defaults. So
-`alone` changes one parameter, and `mixtures` changes all. The sequence is always the same.
+`alone` changes one parameter, and `mixtures` changes several. The sequence is always the same.
 """
 
 from __future__ import annotations
@@ -37,11 +37,14 @@ def alone(space: Space, value: Value, *, with_zeros: bool = False) -> Iterator[P
     return _distinct(space, (widened.point({value.name: items}) for items in wanted))
 
 
-def mixtures(space: Space, pools: Mapping[str, Sequence[Any]]) -> Iterator[Point]:
-    """Yield points at which each parameter of ``pools`` has one of its values there."""
-    choose = random.Random(0).choice
-    drawn = ({**space.given, **{name: choose(pool) for name, pool in pools.items()}} for _ in itertools.count())
-    return _distinct(space, drawn)
+def mixtures(space: Space, pools: Mapping[str, Sequence[Any]], count: int) -> Iterator[Point]:
+    """Yield sets at which ``count`` parameters of ``pools`` each have one of their values there."""
+    source = random.Random(0)
+
+    def point() -> Point:
+        return {**space.given, **{name: source.choice(pools[name]) for name in source.sample(list(pools), count)}}
+
+    return _distinct(space, (point() for _ in itertools.count()))
 
 
 def mixed_points(space: Space, *, are_undeclared: bool = False) -> Iterator[Point]:
