@@ -9,13 +9,16 @@ from typing import Final
 
 from gangproof.api.options.arguments import value_text
 from gangproof.api.specs import Instance, Spec, instance_for
+from gangproof.api.verification.spec_functions import base_of
 from gangproof.errors import UsageError
 from model.explore import INTERRUPTED
 from model.explore.search.limits import FIRST_VIOLATION, out_of_time
 from model.language import SpecError
 from model.language.terms.components import DEFAULT_SCOPE, Scope
+from model.parameters.building import Failure
 from model.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.loading import SpecLoadError
+from specs._support.parameters import parameters_of
 
 _LATER_PARAMETERS: Final = frozenset({"spare_cpu_nodes"})
 """Bundled scopes have set these since 0.5.0. An older variation that lists its parameters cannot pass them on."""
@@ -25,6 +28,7 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
     """Return ``spec`` itself, and then its instance for each scope. Its own parameters override those of a scope.
 
     Unless they ``are_required``, it may have none, and a scope that does not fit its parameters is left out.
+    An inherited scope is always left out if the variation's own signature excludes it.
     """
     instance = instance_for(spec, "`scopes`")
     if are_required and not instance.machine.scopes:
@@ -45,11 +49,26 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
             scoped = instance.given(assignments)
             _ = scoped.machine  # an invalid scope is reported before any search
         except (SpecError, SpecLoadError) as error:
-            if instance.assignments and not are_required:
+            if (instance.assignments and not are_required) or _is_excluded(scope, instance, Failure(error)):
                 continue
             raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
         found.append((scope, scoped))
     return found
+
+
+def _is_excluded(scope: Scope, instance: Instance, failure: Failure) -> bool:
+    """Whether ``scope`` is inherited, and fails only because of the types or the defaults of the variation."""
+    base = base_of(instance.machine)
+    if base is None or scope not in base.scopes:
+        return False
+    is_rejected = not (instance.assignments or failure.is_crash or failure.is_refusal)
+    return is_rejected or bool(_needing_a_tuple(scope, instance))
+
+
+def _needing_a_tuple(scope: Scope, instance: Instance) -> list[str]:
+    """The parameters to which ``scope`` gives a tuple, but which take only one value."""
+    single = [parameter.name for parameter in parameters_of(instance.function) if tuple not in parameter.kinds]
+    return [name for name in single if name not in instance.values and type(scope.parameters.get(name)) is tuple]
 
 
 def assignments_in(scope: Scope, given: Sequence[str]) -> tuple[str, ...]:
@@ -68,9 +87,12 @@ def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]]) -> tuple[str
         for scope in instance.machine.scopes:
             if scope.name in built:
                 continue
-            why = f"to check it, let {instance.name} take **sizes and pass them on"
-            if scope.parameters.keys() <= known.keys():
-                why = f"it does not fit {' '.join(instance.assignments)}"
+            if not scope.parameters.keys() <= known.keys():
+                why = f"to check it, let {instance.name} take **sizes and pass them on"
+            elif names := _needing_a_tuple(scope, instance):
+                why = f"to check it, declare `{names[0]}: int | tuple[int, ...]`"
+            else:
+                why = f"it does not fit {' '.join(instance.assignments) or 'the defaults of the variation'}"
             warnings.append(f"the scope {scope.name} was not checked; {why}")
     return tuple(warnings)
 

@@ -247,3 +247,46 @@ def test_a_variation_that_lists_the_parameters_of_an_earlier_release_keeps_its_s
     result = gangproof.check(listed, scopes=True, jobs=1)
     assert "partial_room" in [part.scope.name for part in result.scopes]
     assert any("no_free_gpu" in warning for warning in result.warnings)
+
+
+def one_size(size: int = 2, **sizes) -> Machine:
+    return gangproof.vary(two_jobs, size=size, **sizes)
+
+
+def two_sizes(size: tuple[int, ...] = (1, 2), **sizes) -> Machine:
+    return gangproof.vary(two_jobs, size=size, **sizes)
+
+
+def two_jobs(jobs: int = 2, size: int | tuple[int, ...] = 1) -> Machine:
+    if isinstance(size, tuple) and len(size) != jobs:
+        raise ValueError("each job has a size")
+    m = Machine("two_jobs")
+    m.sort(Job, jobs)
+    m.scope("unequal", "Each job has its own size.", size=(2, 1))
+    m.scope("three", "One more job.", jobs=3)
+    need = m.constant("need", Job, size)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def toggle(j: Job):
+        require(need[j] > 0)
+        runs[j] = ~runs[j]
+
+    @m.sometimes
+    def all_run():
+        return count_(runs[j] for j in Job) == jobs
+
+    return m
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("option", [{"scopes": True}, {"draws": 2}], ids=["scopes", "draws"])
+@pytest.mark.parametrize(
+    ("spec", "checked", "omitted", "why"),
+    [(one_size, "three", "unequal", "size: int | tuple"), (two_sizes, "unequal", "three", "defaults")],
+)
+def test_an_inherited_scope_that_the_signature_excludes_is_left_out_with_a_warning(option, spec, checked, omitted, why):
+    result = gangproof.check(spec, **option)
+    assert result.outcome is Outcome.HOLDS
+    assert [part.scope.name for part in result.scopes[1:]] == [checked]
+    assert any(omitted in warning and why in warning for warning in result.warnings)

@@ -116,6 +116,31 @@ def test_a_suspect_that_a_plain_check_clears_is_no_fault():
     assert (violated(result), result.draws.undeclared) == (set(), ())
 
 
+def computed(kind: tuple[int, ...] = (1, 1, 1, 1, 1), quota: int = 3) -> Machine:
+    """Python looks up each size, so no box can open ``kind``. Ten of its 243 small values have a fault."""
+    m = Machine("computed")
+    m.sort(Job, len(kind))
+    need = m.constant("need", Job, [{1: 1, 2: 10, 3: 100}.get(each, 0) for each in kind])
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def toggle(j: Job):
+        require(need[j] + quota > 0)
+        runs[j] = ~runs[j]
+
+    @m.always
+    def never_that_load():
+        return sum_(ite(runs[j], need[j], 0) for j in Job) != 320
+
+    return m
+
+
+def test_the_draws_find_a_rare_fault_in_a_table_that_python_computes():
+    result = gangproof.check(computed, draws=30)
+    assert sorted(result.scopes[-1].verdict.parameters["kind"]) == [2, 2, 3, 3, 3]
+    assert result.scopes[-1].verdict.parameters["quota"] == 3
+
+
 def test_the_draws_find_a_loop_that_needs_other_tables():
     result = gangproof.check(preempting, draws=10, only="comes_to_rest")
     assert result.leading_violation.name == "comes_to_rest"
