@@ -19,7 +19,6 @@ from model.draws import uniform
 from model.draws.screen import MAX_POINTS, Screen, point_of
 from model.draws.search import DrawnSearch, in_turns
 from model.draws.shrinking import restored
-from model.draws.space import Value
 from model.language import SpecError
 from model.parameters.building import COST_TO_CALL
 from model.parameters.declarations import Declarations, Tables, declarations_at
@@ -28,8 +27,8 @@ from model.verdict import Verdict, traced_violations
 
 _MAX_MISSES: Final = 12
 """So many sets in a row that change more than tables end a source of sets."""
-_MAX_ALONE: Final = 24
-"""The values of one parameter."""
+_FIRST_ALONE: Final = 24
+"""The values of one parameter from which pairs and mixtures are made."""
 _STATES_PER_BATCH: Final = 200_000
 """About a fifth of a second. A batch is planned for a quarter of these, because other values may give more states."""
 
@@ -57,14 +56,12 @@ def screened(search: DrawnSearch, opened: Collection[str]) -> Iterator[Batch]:
     if (base := declarations_at(search.finder.build, space.given)) is None:
         return
 
-    def alone(values: Iterable[Value]) -> dict[str, list[tuple[Point, Tables]]]:
-        sources = {value.name: _with_tables(search, base, uniform.alone(space, value)) for value in values}
-        return {name: list(itertools.islice(source, _MAX_ALONE)) for name, source in sources.items()}
-
-    singles = alone(value for value in space.values if value.name not in opened)
+    alone = {value.name: _with_tables(search, base, uniform.alone(space, value)) for value in space.values}
+    computed = [name for name in alone if name not in opened]
+    singles = {name: list(itertools.islice(alone[name], _FIRST_ALONE)) for name in computed}
     if not any(singles.values()):
         return
-    singles |= alone(value for value in space.values if value.name in opened)
+    singles |= {name: list(itertools.islice(alone[name], _FIRST_ALONE)) for name in opened}
     first = list(itertools.chain(*singles.values()))
     try:
         screen = Screen(search.machine, [tables for _, tables in first])
@@ -75,7 +72,8 @@ def screened(search: DrawnSearch, opened: Collection[str]) -> Iterator[Batch]:
     pools = {name: [space.given[name], *(point[name] for point, _ in found)] for name, found in singles.items()}
     mixed = _with_tables(search, base, uniform.mixtures(space, pools, len(pools)))
     pairs = _with_tables(search, base, uniform.mixtures(space, pools, 2)) if len(pools) > 2 else iter(())
-    yield from _Batches(search, screen, base).of(in_turns(iter(first), mixed, pairs))
+    singly = itertools.chain(first, in_turns(*(alone[name] for name in computed)))
+    yield from _Batches(search, screen, base).of(in_turns(singly, mixed, pairs))
 
 
 def _with_tables(search: DrawnSearch, base: Declarations, points: Iterable[Point]) -> Iterator[tuple[Point, Tables]]:
