@@ -36,7 +36,7 @@ def test_the_default_policy_is_the_inputs_own(capsys: Capture, inputs: list[str]
 
 def test_kueue_refuses_options(capsys: Capture) -> None:
     assert run(["schedule", str(EXAMPLE.parent / "kueue-cohort"), "--option", "seed=1"]) == 2
-    assert "kueue has no options" in capsys.readouterr().err
+    assert "kueue has no option 'seed'" in capsys.readouterr().err
 
 
 def simulate(folder: Path, *columns: str) -> int:
