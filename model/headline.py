@@ -201,6 +201,7 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
         yield from _remarks_on_draws(verdict, verdict.draws, in_python)
     if verdict.ranges is not None:
         yield from _remarks_on_goals(verdict)
+        yield from _remarks_on_stuck_sets(verdict, in_python)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
         if verdict.assumption and verdict.outcome is Outcome.HOLDS:
             yield _advice_on_rule(verdict, in_python)
@@ -214,6 +215,16 @@ def _advice_on_rule(verdict: Verdict, in_python: bool) -> str:
     else:
         further = "prove with any_values=True" if in_python else "`prove --any`"
     return f"A rule that is right for small values may be unsafe beyond them. Test it with {further} too."
+
+
+def _remarks_on_stuck_sets(verdict: Verdict, in_python: bool) -> Iterator[str]:
+    told = verdict.leading_violation
+    if told is not None and told.missing_actions:
+        option = 'assume="CONDITION"' if in_python else "--assume CONDITION"
+        yield (
+            f"In the set that breaks {told.name}, {listed_briefly(told.missing_actions)} can never happen. "
+            f"If a gang cannot fit there, leave out such sets with {option}, a rule for the parameters."
+        )
 
 
 def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:

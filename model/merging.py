@@ -52,9 +52,13 @@ def deciding(results: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
     return tuple(min(namesakes, key=_rank) for namesakes in by_name.values())
 
 
-def _rank(result: PropertyVerdict) -> int:
-    """A scope that excuses a property has not tested it, and so cannot make up for one in which it is vacuous."""
-    return len(_PRECEDENCE) if result.how == DOES_NOT_APPLY else _PRECEDENCE.index(result.outcome)
+def _rank(result: PropertyVerdict) -> tuple[int, bool, bool]:
+    """A scope that excuses a property has not tested it, and so cannot make up for one in which it is vacuous.
+
+    A known violation, or one in which nothing fits, must not hide another of the same property.
+    """
+    outcome = len(_PRECEDENCE) if result.how == DOES_NOT_APPLY else _PRECEDENCE.index(result.outcome)
+    return outcome, result.outcome is Outcome.VIOLATED and result.is_known, bool(result.missing_actions)
 
 
 def _total(searches: Sequence[Coverage]) -> Coverage:

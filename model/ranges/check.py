@@ -6,6 +6,8 @@ single sets.
 
 With ``gangs=2..3 size=1..3``, the first attempt fails because ``gangs`` is a size. For ``gangs=2``, one program then
 covers the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another covers 27.
+
+A violation soon ends the search. While that is cheap, further searches then decide the remaining properties.
 """
 
 from __future__ import annotations
@@ -13,6 +15,7 @@ from __future__ import annotations
 import itertools
 import math
 from collections.abc import Callable, Hashable, Mapping, Sequence, Set
+from dataclasses import replace
 from typing import Final
 
 from gangproof.errors import UsageError
@@ -30,11 +33,16 @@ from model.ranges.plain import PlainChecks
 from model.ranges.program import NeedsValues, OpenProgram
 from model.ranges.question import Question
 from model.ranges.spot_checks import Differs, spot_check
-from model.ranges.tally import AFTER_A_VIOLATION, Tally
-from model.verdict import CHECKS_NOTHING, Verdict
+from model.ranges.symbolic import SymbolicSearch
+from model.ranges.tally import AFTER_A_VIOLATION, Tally, open_groups, with_decided
+from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict
 
 _MAX_PLAIN: Final = 4
 """So few sets are checked one by one, because one program and its spot checks would cost more."""
+_FURTHER_WORK: Final = 30.0
+"""For the remaining properties, if the only violations are known ones, or are in sets where nothing seems to fit."""
+_FURTHER_WORK_IF_SERIOUS: Final = 6.0
+"""Otherwise the user has a fault to mend, and must not wait long."""
 
 
 class RangeCheck:
@@ -45,34 +53,63 @@ class RangeCheck:
     ) -> None:
         self._question: Final = question
         self._budget: Final = budget
-        self._names: Final = names
+        self._names = names
         self._plain: Final = PlainChecks(question, explore, budget)
-        self._tally: Final = Tally(question)
+        self._tally = Tally(question)
         self._by_value: Final = self._tally.by_value
         self._may_require: Final[list[tuple[Box, Set[Hashable]]]] = []
         """The boxes in which a case has not occurred, and is excused in each set that was built."""
+        self._stopped_at: float | None = None
+        """The work that was spent when a violation ended the first search."""
 
     def run(self, unexplored: Callable[[str], Verdict]) -> Verdict:
         """Return the verdict, or that of ``unexplored`` if a limit comes before the first set.
 
         Raises UsageError if the spec fails at a set, or rejects all.
         """
-        ended_by = None
-        try:
-            self._cover(self._question)
-            for box, cases in self._may_require:  # last, because a later box may have the case
-                self._check_excuses(box, cases)
-        except (OutOfTime, OutOfRoom, Differs) as why:
-            ended_by = str(why)
-        except OutOfWork:  # the only limit on work is that of `_work_left`
-            ended_by = AFTER_A_VIOLATION
+        ended_by = self._search()
+        if ended_by == AFTER_A_VIOLATION and self._plain.parts:
+            return self._with_further_searches()
         if self._plain.parts:
-            return self._tally.verdict(merged(self._plain.parts), self._plain, ended_by)
+            return self._verdict(self._tally, ended_by)
         if ended_by is None and self._question.assumption:
             raise UsageError(f"no set of the ranges that the spec accepts has {self._question.assumption}")
         if ended_by is None:
             raise UsageError(f"the spec rejects every set of the ranges, such as {self._plain.rejection}")
         return self._tally.verdict(unexplored(ended_by), self._plain, ended_by)
+
+    def _search(self) -> str | None:
+        """Cover all sets, or return why that has ended early."""
+        self._may_require.clear()
+        try:
+            self._cover(self._question)
+            for box, cases in self._may_require:  # last, because a later box may have the case
+                self._check_excuses(box, cases)
+        except (OutOfTime, OutOfRoom, Differs) as why:
+            return str(why)
+        except OutOfWork:  # the only limit on work is that of `_work_left`
+            return AFTER_A_VIOLATION
+        return None
+
+    def _verdict(self, tally: Tally, ended_by: str | None) -> Verdict:
+        return tally.verdict(merged(self._plain.parts), self._plain, ended_by)
+
+    def _with_further_searches(self) -> Verdict:
+        """Search for the properties that the first search has left open, in groups. The cheapest group is first."""
+        first, self._stopped_at = self._tally, self._budget.spent
+        decided: dict[str, PropertyVerdict] = {}
+        ended_by: str | None = AFTER_A_VIOLATION
+        for names in open_groups(self._verdict(first, ended_by)):
+            self._names, self._tally = names, Tally(self._question, by_value=self._by_value, counted=names)
+            if ended_by := self._search():
+                break
+            decided |= {
+                found.name: found for found in self._verdict(self._tally, None).properties if found.name in names
+            }
+        verdict = with_decided(self._verdict(first, ended_by or AFTER_A_VIOLATION), decided)
+        if ended_by or open_groups(verdict):
+            return verdict
+        return replace(self._verdict(self._tally, None), properties=verdict.properties)
 
     def _cover(self, question: Question) -> None:
         """Cover each value of a size with a box of its own, because the lengths of the tables may follow it."""
@@ -154,6 +191,8 @@ class RangeCheck:
         box, plain = program.box, self._plain
         plain.check(box.point(program.nearest))
         findings = Findings(cases_of(program, plain.exercised))
+        if self._stopped_at is not None:
+            findings.settled = [violation.name for violation in self._violations()]
         try:
             with self._budget.limited_to(self._work_left()):
                 decision = Decision(program, box, self._budget, findings)
@@ -164,12 +203,28 @@ class RangeCheck:
             self._tally.add(findings)
             raise
         self._confirm(box, findings.witnesses)
+        self._look_past_stuck_sets(program, findings)
         spot_check(program, box, findings, plain.check)
         self._tally.add(findings)
         if not findings.is_complete:
             raise OutOfWork
         self._check_cases(program, findings)
         return findings.sets
+
+    def _violations(self) -> list[PropertyVerdict]:
+        results = deciding(result for part in self._plain.parts for result in part.verdict.properties)
+        return [result for result in results if result.outcome is Outcome.VIOLATED]
+
+    def _look_past_stuck_sets(self, program: OpenProgram, findings: Findings) -> None:
+        """If nothing seems to fit in the witness of a property, ask the diagrams for a set in which all does."""
+        engine, usual = findings.engine, self._plain.usual
+        if not isinstance(engine, SymbolicSearch) or usual is None:
+            return
+        with self._budget.trying_within(AFTER_A_FAULT):
+            for violation in self._violations():
+                if violation.missing_actions and violation.name in findings.witnesses:
+                    if better := engine.nearest_violating(violation.name, usual.case_in(program.program)):
+                        self._confirm(program.box, {violation.name: better})
 
     def _check_cases(self, program: OpenProgram, findings: Findings) -> None:
         """Check plainly the sets that exercise more than those checked so far."""
@@ -208,5 +263,11 @@ class RangeCheck:
                 raise Differs(box.point(witnesses[name]))
 
     def _work_left(self) -> float:
-        fault_at = self._plain.fault_at
-        return math.inf if fault_at is None else fault_at + AFTER_A_FAULT - self._budget.spent
+        fault_at, serious_at, stopped_at = self._plain.fault_at, self._plain.serious_fault_at, self._stopped_at
+        if stopped_at is None:
+            end = math.inf if fault_at is None else fault_at + AFTER_A_FAULT
+        elif serious_at is None:
+            end = stopped_at + _FURTHER_WORK
+        else:
+            end = max(stopped_at, serious_at) + _FURTHER_WORK_IF_SERIOUS
+        return end - self._budget.spent

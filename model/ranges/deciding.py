@@ -104,7 +104,8 @@ class Decision:
 
     @property
     def _has_fault(self) -> bool:
-        return any(name not in self.opened.machine.known_violations for name in self.findings.witnesses)
+        expected = {*self.opened.machine.known_violations, *self.findings.settled}
+        return not expected.issuperset(self.findings.witnesses)
 
     def _race(self) -> None:
         budget = self._budget

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias
 
@@ -41,6 +41,8 @@ class Findings:
 
     cases: Mapping[Hashable, Case] = field(default_factory=dict)
     """Those to look for."""
+    settled: Collection[str] = ()
+    """The properties that an earlier search has found violated. They do not end this one."""
     engine: Engine | None = None
     """The one that has decided ``sets``."""
     sets: int = 0

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Set
+from dataclasses import replace
 from typing import Any, Final
 
 from gangproof.errors import UsageError
@@ -21,7 +22,8 @@ from model.ranges.box import default_items
 from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.question import Question
-from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict, Verdict
+from model.ranges.stuck import UsualRuns
+from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict, Verdict
 from model.wording import format_values
 
 _MAX_RECENT: Final = 1_000
@@ -50,11 +52,14 @@ class PlainChecks:
         """The first set that the spec has rejected, and why."""
         self.fault_at: float | None = None
         """The work that was spent when the first violation was seen that is not a known one."""
+        self.serious_fault_at: float | None = None
+        """The same for the first that has no missing actions either."""
+        self.usual: UsualRuns | None = None
 
     @property
     def parts(self) -> list[ScopeVerdict]:
         """The checks that matter, in the order in which their traces are preferred."""
-        return sorted(self._kept.values(), key=lambda part: (not _has_fault(part.verdict), self._distance(part)))
+        return sorted(self._kept.values(), key=lambda part: (not _faults(part.verdict), self._distance(part)))
 
     @property
     def fixed_sizes(self) -> dict[str, int]:
@@ -99,7 +104,9 @@ class PlainChecks:
             return None
         coverage = verdict.coverage
         budget.spent += SearchCost(machine).of(coverage.distinct_states, coverage.transitions)
-        self._keep(ScopeVerdict(Scope(format_values(point), "One set of the ranges.", point), verdict, machine))
+        part = ScopeVerdict(Scope(format_values(point), "One set of the ranges.", point), verdict, machine)
+        self.usual = self.usual or UsualRuns(part, budget)
+        self._keep(replace(part, verdict=self.usual.marked(machine, verdict)))
         if verdict.what_to_run or not coverage.complete:
             raise OutOfRoom(coverage.budget or verdict.what_to_run)
         violated = (result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED)
@@ -121,7 +128,10 @@ class PlainChecks:
 
     def _keep(self, part: ScopeVerdict) -> None:
         verdict = part.verdict
-        results = tuple((p.name, p.outcome, p.is_known, p.how == DOES_NOT_APPLY) for p in verdict.properties)
+        results = tuple(
+            (p.name, p.outcome, p.is_known, bool(p.missing_actions), p.how == DOES_NOT_APPLY)
+            for p in verdict.properties
+        )
         key = results, verdict.coverage.fired, verdict.need_not_fire, verdict.never_entered
         self._kept[key] = min(self._kept.get(key, part), part, key=self._distance)
         for sort, declared in part.machine.sorts.items():
@@ -132,8 +142,10 @@ class PlainChecks:
         self.exercised.update(exercised_by(part))
         self.required.update(required_by(part.machine))
         self.excused_goals.update({("property", goal.name): goal.name for goal in part.machine.omitted_goals})
-        if self.fault_at is None and _has_fault(verdict):
+        if self.fault_at is None and _faults(verdict):
             self.fault_at = self._budget.spent
+        if self.serious_fault_at is None and any(not fault.missing_actions for fault in _faults(verdict)):
+            self.serious_fault_at = self._budget.spent
 
     def _distance(self, part: ScopeVerdict) -> int:
         distance = 0
@@ -144,5 +156,5 @@ class PlainChecks:
         return distance
 
 
-def _has_fault(verdict: Verdict) -> bool:
-    return any(result.outcome is Outcome.VIOLATED and not result.is_known for result in verdict.properties)
+def _faults(verdict: Verdict) -> list[PropertyVerdict]:
+    return [result for result in verdict.properties if result.outcome is Outcome.VIOLATED and not result.is_known]

@@ -70,6 +70,11 @@ class SymbolicSearch:
         findings.sets = diagrams.count(self.sets)
         findings.engine, findings.is_complete = self, True
 
+    def nearest_violating(self, name: str, case: Case) -> Numbers | None:
+        """The nearest set that violates ``name`` and has ``case``, once the search is complete."""
+        sets = self.violating[name] & self.having(case)
+        return self._diagrams.nearest(sets) if sets.satisfiable() else None
+
     def summary(self, numbers: Numbers) -> Summary:
         only = self._diagrams.only(numbers)
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Mapping
+from collections.abc import Collection, Hashable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from model.covered import Covered, in_sets
-from model.language.terms.properties import DOES_NOT_APPLY
+from model.language import PropertyKind
+from model.language.terms.properties import BUILT_IN, DOES_NOT_APPLY
 from model.merging import without_blocks
 from model.ranges.between import range_text
 from model.ranges.box import Box
@@ -18,6 +19,8 @@ from model.ranges.question import Question
 from model.verdict import CHECKS_NOTHING, NOT_REACHED, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
 
 AFTER_A_VIOLATION: Final = "stopped after a violation"
+_COSTLY_KINDS: Final = {kind.value for kind in PropertyKind if kind.is_liveness or kind is PropertyKind.POSSIBLE}
+"""These go over the graph of all states again."""
 
 
 @dataclass
@@ -29,6 +32,8 @@ class Tally:
     """All of them, if that is known before the end."""
     searched: int = 0
     rejected: int = 0
+    counted: Collection[str] | None = None
+    """The properties of this search, if a plain check has further ones."""
     faulty: Counter[str] = field(default_factory=Counter)
     share_unknown: set[str] = field(default_factory=set)
     """The properties whose faulty sets the explorer has met, which does not count them."""
@@ -72,6 +77,8 @@ class Tally:
         question = self.question
         ranges = {name: range_text(asked) for name, asked in question.ranges.items()}
         counted = {name: count for name, count in self.faulty.items() if name not in self.share_unknown}
+        if self.counted is not None:
+            counted = {name: count for name, count in counted.items() if name in (*self.counted, *BUILT_IN)}
         covered = Covered(
             ranges=ranges,
             sets=self.sets if ended_by else self.searched + self.rejected,
@@ -116,3 +123,21 @@ class Tally:
         if result.outcome is Outcome.HOLDS and result.how != DOES_NOT_APPLY:
             return replace(result, how=f"no violation in {sets}")
         return result
+
+
+def open_groups(verdict: Verdict) -> list[list[str]]:
+    """The properties that a violation has left undecided: the cheap ones, and then the costly ones."""
+    undecided = [result for result in verdict.properties if _is_open(result)]
+    cheap = [result.name for result in undecided if result.kind not in _COSTLY_KINDS]
+    costly = [result.name for result in undecided if result.kind in _COSTLY_KINDS]
+    return [group for group in (cheap, costly) if group]
+
+
+def with_decided(verdict: Verdict, decided: Mapping[str, PropertyVerdict]) -> Verdict:
+    """``verdict``, with the results of further searches for the properties that are unknown in it."""
+    results = (decided.get(old.name, old) if old.outcome is Outcome.UNKNOWN else old for old in verdict.properties)
+    return replace(verdict, properties=tuple(results))
+
+
+def _is_open(result: PropertyVerdict) -> bool:
+    return result.outcome is Outcome.UNKNOWN and result.how.startswith(AFTER_A_VIOLATION)

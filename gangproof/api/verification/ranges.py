@@ -50,9 +50,16 @@ def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Bu
     parts = []
     for part in verdict.scopes:
         there = fixed.given(keywords={**fixed.values, **part.scope.parameters})
-        parts.append(replace(part, command=check_command(there, part.verdict)))
+        parts.append(replace(part, command=check_command(there, part.verdict, _shown(part.verdict))))
     seconds = max(0.0, budget.deadline.spent - verdict.coverage.compile_seconds)
     return replace(verdict, scopes=tuple(parts), coverage=replace(verdict.coverage, seconds=seconds))
+
+
+def _shown(verdict: Verdict) -> str | None:
+    """The plain command does not know which actions are missing, so it may lead with another violation."""
+    stuck = any(result.missing_actions for result in verdict.properties)
+    leading = verdict.leading_violation
+    return leading.name if leading and stuck and not leading.missing_actions else None
 
 
 def question_of(instance: Instance) -> Question:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -25,6 +26,8 @@ from model.lowering.lower import Program
 from model.lowering.trivial import is_audited, unless_trivial
 from model.semantics import Semantics
 from model.verdict import Outcome, PropertyVerdict, Verdict
+
+Key = TypeVar("Key")
 
 _WORD = 64
 
@@ -87,9 +90,7 @@ def _never_entered(search: Search, budget: Budget, actions: Sequence[Action]) ->
     if not blocks:
         return ()
     grounder = Grounder(search.program.machine, search.program.graph)
-    conditions = list(entry_conditions(search.program, grounder, {each.at for each in blocks}).items())
-    groups = (dict(conditions[first : first + _WORD]) for first in range(0, len(conditions), _WORD))
-    dead = {at for group in groups for at in _never_true(search, group, budget)}
+    dead = never_true(search, entry_conditions(search.program, grounder, {each.at for each in blocks}), budget)
     return tuple(dict.fromkeys(each.at for each in blocks if each.at in dead and each.outer not in dead))
 
 
@@ -124,7 +125,14 @@ def _guards_before(action: Action, block: Block) -> list[Guard]:
     return [each for each in action.guards if stage_of(each.condition) not in later]
 
 
-def _never_true(search: Search, conditions: dict[Location, Node], budget: Budget) -> Iterator[Location]:
+def never_true(search: Search, conditions: dict[Key, Node], budget: Budget) -> set[Key]:
+    """Return the keys of the ``conditions`` that are false in every state. Raises OutOfTime."""
+    pairs = list(conditions.items())
+    groups = (dict(pairs[first : first + _WORD]) for first in range(0, len(pairs), _WORD))
+    return {key for group in groups for key in _never_true(search, group, budget)}
+
+
+def _never_true(search: Search, conditions: dict[Key, Node], budget: Budget) -> Iterator[Key]:
     evaluate, missing = search.native.predicates_of(list(conditions.values())), (1 << len(conditions)) - 1
     for shard in range(len(search.shards)):
         for first, states in search.parts(shard):
