@@ -57,6 +57,8 @@ class Covered:
     """The parameters that were built value by value, which is far slower, with the reason."""
     faulty: Mapping[str, int] = field(default_factory=dict)
     """For each violated property, the number of sets that violate it, if those were counted."""
+    defaults_outside: Mapping[str, str] = field(default_factory=dict)
+    """The defaults that their ranges leave out, as on a command line."""
     assumption: str = ""
     """The sets for which this is false are among the ``rejected``."""
     excluded: ExcludedSets | None = None
@@ -77,6 +79,14 @@ class Covered:
             count = f"{self.searched:,} of {self.sets:,} sets"
         sizes = listed([f"{size} {sort}" for sort, size in self.sizes.items()])
         return f"{count} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
+
+    @property
+    def but_not(self) -> str:
+        """What follows the `extent`, if that leaves out the spec's own values. A fault may need them."""
+        if not self.defaults_outside:
+            return ""
+        noun = "default" if len(self.defaults_outside) == 1 else "defaults"
+        return f". The ranges leave out the {noun} {format_values(self.defaults_outside)}"
 
     def share(self, name: str) -> str:
         """A sentence on how many sets violate the property ``name``, or nothing if that is not known."""
@@ -102,7 +112,7 @@ class Covered:
         if own := [f"{name} has {count}" for name, count in counts.items() if count != "1"]:
             yield f"Each element has its own value: {listed(own)}."
         if shared := [name for name, count in counts.items() if count == "1"]:
-            yield f"All elements share one value of {listed(shared)}. For several, give a range for each: 1..3,1..3."
+            yield f"All elements share one value of {listed(shared)}. For several, list a range for each, with commas."
         if self.assumption:
             yield from self._remarks_on_assumption()
         elif self.rejected:
@@ -132,5 +142,6 @@ class Covered:
             "lengths": {name: list(lengths) for name, lengths in self.lengths.items()},
             "by_value": dict(self.by_value),
             "faulty": dict(self.faulty),
+            "defaults_outside": dict(self.defaults_outside),
             "excluded": None if excluded is None else {"sets": excluded.sets, "faulty": dict(excluded.faulty)},
         }

@@ -74,7 +74,8 @@ def _ranges_text(verdict: Verdict, covered: Covered, told: PropertyVerdict | Non
     if told is not None and (part := verdict.scope_of(told)) is not None:
         share = covered.share(told.name)
         return f" at {part.scope.name}. {what_happens(told)}" + (f". {share}" if share else "")
-    return f". No fault in {covered.extent}" if verdict.outcome is Outcome.UNKNOWN else f", for {covered.extent}"
+    lead = ". No fault in" if verdict.outcome is Outcome.UNKNOWN else ", for"
+    return f"{lead} {covered.extent}{covered.but_not}"
 
 
 def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) -> str:
@@ -275,7 +276,9 @@ def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
 
 def brief_text(verdict: Verdict) -> str:
     """Return what IPython shows in place of the view. It has no times, because notebooks store it."""
-    states = f"{verdict.spec}: {verdict.outcome.name}, {verdict.coverage.distinct_states:,} states"
+    states = f"{verdict.spec}: {verdict.outcome.name}"
+    if verdict.ranges is None:  # there it is the count of only a few sets
+        states += f", {verdict.coverage.distinct_states:,} states"
     lines = [f"{with_subject(states, verdict.about)}: {finding_text(verdict)}"]
     words = {} if verdict.leading_violation else {main.name: main.word for main in verdict.main_verdicts}
     words |= {result.name: result.outcome.name for result in verdict.properties if result.outcome is not Outcome.HOLDS}

@@ -284,7 +284,8 @@ class RangesJson(TypedDict):
 
     sets is null if the search ended before it was known. sizes has the sorts with one size in all sets. lengths has the
     numbers of items in each tuple. by_value says why a parameter was built value by value. faulty has the number of
-    sets that violate a property, if they were counted.
+    sets that violate a property, if they were counted. defaults_outside has the defaults that their ranges leave out.
+    The answer's distinct_states and transitions count only the few sets that were also checked one by one.
     """
 
     ranges: dict[str, str]
@@ -296,6 +297,7 @@ class RangesJson(TypedDict):
     lengths: dict[str, list[int]]
     by_value: dict[str, str]
     faulty: dict[str, int]
+    defaults_outside: NotRequired[dict[str, str]]
     excluded: NotRequired[ExcludedJson | None]
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -15,11 +15,12 @@ from gangproof.api.verification.spec_functions import needs_a_function
 from gangproof.errors import UsageError, UserError
 from gangproof.files import check_file, write_text
 from gangproof.sweeps import run
-from gangproof.sweeps.grid import assignments_of
+from gangproof.sweeps.grid import Grid, assignments_of
 from gangproof.sweeps.plot import plot as draw
 from gangproof.sweeps.text import sweep_csv
 from model.language import Machine
 from specs._support.loading import Instance
+from specs._support.parameters import parameters_of
 
 
 @with_checked_limits
@@ -85,10 +86,27 @@ def sweep(
     )
     if built := next((point for point in found.points if point.verdict != "invalid"), None):
         with suppress(UserError):  # the file may have been edited during the sweep
-            slips = instance.given(assignments_of(built.parameters)).machine.warnings
-            found = replace(found, warnings=(*found.warnings, *slips))
+            there = instance.given(assignments_of(built.parameters)).machine
+            found = replace(found, warnings=(*found.warnings, *there.warnings))
+            found = replace(found, warnings=(*found.warnings, *_shrunk_tables(instance, found.grid, there)))
     if csv is not None:
         write_text(Path(csv), sweep_csv(found))
     if plot is not None:
         write_text(Path(plot), draw(found.spec, found.grid, found.points))
     return found
+
+
+def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[str]:
+    """Warn of each table that has one element at every point, such as ``there``, but has several by default."""
+    for parameter in parameters_of(instance.function):
+        name, default = parameter.name, parameter.default
+        is_table = name in grid.values and isinstance(default, tuple) and len(default) > 1
+        if not is_table or any("," in value.rstrip(",") for value in grid.values[name]):
+            continue
+        usual = {sort.__name__: declared.size for sort, declared in instance.machine.sorts.items()}
+        single = (sort.__name__ for sort, declared in there.sorts.items() if declared.size == 1)
+        if shrunk := [sort for sort in single if usual.get(sort) == len(default)]:
+            yield (
+                f"each value of {name} is a whole table, so every point has only one {shrunk[0]}, and not "
+                f"{len(default)}. To give each element a range, use `check`"
+            )

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from model.parameters.points import Build, Point
+from model.parameters.tuples import items_of
 from model.ranges.between import Between, Range
 from model.ranges.box import Box, default_items
 
@@ -40,6 +41,21 @@ class Question:
             return {}
         ranges = {name: asked for name, asked in self.ranges.items() if isinstance(asked, Between)}
         return {name: asked for name, asked in ranges.items() if name not in self.tuples and asked.low < asked.high}
+
+    @property
+    def defaults_outside(self) -> dict[str, int | tuple[int, ...]]:
+        """The defaults that have a number outside its range."""
+        outside = {}
+        for name, asked in self.ranges.items():
+            default = self.defaults.get(name)
+            if type(default) not in (int, tuple):
+                continue
+            items = items_of(self.defaults[name])
+            ranges = asked if isinstance(asked, tuple) else (asked,) * len(items)
+            pairs = zip(default_items(default, len(ranges)), ranges, strict=True)
+            if any(item not in between.values for item, between in pairs):
+                outside[name] = self.defaults[name]
+        return outside
 
     def at(self, point: Point) -> Question:
         """The question in which each of the `possible_sizes` in ``point`` has only its value there."""

@@ -17,6 +17,7 @@ from model.ranges.findings import Findings, Summary
 from model.ranges.plain import PlainChecks
 from model.ranges.question import Question
 from model.verdict import CHECKS_NOTHING, NOT_REACHED, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
+from model.wording import typed
 
 AFTER_A_VIOLATION: Final = "stopped after a violation"
 _COSTLY_KINDS: Final = {kind.value for kind in PropertyKind if kind.is_liveness or kind is PropertyKind.POSSIBLE}
@@ -89,6 +90,7 @@ class Tally:
             lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
             by_value={name: why for name, why in self.by_value.items() if why},
             faulty={} if ended_by else counted,
+            defaults_outside={name: typed(default) for name, default in question.defaults_outside.items()},
             assumption=question.assumption,
         )
         parameters = {**merged.parameters, **ranges}

@@ -14,6 +14,7 @@ import gangproof
 from gangproof import Between, Outcome, UserError
 from gangproof.cli import run
 from gangproof.testing import assert_holds
+from model.headline import brief_text, finding_text
 from model.language import Machine, Sort, all_, by_size, implies, ite, record, require, sum_, when
 from model.ranges import check as range_check
 from model.ranges import deciding
@@ -647,3 +648,32 @@ def test_a_stop_ends_a_long_sum_and_keeps_the_fault(monkeypatch):
     monkeypatch.setattr(Circuit, "_sum", lambda *given, **named: sums.extend(started) or add(*given, **named))
     result = gangproof.check(rack, gpus=Between(1, 5), stop=lambda: bool(sums))
     assert (result.outcome, len(sums)) == (Outcome.VIOLATED, 1)
+
+
+@pytest.mark.parametrize(
+    ("ranges", "outside"),
+    [
+        ({"size": "1..2", "quota": "1..2"}, {"quota": "3"}),
+        ({"size": "1..2,2", "quota": "2..3"}, {"size": "1"}),
+        ({"size": "1..2", "quota": "1..3"}, {}),
+    ],
+)
+def test_the_headline_names_a_default_outside_its_range(ranges, outside):
+    result = gangproof.check(pool, **ranges)
+    assert result.ranges.defaults_outside == outside
+    assert ("default" in finding_text(result)) == bool(outside)
+
+
+def test_a_notebook_does_not_give_the_states_of_a_few_sets_as_those_of_all():
+    assert "states" not in brief_text(gangproof.check(pool, quota=Between(1, 9)))
+
+
+def listed_pool(size: tuple[int, ...] = (1, 2), quota: int = 3) -> Machine:
+    return pool(len(size), size, quota)
+
+
+@pytest.mark.parametrize(
+    ("grid", "warns"), [(["size=1..2"], True), (["size=1,2", "size=2"], False), (["quota=2"], False)]
+)
+def test_a_sweep_warns_if_it_shrinks_a_table(grid, warns):
+    assert any("only one Job" in warning for warning in gangproof.sweep(listed_pool, grid).warnings) == warns
