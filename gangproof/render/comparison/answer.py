@@ -43,7 +43,7 @@ def worth_an_answer(compared: Compared) -> list[PolicyResult]:
     if len(results) <= MAX_EXPLAINED_POLICIES:
         return results
     losers = [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
-    return losers or [row for row in results if row.placement.pending]
+    return losers or [row for row in results if row.placement.pending or row.doubts]
 
 
 def answer(subject: Subject) -> Finding:
@@ -64,6 +64,8 @@ def _of_placement(subject: Subject) -> Finding:
         found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
     if found.lost:
         return found
+    if result.doubts and subject.compared.is_of_slurm:
+        return Finding(["That is unknown."], [f"{next(iter(result.doubts.values()))}."])
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)
     if result.standing.falls_short:

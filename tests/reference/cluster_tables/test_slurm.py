@@ -254,6 +254,15 @@ def test_a_job_for_which_slurm_found_no_room_is_doubted_if_it_fits(scheduled, ro
     assert set(result.doubts) == names & set(result.placement.admitted)
 
 
+@pytest.mark.parametrize("policies", ["best-fit", (), gangproof.by_score(lambda request, free: -free["gpu"])])
+def test_a_comparison_never_clears_a_policy_that_starts_such_a_job(tmp_path, policies):
+    (tmp_path / "squeue").write_text(HEADER + job(1, 4))
+    (tmp_path / "nodes").write_text(node("a", 2))
+    report = gangproof.compare(tmp_path / "squeue", policies, nodes=tmp_path / "nodes")
+    assert all(list(policy.doubts) == ["1"] for policy in report.comparison.policies)
+    assert "nothing" not in str(report).lower()
+
+
 @pytest.mark.parametrize(
     ("row", "hosts", "is_assumed"),
     [
