@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Set
 from dataclasses import replace
 
-from reference.cluster import Caveat, Cluster, TaskGroup
+from reference.cluster import ALONE, Caveat, Cluster
 from reference.cluster.reasons import CaveatCode
 from reference.cluster_tables.nodes import NodeTable
 from reference.framework import get_policy
@@ -21,14 +21,15 @@ def contradictions(cluster: Cluster, table: NodeTable, without_room: Set[str]) -
     if not without_room or not (table.states_use or cluster.running):  # idle nodes need not be those that Slurm tried
         return
     tried = replace(cluster, nodes=tuple(node for node in cluster.nodes if node.name not in table.added))
-    fits: dict[tuple[TaskGroup, ...], bool] = {}  # the tasks of an array are alike
+    fits: dict[object, bool] = {}  # many jobs differ only in their names, which the rule of distinct nodes has too
     for gang in cluster.applications:
         if gang.name not in without_room:
             continue
-        if gang.task_groups not in fits:
+        request = tuple((replace(group, neighbours=ALONE), group.neighbours == ALONE) for group in gang.task_groups)
+        if request not in fits:
             alone = replace(tried, applications=(gang,))
-            fits[gang.task_groups] = bool(get_policy("first-fit").run(alone).placement.admitted)
-        if fits[gang.task_groups]:
+            fits[request] = bool(get_policy("first-fit").run(alone).placement.admitted)
+        if fits[request]:
             text = (
                 f"Slurm found no room for {gang.name} (reason Resources), although what its row shows fits now. "
                 "The row lacks a part of its request, such as CPUs or memory for each GPU, or excluded nodes"
