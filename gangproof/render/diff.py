@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
+from collections.abc import Sequence
+from os.path import commonprefix
+
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from gangproof.render.verdict import instance_text, trace_text, warnings_text
 from model.difference import Difference, Edited, Inclusion
@@ -11,6 +15,10 @@ from model.verdict import PropertyVerdict, Verdict, changes_text
 
 _MAX_LINES = 12
 """Of the lines that differ in one declaration. ``--json`` has all."""
+_MAX_ROWS = 4
+"""Of one such line, once it is wrapped."""
+_CONTEXT = 40
+"""Characters that are kept at the beginning of a long line, and before the place where it differs."""
 
 
 def difference_text(found: Difference, shown: str | None = None) -> str:
@@ -71,9 +79,23 @@ def _word(verdict: PropertyVerdict | None) -> str:
 
 
 def _edit(edit: Edited) -> list[str]:
-    lines = [line for each in edit.lines[:_MAX_LINES] for line in wrapped(each)[:4]]
-    is_cut = len(lines) < sum(len(wrapped(each)) for each in edit.lines)
+    """Shorten a long change, but keep lines of both signs, and in each the place where it begins to differ."""
+    shown = list(edit.lines)
+    if len(shown) > _MAX_LINES:
+        numbers = ([i for i, line in enumerate(shown) if line.startswith(sign)][: _MAX_LINES // 2] for sign in "-+")
+        shown = [shown[i] for i in sorted(itertools.chain(*numbers))]
+    lines = [row for line in shown for row in wrapped(_from_difference(line, edit.lines))[:_MAX_ROWS]]
+    is_cut = lines != [row for line in edit.lines for row in wrapped(line)]
     return ["", edit.title, *lines, *(["  (shortened; --json has all lines)"] if is_cut else [])]
+
+
+def _from_difference(line: str, lines: Sequence[str]) -> str:
+    """If ``line`` will be cut, leave out the middle of what it shares with a line of the other sign."""
+    pairs = ([line[1:], other[1:]] for other in lines if {line[:1], other[:1]} == {"-", "+"})
+    shared = max((len(commonprefix(pair)) for pair in pairs), default=0)  # noqa: RUF071
+    if len(wrapped(line)) <= _MAX_ROWS or shared <= 3 * _CONTEXT:
+        return line
+    return f"{line[:_CONTEXT]} ... {line[shared - _CONTEXT :]}"
 
 
 def _runs(side: Inclusion, shown: Trace | None) -> list[str]:
