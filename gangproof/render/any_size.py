@@ -9,9 +9,10 @@ from gangproof._aliases import moved_names
 from gangproof.render.proof import vacuous_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.extent import covered_text, own_values_advice
+from model.headline import what_happens
 from model.proof import AnySize, Proof
 from model.verdict import Outcome
-from model.wording import assignment, listed
+from model.wording import assignment, format_values, listed
 from specs._support.subjects import pointer_to_code, subject_of
 
 if TYPE_CHECKING:
@@ -27,7 +28,9 @@ def claim_text(family: SpecFamily, report: SliceReport | None, proof: Proof) -> 
     if proof.outcome is Outcome.VIOLATED:
         first = proof.leading_violation
         assert first is not None
-        return f"{first.name}, {first.how}"
+        search = proof[first.name].found_by
+        sizes = f" at {format_values(search.parameters)}" if search and search.parameters else ""
+        return f"{first.name}{sizes}. {what_happens(first)}"
     if proof.outcome is Outcome.VACUOUS:
         return vacuous_text(proof)
     found = proof.any_size
