@@ -48,11 +48,15 @@ class QuantityJson(TypedDict):
 
 
 class AssumptionsJson(TypedDict):
-    """The fairness under which a lasso is a counterexample, and the calls that its loop enables but never takes."""
+    """The fairness under which a lasso is a counterexample, and the calls that its loop enables but never takes.
+
+    The exits are the calls that could leave the loop, or null if it is too large to tell.
+    """
 
     fairness: list[str]
     always_enabled: list[str]
     sometimes_enabled: list[str]
+    exits: list[str] | None
 
 
 class ConstantsJson(TypedDict):
@@ -64,11 +68,15 @@ class ConstantsJson(TypedDict):
 
 
 class StoryRowJson(TypedDict):
-    """The steps from first to last, where 0 is the start. The notes have their decisions, and doc a docstring."""
+    """The steps from first to last, where 0 is the start. The notes have their decisions, and doc a docstring.
+
+    The mark is "new" or "changed" for an action of a variation, and otherwise empty.
+    """
 
     first: int
     last: int
     calls: str
+    mark: str
     changes: str
     doc: str
     notes: list[ReasonJson]

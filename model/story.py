@@ -56,6 +56,13 @@ class Row:
     changes: str
     doc: str = ""
     notes: tuple[Reason, ...] = ()
+    mark: str = ""
+    """In a variation, whether the action is "new" or "changed"."""
+
+    @property
+    def title(self) -> str:
+        """The calls with their mark."""
+        return marked(self.calls, self.mark)
 
     @property
     def numbers(self) -> str:
@@ -80,7 +87,7 @@ class Story:
 
     def text(self, width: int = 80) -> str:
         """The story within ``width`` columns."""
-        ending = [line for reason in self.ending for line in _filled(reason.text, "  " * reason.depth, width)]
+        ending = [line for reason in self.ending for line in filled(reason.text, "  " * reason.depth, width)]
         blocks = list(self._constants_text(width)), list(self._steps_text(width)), ending
         return "\n\n".join("\n".join(block) for block in blocks if block)
 
@@ -94,23 +101,23 @@ class Story:
                     f"{name}{_NO_BREAK}{value}" for name, value in zip(sort.columns, values, strict=True)
                 )
                 yield from (
-                    _filled(entries, f"  {names:<{left}}  ", width)
+                    filled(entries, f"  {names:<{left}}  ", width)
                     if len(names) <= left
-                    else _filled(f"{names}: {entries}", "  ", width)
+                    else filled(f"{names}: {entries}", "  ", width)
                 )
             if sort.left_out:
                 yield f"  and {sort.left_out} more of {sort.sort}"
         if self.parameters:
-            yield from _filled(self.parameters_text, "  ", width)
+            yield from filled(self.parameters_text, "  ", width)
 
     def _steps_text(self, width: int) -> Iterator[str]:
         left = max((len(row.numbers) for row in (*self.rows, *self.loop)), default=0)
         for row in (*self.rows, *self.loop):
             if self.loop and row is self.loop[0]:
                 yield f"{'':{left}}  --- these steps repeat for ever:"
-            yield from _filled(": ".join(filter(None, (row.calls, row.changes))), f"{row.numbers:>{left}}  ", width)
+            yield from filled(": ".join(filter(None, (row.title, row.changes))), f"{row.numbers:>{left}}  ", width)
             for note in (Reason(0, f'"{row.doc}"'), *row.notes) if row.doc else row.notes:
-                yield from _filled(note.text, " " * (left + 4 + 2 * note.depth), width)
+                yield from filled(note.text, " " * (left + 4 + 2 * note.depth), width)
 
     def markdown(self) -> str:
         """The story as GitHub's Markdown, with tables."""
@@ -144,6 +151,7 @@ class Story:
                     "first": row.first,
                     "last": row.last,
                     "calls": row.calls,
+                    "mark": row.mark,
                     "changes": row.changes,
                     "doc": row.doc,
                     "notes": [note.to_json() for note in row.notes],
@@ -152,6 +160,11 @@ class Story:
             ],
             "ending": [reason.to_json() for reason in self.ending],
         }
+
+
+def marked(text: str, mark: str) -> str:
+    """Return ``text`` with its mark, as in ``restart(pod1) [new]``."""
+    return f"{text} [{mark}]" if mark else text
 
 
 def escaped(text: str) -> str:
@@ -170,7 +183,7 @@ def code(text: str) -> str:
 def _cells(row: Row) -> list[str]:
     lines = [code(row.changes), f"*{escaped(row.doc)}*" if row.doc else ""]
     lines += ["&emsp;" * note.depth + code(note.text) for note in row.notes]
-    return [row.numbers, code(row.calls), "<br>".join(filter(None, lines))]
+    return [row.numbers, code(row.title), "<br>".join(filter(None, lines))]
 
 
 def _table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
@@ -179,7 +192,7 @@ def _table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
-def _filled(text: str, first: str, width: int) -> list[str]:
+def filled(text: str, first: str, width: int) -> list[str]:
     """Wrap ``text`` after the prefix ``first``. Further lines are indented by two more."""
     indent = " " * (len(first) + 2)
     lines = [first]

@@ -88,19 +88,27 @@ class Assumptions:
     fairness: tuple[str, ...]
     always_enabled: tuple[str, ...] = ()
     sometimes_enabled: tuple[str, ...] = ()
+    exits: tuple[str, ...] | None = field(default=None, kw_only=True)
+    """The calls that lead out of the loop's states, or None if it is too large to tell."""
+    is_standstill: bool = field(default=False, kw_only=True)
+    """Whether the loop has no steps."""
 
     @property
     def text(self) -> str:
-        """The same in sentences."""
-        more = f" and {len(self.fairness) - _MAX_CALLS} more" if len(self.fairness) > _MAX_CALLS else ""
-        sentences = [f"Fairness: {', '.join(self.fairness[:_MAX_CALLS]) or 'none'}{more}."]
-        if self.always_enabled:
-            sentences.append(f"Never taken, although it stays enabled: {_few_calls(self.always_enabled)}.")
-        if self.sometimes_enabled:
-            sentences.append(f"Never taken, although enabled at times: {_few_calls(self.sometimes_enabled)}.")
-        if self.always_enabled:
-            sentences.append("If the real system must take such a step, add it to the fairness.")
-        return " ".join(sentences)
+        """Whether the loop is forced or only possible, in sentences."""
+        subject, leave = ("The standstill", "end") if self.is_standstill else ("The loop", "leave")
+        if self.exits is None:
+            return f"{subject} is possible. The spec is too large to tell whether it is forced."
+        if not self.exits:
+            return f"{subject} is forced: no step can {leave} it."
+        others = [call for call in self.exits if call in (*self.always_enabled, *self.sometimes_enabled)]
+        if not others:
+            return f"{subject} is possible, not forced: {_few_calls(self.exits)} could leave it at another moment."
+        text = f"{subject} is possible, not forced: {_few_calls(others)} could {leave} it."
+        if neglected := [call for call in others if call in self.always_enabled]:
+            step = "such a step" if neglected == others else _few_calls(neglected)
+            text += f" If the real system must take {step}, add it to the fairness."
+        return text
 
     def to_json(self) -> AssumptionsJson:
         """The same as JSON."""
@@ -108,12 +116,14 @@ class Assumptions:
             "fairness": list(self.fairness),
             "always_enabled": list(self.always_enabled),
             "sometimes_enabled": list(self.sometimes_enabled),
+            "exits": None if self.exits is None else list(self.exits),
         }
 
 
 def _few_calls(calls: Sequence[str]) -> str:
     """Of many calls, name only their actions, so that none is hidden."""
-    return ", ".join(calls if len(calls) <= _MAX_CALLS else dict.fromkeys(call.partition("(")[0] for call in calls))
+    *others, last = calls if len(calls) <= _MAX_CALLS else dict.fromkeys(call.partition("(")[0] for call in calls)
+    return f"{', '.join(others)} or {last}" if others else last
 
 
 @dataclass(frozen=True, slots=True)

@@ -89,6 +89,8 @@ class PropertyVerdict(Displayed):
     doc: str = field(default="", kw_only=True, repr=False, compare=False)
     file: str = field(default="", kw_only=True, repr=False, compare=False)
     """The docstring of a property with a trace, and where it is declared. A result is printed without its machine."""
+    is_varied: bool = field(default=False, kw_only=True, repr=False, compare=False)
+    """Whether the trace is a run of a user's variation, to which the rules of the design may not apply."""
 
     def __str__(self) -> str:
         headline = textwrap.fill(f"{self.outcome.name} {self.name}: {self.how}", 80, subsequent_indent="  ")

@@ -181,12 +181,14 @@ def _property(machine: Machine, p: PropertyVerdict) -> Case:
 
 def _declared(machine: Machine, name: str) -> tuple[Place, str]:
     """Return a property's place and description. A built-in one gets the line of the spec's first variable."""
+    from model.language.variations.inheritance import before_users_edits
     from model.verdict import BUILT_IN_CLAIMS
     from specs._support.design_rules import description
 
     for p in machine.properties:
         if p.name == name:
-            return Place(p.at.file, p.at.line), " ".join(description(p.doc, p.at.file)) or name
+            sentences = description(p.doc, p.at.file, is_varied=before_users_edits(machine) is not None)
+            return Place(p.at.file, p.at.line), " ".join(sentences) or name
     at = machine.variables[0].at
     return Place(at.file, at.line), BUILT_IN_CLAIMS.get(name, name)
 

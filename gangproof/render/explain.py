@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import textwrap
-
 from gangproof.api.explain import Explained
 from gangproof.render.text import WIDTH, paragraph
 from gangproof.render.verdict import with_spec_line
-from model.explain.guards import Enabling, Part
+from model.explain.guards import Enabling
 from model.explain.reach import Reached
+from model.story import filled
 from model.trace import show, summary
 from model.verdict import Outcome
 
@@ -20,10 +19,10 @@ def explained_text(result: Explained) -> str:
 
 
 def explanation_text(condition: str | None, reached: Reached | None, enabling: Enabling | None, place: str) -> str:
-    """Return the run to the state, and each conjunct of the action's guard."""
+    """Return the run to the state, and why the action is enabled there or not."""
     parts: list[str] = []
     if reached is not None:
-        parts.append(_wrapped(_headline(condition or "", reached), ""))
+        parts.append(paragraph(_headline(condition or "", reached)))
         if reached.trace is not None:
             parts += ["", reached.trace.table(WIDTH)]
             if reached.note is not None:
@@ -42,45 +41,23 @@ def _headline(condition: str, reached: Reached) -> str:
 
 
 def _guard(enabling: Enabling, place: str) -> list[str]:
-    failing = [c for c in enabling.conjuncts if not c.holds]
-    count = len(enabling.conjuncts)
-    said = "is enabled" if enabling.enabled else "is NOT enabled"
-    why = f": {len(failing)} of {count} {'conjuncts does' if len(failing) == 1 else 'conjuncts do'} not hold"
+    lines = [paragraph(f"{enabling.call} is {f'enabled {place}.' if enabling.enabled else f'blocked {place} by'}")]
+    for guard in enabling.guards:
+        if not guard.holds:
+            lines += [text for line in guard.lines for text in filled(line.text, "  " * (line.depth + 1), WIDTH)]
+            lines += filled(f"({guard.at} requires {guard.requirement})", "    ", WIDTH)
     if enabling.choices is not None:
         able, of = enabling.choices
-        why += f"; it is enabled for {able or 'none'} of the {of} values of its choices"
-    lines = [
-        _wrapped(f"{enabling.call} {said} {place}{'' if enabling.enabled and enabling.choices is None else why}.", "")
-    ]
-    lines.append(_wrapped(f"State: {'; '.join(summary(enabling.state))}", "  "))
-    for conjunct in enabling.conjuncts:
-        mark = "holds  " if conjunct.holds else "FAILS  "
-        lines += ["", _wrapped(mark + conjunct.part.text, " " * 9)]
-        if not conjunct.holds:
-            lines.append(f"       {conjunct.at}")
-            lines += list(dict.fromkeys(_below(conjunct.part, 9)))
+        lines.append(f"It is enabled for {able or 'none'} of the {of} values of its choices.")
+    if holding := [guard.requirement for guard in enabling.guards if guard.holds]:
+        lines += ["", "Guards that hold:", *(line for text in holding for line in filled(text, "  ", WIDTH))]
+    lines += ["", paragraph(f"State: {'; '.join(summary(enabling.state))}", indent="  ")]
     if enabling.fault is not None:
         lines += ["", paragraph(f"The step is an error in the spec: {enabling.fault}")]
     elif enabling.enabled:
         words = [f"{name}: {show(a)} -> {show(b)}" for name, (a, b) in enabling.effect.items()] or ["nothing"]
-        lines += ["", "Changes:", *(_wrapped(f"  {word}", "    ") for word in words)]
+        lines += ["", "Changes:", *(paragraph(f"  {word}", indent="    ") for word in words)]
     return lines
-
-
-def _below(part: Part, indent: int) -> list[str]:
-    """Return the values of the subexpressions. One that is too long for a line is replaced by its own."""
-    lines = [f"{' ' * indent}{part.compared} is {show(part.value)}"] if part.compared is not None else []
-    for inside in part.parts:
-        line = f"{' ' * indent}{inside.text} = {show(inside.value)}"
-        if len(line) <= WIDTH:
-            lines += [line, *_below(inside, indent + 2)]
-        else:
-            lines += _below(inside, indent)
-    return lines + ([f"{' ' * indent}and {part.left_out} more"] if part.left_out else [])
-
-
-def _wrapped(text: str, indent: str) -> str:
-    return textwrap.fill(text, WIDTH, subsequent_indent=indent, break_on_hyphens=False)
 
 
 __all__ = ["explanation_text"]

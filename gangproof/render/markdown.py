@@ -22,7 +22,7 @@ def verdict_markdown(verdict: Verdict, told: PropertyVerdict, command: str) -> s
         blocks = [f"**{code(told.name)} is violated** in {subject}. {what_happens(told)}."]
     else:
         blocks = [f"**{code(told.name)} can happen** in {subject}."]
-    claim, *rules = description(told.doc, told.file) or [""]
+    claim, *rules = description(told.doc, told.file, is_varied=told.is_varied) or [""]
     if claim and told.name not in BUILT_IN_CLAIMS:
         opening = "Expected" if told.outcome is Outcome.VIOLATED else "Goal"
         blocks.append("\n>\n".join(f"> {escaped(text)}" for text in (f"{opening}: {claim}", *rules)))

@@ -1,25 +1,45 @@
-"""Finds what a stuck or looping run waits for: the call of each action that comes closest to firing, and what stops it.
+"""Says what blocks a call, and finds the calls that a stuck run, a loop or a timeout waits for.
 
-The closest is one for an element that makes the run a violation, since another may be allowed to wait. Among those it
-is one whose turn it is, so that only an amount or a rank stops it. A call is *out of turn* if a guard such as
-``phase[a] == ACCEPTED`` is false. A guard such as ``used() + size[a] <= quota`` is a *decision* instead.
+    reclaim(job2) is blocked by
+      enough: used(stays) + size[job2] = 4 > 3 = total      an *obstacle*: a fact that makes a guard false
+        used(stays) = 3: 3 for size[job1]
+      up to that guard:                                     if the guard follows a loop or ``then()``
+        for job1: nothing changes
+          not may_take: in_leaf(leaf1) = 1 <= 1 = deserved[leaf1]
+
+Of each action, only the call that comes closest to firing is told. That is one for an element that makes the run a
+violation, since another may be allowed to wait. Among those it is one whose turn it is, so that only an amount or a
+rank stops it. A call is *out of turn* if a guard such as ``phase[a] == ACCEPTED`` is false. A guard such as
+``used() + size[a] <= quota`` is a *decision* instead, and so is a condition that a variation has added.
 """
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, replace
-from typing import Final, NamedTuple
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final, NamedTuple, TypeAlias
 
+from model.explain.decisions import arguments_of, omissions_of
+from model.explain.notes import Notes, section
 from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
-from model.language.terms.walking import operands
-from model.semantics import Instance, Semantics
+from model.explain.terms import terms_text
+from model.language import Action, Guard
+from model.language.terms.definitions import stage_of
+from model.language.terms.enabling import EnabledToward
+from model.language.terms.walking import operands, walk
+from model.semantics import Instance
+from model.story import Reason, marked
 
+Elements: TypeAlias = Collection[tuple[object, int]]
+"""The sort and the raw value of each."""
 _MAX_INSTANCES: Final = 200
 """Of each action, among which the closest is taken."""
 _MAX_EXPLAINED: Final = 12
 """Of each action, the pairs of an instance and a state with the fewest false guards. Only these are looked into."""
+_MAX_CALLS: Final = 3
+_MAX_OBSTACLES: Final = 3
+"""Of one call. A reader who has removed so many will run the check again."""
 
 
 class Distance(NamedTuple):
@@ -27,6 +47,8 @@ class Distance(NamedTuple):
 
     is_about_others: bool
     is_out_of_turn: bool
+    is_inherited: bool
+    """Whether no condition of a variation stops it."""
     obstacles: int
     minus_met: int
     """Minus the number of conditions that hold."""
@@ -40,67 +62,121 @@ class Distance(NamedTuple):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Blocked:
-    """What stops ``instance``."""
+    """What stops ``instance`` in the state of ``reasoner``. ``guard`` has the first of the ``obstacles``."""
 
     instance: Instance
+    reasoner: Reasoner
+    guard: Guard
     obstacles: list[Fact]
     distance: Distance
 
 
-def blocked(
-    semantics: Semantics,
-    instances: Iterable[Instance],
-    states: Sequence[Reasoner],
-    blamed: Collection[tuple[object, int]],
-) -> list[Blocked]:
-    """Return the closest of ``instances`` for each action, closest first. One that a state enables does not count.
+def blocked(actions: Iterable[Action], states: Sequence[Reasoner], blamed: Elements) -> list[Blocked]:
+    """Return the closest call of each action, closest first. One that any of the ``states`` enables does not count.
 
-    ``blamed`` has the sorts and raw values of the elements that make the run a violation.
+    ``blamed`` are the elements that make the run a violation.
     """
-    sorts = {sort for sort, _ in blamed}
+    semantics, names, sorts = states[0].semantics, {action.name for action in actions}, {sort for sort, _ in blamed}
 
     def is_about_others(instance: Instance) -> bool:
-        first_arguments: dict[object, int] = {}
-        for symbol, value in zip(instance.action.symbols, instance.values, strict=True):
-            first_arguments.setdefault(symbol.domain, value)
+        first_arguments = dict(reversed(arguments_of(instance)))
         return any((sort, value) not in blamed for sort, value in first_arguments.items() if sort in sorts)
 
     found = []
+    instances = (instance for instance in semantics.instances if instance.action.name in names)
     for _, calls in itertools.groupby(instances, lambda instance: instance.action):
         tries = []
         for instance in sorted(calls, key=is_about_others)[:_MAX_INSTANCES]:
             if not any(semantics.is_enabled(instance, state.state) for state in states):
-                tries += [
-                    (is_about_others(instance), _false_guards(instance, state), instance, state) for state in states
-                ]
-        tries.sort(key=lambda attempt: attempt[:2])
-        explained = [_blocked(instance, state, is_other) for is_other, _, instance, state in tries[:_MAX_EXPLAINED]]
+                tries += [(instance, state) for state in states]
+        tries.sort(key=lambda pair: (is_about_others(pair[0]), len(false_guards(*pair))))
+        explained = [
+            stopped(call, state, is_about_others=is_about_others(call)) for call, state in tries[:_MAX_EXPLAINED]
+        ]
         if explained:
             found.append(min(explained, key=lambda call: call.distance))
     return sorted(found, key=lambda call: call.distance)
 
 
-def _false_guards(instance: Instance, reasoner: Reasoner) -> int:
-    env = instance.environment()
-    return sum(not reasoner.value(guard.condition, env) for guard in instance.action.guards)
-
-
-def _blocked(instance: Instance, reasoner: Reasoner, is_about_others: bool) -> Blocked:
-    env, met = instance.environment(), 0
-    turns: list[Fact] = []
-    decisions: list[Fact] = []
-    for guard in instance.action.guards:
-        met += sum(reasoner.value(part, env) for part in operands(guard.condition, "&"))
-        if reasoner.value(guard.condition, env):
-            continue
+def stopped(
+    instance: Instance, reasoner: Reasoner, guards: Sequence[Guard] = (), *, is_about_others: bool = False
+) -> Blocked:
+    """Return what stops a disabled call. If some false ``guards`` are given, only those count."""
+    action, env = instance.action, instance.environment()
+    turns: list[tuple[Guard, Fact]] = []
+    decisions: list[tuple[Guard, Fact]] = []
+    for guard in guards or false_guards(instance, reasoner):
         found = leaves(reasoner.facts(guard.condition, env), guard.name)
-        if deciding := closest(fact for fact in found if fact.is_decision and not fact.is_premise):
-            decisions += deciding
+        deciding = (fact for fact in found if fact.is_decision or fact.is_marked_in(action))
+        if facts := closest(fact for fact in deciding if not fact.is_premise):
+            decisions += [(guard, fact) for fact in facts]
         else:
-            changing = [fact for fact in found if not (fact.is_constant or fact.is_spare)]
-            turns += [replace(fact, label="") for fact in changing] or [
-                Fact(Kind.TURN, guard.condition, env, False, reasoner)
-            ]
-    obstacles = turns or decisions
-    distance = Distance(is_about_others, bool(turns), len(turns) + len(decisions), -met, gap(obstacles[0]))
-    return Blocked(instance, obstacles, distance)
+            facts = [fact for fact in found if not (fact.is_constant or fact.is_spare)]
+            whole = Fact(Kind.TURN, guard.condition, env, False, reasoner, label=guard.name)
+            turns += [(guard, fact) for fact in facts or found[:1] or [whole]]
+    told = sorted(turns or decisions, key=lambda pair: not pair[1].is_edit_of(action))
+    first_guard, first = told[0]
+    distance = Distance(
+        is_about_others=is_about_others,
+        is_out_of_turn=bool(turns),
+        is_inherited=bool(turns) or not first.is_edit_of(action),
+        obstacles=len(turns) + len(decisions),
+        minus_met=-sum(reasoner.value(part, env) for guard in action.guards for part in operands(guard.condition, "&")),
+        gap=gap(first),
+    )
+    return Blocked(instance, reasoner, first_guard, [fact for _, fact in told], distance)
+
+
+def is_timeout(action: Action) -> bool:
+    """Return whether a guard of ``action`` asks whether anything else can happen."""
+    meanings = (part.stands_for for guard in action.guards for part in walk(guard.condition))
+    return any(each and each.but is not None and not isinstance(each, EnabledToward) for each in meanings)
+
+
+def awaited_calls(instance: Instance, reasoner: Reasoner) -> list[Blocked]:
+    """Return the calls that must be blocked for ``instance`` to fire, by ``~any_enabled()`` or ``~enabled(...)``."""
+    action, env = instance.action, instance.environment()
+    facts = [fact for guard in action.guards for fact in leaves(reasoner.facts(guard.condition, env))]
+    disabled = [fact for fact in facts if fact.kind is Kind.ENABLED and not fact.holds]
+    actions = [other for fact in disabled if fact.expr.stands_for for other in fact.expr.stands_for.actions]
+    blamed = {element for fact in disabled for element in fact.elements} or set(arguments_of(instance))
+    calls = blocked(actions, [reasoner], blamed)
+    # Many steps wait until a phase has no work left. That is no news, unless a limit has held the work back.
+    return [call for call in calls if is_timeout(action) or not call.distance.is_out_of_turn]
+
+
+def blocked_lines(
+    calls: list[Blocked], *, opening: str = "", when: str = "", history: Callable[[Fact], str] = lambda _: ""
+) -> Iterator[Reason]:
+    """Yield "``opening`` call is blocked ``when`` by", and the obstacles, to each of which ``history`` adds words.
+
+    If an amount stops the first of the ``calls``, those whose turn it is not would only distract.
+    """
+    for call in [call for call in calls if call.distance.kind == calls[0].distance.kind][:_MAX_CALLS]:
+        mark = call.reasoner.naming.edits.mark(call.instance.action)
+        heading = f"{opening}{marked(call.reasoner.semantics.call(call.instance), mark)} is blocked{when} by"
+        lines = obstacle_lines(call, history)
+        if call.distance.is_out_of_turn and not any(line.depth for line in lines):
+            yield Reason(0, f"{heading} {'; '.join(line.text for line in lines)}")
+        else:
+            yield from section(heading, lines)
+
+
+def obstacle_lines(call: Blocked, history: Callable[[Fact], str] = lambda _: "") -> list[Reason]:
+    """Return the first obstacles with their terms, and what the step would do before it gets to them."""
+    action, reasoner = call.instance.action, call.reasoner
+    obstacles = {fact.stated_in(action): fact for fact in call.obstacles}
+    lines: list[Reason] = []
+    for text, fact in itertools.islice(obstacles.items(), _MAX_OBSTACLES):
+        lines += section(text + history(fact), (Reason(0, terms) for terms in terms_text(fact)))
+    if (stage := stage_of(call.guard.condition)) is not None:
+        parts = omissions_of(reasoner, call.instance, until=stage)
+        if passes := list(Notes(reasoner.semantics).of(action, parts, terms_text, has_all_writes=True)):
+            lines += section("up to that guard:", passes)
+    return lines
+
+
+def false_guards(instance: Instance, reasoner: Reasoner) -> list[Guard]:
+    """Return the guards of a call that are false in the state of ``reasoner``."""
+    env = instance.environment()
+    return [guard for guard in instance.action.guards if not reasoner.value(guard.condition, env)]

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Sequence
 
 from model.errors import QueryError
-from model.language import Machine
+from model.language import Action, Machine
+from model.language.terms.listed import argument_values
 from model.query import parsed
+from model.semantics import Instance, Semantics
 
 
 def read_call(machine: Machine, text: str) -> tuple[str, tuple[str, ...]]:
@@ -19,6 +22,18 @@ def read_call(machine: Machine, text: str) -> tuple[str, tuple[str, ...]]:
         known = ", ".join(a.name for a in machine.actions)
         raise QueryError(f"{text!r}: {machine.name} has no action {name.id}; it has {known}")
     return name.id, tuple(_word(text, a) for a in arguments)
+
+
+def instances_of(semantics: Semantics, action: Action, words: Sequence[str]) -> list[Instance]:
+    """Return the instances whose first arguments are ``words``. Raises QueryError for a value that there is not."""
+    machine, values = semantics.machine, []
+    for symbol, raws, word in zip(action.symbols, argument_values(machine, action), words, strict=False):
+        known = {machine.show(symbol.domain, raw): raw for raw in raws}
+        if word not in known:
+            few = ", ".join(list(known)[:20]) + (f" and {len(known) - 20} more" if len(known) > 20 else "")
+            raise QueryError(f"{action.name}: {symbol.name} must be one of {few}, not {word}")
+        values.append(known[word])
+    return [each for each in semantics.instances if each.action is action and list(each.values[: len(words)]) == values]
 
 
 def _word(text: str, node: ast.expr) -> str:

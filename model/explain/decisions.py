@@ -8,21 +8,21 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from model.explain.naming import Naming
 from model.explain.orders import Order
 from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Update
 from model.language.machine.passes import Pass
+from model.language.terms.components import Cell
 from model.language.terms.definitions import stage_of
 from model.language.terms.expressions import Let
-from model.language.terms.tracing import Block, Pick
-from model.language.terms.types import BOOL
+from model.language.terms.tracing import Block, Pick, Stage
+from model.language.terms.types import BOOL, INT
 from model.language.vocabulary.ranking import Ranked
-from model.semantics import Environment, Instance, Semantics, State
+from model.semantics import Environment, Instance, State
 
 _MAX_PASSES: Final = 150
 """Of one step, those whose conditions are explained. The others only show their writes."""
@@ -38,25 +38,41 @@ class Part:
     facts: list[Fact] = field(default_factory=list)
     order: Order | None = None
     """Why its element comes after the one before it."""
+    remarks: list[str] = field(default_factory=list)
+    """Further lines, such as ``usage -= running(app1), which is 0`` for a write of a variation."""
 
 
-def parts_of(semantics: Semantics, naming: Naming, instance: Instance, state: State) -> list[Part]:
-    """Return the parts of a step in order."""
-    return _Step(semantics, naming, instance, state).run()
+def parts_of(start: Reasoner, instance: Instance) -> list[Part]:
+    """Return the parts of a step from the state of ``start``, in order."""
+    return _Step(start, instance, lacks_a_write=False).run()
+
+
+def omissions_of(start: Reasoner, instance: Instance, until: Stage | None = None) -> list[Part]:
+    """Like `parts_of`, for a step that does nothing, or that a guard in the stage ``until`` blocks.
+
+    It has no guards, but every reason for leaving out a write, even a plain test such as ``protected[v]``.
+    """
+    stages = instance.action.later_stages
+    unreached = stages[stages.index(until) :] if until in stages else ()
+    return _Step(start, instance, lacks_a_write=True).run(unreached)
 
 
 class _Step:
-    def __init__(self, semantics: Semantics, naming: Naming, instance: Instance, state: State) -> None:
-        self._semantics, self._naming, self._instance, self._start = semantics, naming, instance, state
-        self._parts = [Part("", state, state)]
+    def __init__(self, start: Reasoner, instance: Instance, *, lacks_a_write: bool) -> None:
+        self._semantics, self._naming, self._start = start.semantics, start.naming, start.state
+        self._instance, self._lacks_a_write = instance, lacks_a_write
+        self._parts = [Part("", start.state, start.state)]
         self._orders: dict[str, Order | None] = {}
         self._read_blocks: set[object] = set()
 
-    def run(self) -> list[Part]:
+    def run(self, unreached: Collection[Stage] = ()) -> list[Part]:
         env = self._instance.environment()
         self._parts[0].facts += self._guards(follow_writes=False)
         for number, (current, before, after) in enumerate(self._semantics.passes_of(self._instance, self._start)):
-            reasoner = self._reasoner(before)
+            if current.stage in unreached:
+                continue
+            is_in_loop = current.stage is not None and bool(current.stage.symbols)  # then its title says when it is
+            reasoner = self._reasoner(before, start=None if is_in_loop else self._start)
             if (turn := self._turn(current, env | current.turn, reasoner)) is None:
                 continue
             title, inner = turn
@@ -69,13 +85,15 @@ class _Step:
             self._parts.append(Part("", self._parts[-1].after, self._parts[-1].after, late))
         return self._parts
 
-    def _reasoner(self, state: State) -> Reasoner:
-        return Reasoner(self._semantics, self._naming, state, is_thorough=True)
+    def _reasoner(self, state: State, start: State | None = None) -> Reasoner:
+        return Reasoner(self._semantics, self._naming, state, is_thorough=True, start=start)
 
     def _guards(self, *, follow_writes: bool) -> list[Fact]:
+        if self._lacks_a_write:
+            return []
         reasoner, env = self._reasoner(self._start), self._instance.environment()
         guards = (guard for guard in self._instance.action.guards if bool(stage_of(guard.condition)) == follow_writes)
-        return [fact for guard in guards for fact in _decisions(reasoner, guard.condition, env, guard.name)]
+        return [fact for guard in guards for fact in self._decisions(reasoner, guard.condition, env, guard.name)]
 
     def _turn(self, current: Pass, env: Environment, reasoner: Reasoner) -> tuple[str, Environment] | None:
         """Return the title of a pass, and ``env`` with its elements. None if a loop has no element for it."""
@@ -98,9 +116,12 @@ class _Step:
                 part.facts += self._block(block, env, reasoner, part)
         for update in current.updates:
             if (pick := self._pick_of(update)) is not None:
-                part.facts += self._left_out(update, pick, env, reasoner, is_outermost=not part.title)
+                skips = list(self._left_out(update, pick, env, reasoner, is_outermost=not part.title))
+                part.facts += [fact for fact in skips if fact.is_decision]
+                part.remarks += [fact.stated_in(self._instance.action) for fact in skips if not fact.is_decision]
             elif not update.is_copy:
                 part.facts += self._write(update, env, reasoner)
+                part.remarks += self._amount(update, env, reasoner)
 
     def _mark_as_read(self, block: Block, current: Pass) -> bool:
         """Return whether it is new. A block is listed in each stage that it spans, but is read only in the first."""
@@ -116,7 +137,7 @@ class _Step:
         cases = (env | inner for inner in self._semantics.bindings(block.binders))
         reached = [case for case in cases if all(reasoner.value(around, case) for around in outer)]
         entered = [case for case in reached if reasoner.value(condition, case)]
-        found = closest(fact for case in entered or reached for fact in _decisions(reasoner, condition, case))
+        found = closest(fact for case in entered or reached for fact in self._decisions(reasoner, condition, case))
         # A block that is not entered is often the other branch of one that has been told.
         told = {fact.label.removeprefix("not ") for fact in part.facts if fact.label}
         return found if entered else [fact for fact in found if fact.label.removeprefix("not ") not in told]
@@ -128,9 +149,26 @@ class _Step:
         case = next((case for case in cases if reasoner.value(update.condition, case)), None)
         if case is None:
             return []
-        found = [fact for ranked in _rankings(update.condition, case) for fact in _decisions(reasoner, *ranked)]
+        found = [fact for ranked in _rankings(update.condition, case) for fact in self._decisions(reasoner, *ranked)]
         decided = update.value.condition if isinstance(update.value, Ite) else update.value
-        return [*found, *(_decisions(reasoner, decided, case) if decided.type == BOOL and not unbound else ())]
+        return [*found, *(self._decisions(reasoner, decided, case) if decided.type == BOOL and not unbound else ())]
+
+    def _amount(self, update: Update, env: Environment, reasoner: Reasoner) -> list[str]:
+        """Show the formula of a variation's write to one cell. The changes would not even show that it has added 0."""
+        value, sign = update.value, "+=" if update.adds else "="
+        match value:
+            case Op(op="-", args=(Const(raw=0), subtracted)) if update.adds:
+                value, sign = subtracted, "-="
+        is_computed = value.type == INT and self._naming.reads_state(value) and not isinstance(value, Ite)
+        is_one_cell = not update.variable.is_local and all(symbol.uid in env for symbol in update.binders)
+        is_encoded = update.origin is not None and update.origin.is_construct
+        if not (is_computed and is_one_cell) or is_encoded or not reasoner.value(update.condition, env):
+            return []
+        if not self._naming.edits.is_own(self._instance.action, update.value):
+            return []
+        cell = Cell(update.variable, tuple(reasoner.value(index, env) for index in update.indices))
+        formula = f"{self._semantics.machine.show_cell(cell)} {sign} {self._naming.short(value, env)}"
+        return [f"{formula}, which is {reasoner.value(value, env)}"]
 
     def _pick_of(self, update: Update) -> Pick | None:
         """Return the loop for which ``update`` computes the place of each element."""
@@ -157,7 +195,10 @@ class _Step:
         taken = [case for case in cases if reasoner.value(is_candidate, case)]
         for case in cases:
             if case not in taken:
-                for fact in _decisions(reasoner, is_candidate, case)[:1]:
+                is_argument = (element.domain, case[element.uid]) in arguments_of(self._instance)
+                facts = self._decisions(reasoner, is_candidate, case)
+                # It is no news that a job is not its own victim.
+                for fact in [fact for fact in facts if fact.is_decision or not is_argument][:1]:
                     why = f" ({fact.label})" if fact.label else ""
                     yield replace(fact, label=f"skips {self._naming.text(element, case)}{why}")
         taken.sort(key=lambda case: reasoner.value(update.value, case))
@@ -166,12 +207,28 @@ class _Step:
             order = reasoner.orders.between(is_no_worse, element, rival, pair)
             self._orders[f"for {self._naming.text(element, later)}"] = order
 
+    def _decisions(self, reasoner: Reasoner, condition: Expr, env: Environment, label: str = "") -> list[Fact]:
+        """Return the decisions in a condition, and what a variation has put there."""
+        found = [fact for fact in leaves(reasoner.facts(condition, env), label) if not fact.is_spare]
+        own = [fact for fact in found if fact.is_edit_of(self._instance.action)]
+        deciding = _tightest([fact for fact in found if fact.is_decision and not fact.is_premise and fact not in own])
+        if told := [*deciding, *closest(own)]:
+            return told
+        if not self._lacks_a_write or reasoner.value(condition, env):
+            return []
+        # The spec has no text for the inner parts of a construct such as a line.
+        inner = [f for f in found if f.expr.origin and f.expr.origin.is_construct and not self._naming.is_named(f.expr)]
+        return [fact for fact in found if fact not in inner][:1]
 
-def _decisions(reasoner: Reasoner, condition: Expr, env: Environment, label: str = "") -> list[Fact]:
-    """Return the decisions in a condition. Of the limits that a helper has found kept, the closest is enough."""
-    found = leaves(reasoner.facts(condition, env), label)
-    found = [fact for fact in found if fact.is_decision and not (fact.is_premise or fact.is_spare)]
-    found = closest(fact for fact in found if not _asks_for_nothing(fact))
+
+def arguments_of(instance: Instance) -> list[tuple[object, int]]:
+    """Return the domain and the raw value of each argument."""
+    return [(symbol.domain, raw) for symbol, raw in zip(instance.action.symbols, instance.values, strict=True)]
+
+
+def _tightest(decisions: list[Fact]) -> list[Fact]:
+    """Of the limits that a helper has found kept, the closest is enough."""
+    found = closest(fact for fact in decisions if not _asks_for_nothing(fact))
     kept: dict[str, list[Fact]] = {}
     for fact in found:
         if fact.kind is Kind.AMOUNT and fact.holds and fact.label:

@@ -1,4 +1,14 @@
-"""Says what is wrong at the end of a counterexample, or in its loop: the false property, and what is blocked."""
+"""Says what is wrong at the end of a counterexample, or in its loop.
+
+    After step 9:                                 the facts that make the property false,
+      phase[app1] = WAITING, since step 3         each cell with the step that has set it
+    No action can help:                           if something should happen and does not,
+      admit(app1) is blocked by                   the calls that come closest
+        fits: size[app1] = 3 > 2 = free()
+
+Each kind of violation has one method of `_Endings`, and `ending_of` chooses among them. The `Evidence` has the same
+facts in the older form that the JSON and the charts use.
+"""
 
 from __future__ import annotations
 
@@ -7,30 +17,31 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.explain.blocked import Blocked, blocked
-from model.explain.naming import Naming
+from model.explain.blocked import Blocked, Elements, blocked, blocked_lines
+from model.explain.decisions import omissions_of
 from model.explain.neglected import assumptions
-from model.explain.reasons import Fact, Kind, Reasoner, elements_in, leaves, reasons
+from model.explain.notes import Notes, section
+from model.explain.reasons import Fact, Kind, leaves, reasons
+from model.explain.replayed import Replayed, involved, quantities
+from model.explain.terms import terms_text
 from model.explain.unreachable import unreachable_parts
-from model.language import Action, After, Const, Expr, Op, Property, PropertyKind, Read
+from model.language import Action, Const, Expr, Op, Property, PropertyKind, Read
 from model.language.printing.statements import doc_summary
-from model.language.terms.walking import children, walk
-from model.semantics import Environment, Semantics, State
+from model.language.terms.enabling import Enabled
+from model.language.terms.walking import children
+from model.semantics import Environment
 from model.semantics.liveness import arguments
-from model.story import Reason
-from model.trace import Evidence, Quantity, Trace
+from model.story import Reason, marked
+from model.trace import Evidence, Trace
 from model.verdict import BUILT_IN_CLAIMS
 
 _MAX_REASONS: Final = 16
+"""Lines of the evidence, which is mostly read by programs."""
 _MAX_LINES: Final = 8
-"""Of the reasons, those that the story tells."""
-_MAX_BLOCKED: Final = 3
-_MAX_OBSTACLES: Final = 3
-_MAX_MARKED: Final = 500
-"""Facts that are read for the marks of a picture."""
-_MAX_QUANTITIES: Final = 2
+"""Of those, the lines that the story tells."""
 _MAX_LOOP_STATES: Final = 20
 """In a longer loop, nothing is said to be blocked: that would need the guards of all its states."""
+_THROUGHOUT: Final = " throughout, at best"
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,130 +60,131 @@ def evidence_of_fault(trace: Trace) -> Evidence:
     return Evidence(BUILT_IN_CLAIMS.get(trace.violated, ""), heading, (Reason(0, trace.steps[-1].fault or ""),))
 
 
-class Endings:
-    """Explains one counterexample, whose raw states are ``states``. Without ``reads_guards`` nothing is blocked."""
+def ending_of(run: Replayed, claim: Property | None) -> Ending:
+    """Explain how ``run`` violates ``claim``, or a built-in property if that is None."""
+    trace, endings = run.trace, _Endings(run)
+    if trace.steps and trace.steps[-1].fault is not None:
+        ending = Ending(evidence_of_fault(trace), ())
+    elif claim is None:
+        ending = endings.deadlock()
+    elif claim.is_generated:
+        heading = f"An index is none {_place(run.last)}"
+        ending = Ending(Evidence(doc_summary(claim.doc), heading, ()), _block(heading, []))
+    elif claim.kind is PropertyKind.POSSIBLE:
+        ending = endings.lost_goal(claim)
+    elif trace.loop_start is None:
+        ending = endings.broken_claim(claim)
+    else:
+        ending = endings.endless_run(claim, trace.loop_start)
+    return replace(ending, key_steps=frozenset(endings.key_steps))
 
-    def __init__(
-        self, semantics: Semantics, naming: Naming, trace: Trace, states: list[State], *, reads_guards: bool
-    ) -> None:
-        self._semantics, self._naming, self._trace, self._states = semantics, naming, trace, states
-        self._reads_guards, self._last = reads_guards, len(trace)
-        self._key_steps: set[int] = set()
 
-    def of(self, claim: Property | None) -> Ending:
-        """Explain the violation of ``claim``, or of a built-in property."""
-        trace = self._trace
-        if trace.steps and trace.steps[-1].fault is not None:
-            ending = Ending(evidence_of_fault(trace), ())
-        elif claim is None:
-            ending = self._of_deadlock()
-        elif claim.is_generated:
-            heading = f"An index is none {_place(self._last)}"
-            ending = Ending(Evidence(doc_summary(claim.doc), heading, ()), (Reason(0, f"{heading}."),))
-        elif trace.loop_start is None:
-            ending = self._of_last_state(claim)
-        else:
-            ending = self._of_lasso(claim, trace.loop_start)
-        return replace(ending, key_steps=frozenset(self._key_steps))
+class _Endings:
+    def __init__(self, run: Replayed) -> None:
+        self._run, self._machine, self._last = run, run.semantics.machine, run.last
+        self.key_steps: Final[set[int]] = set()
+        """The steps that the lines have named so far, as in "since step 3"."""
 
-    def _of_deadlock(self) -> Ending:
-        machine, reasoner = self._semantics.machine, self._reasoner(self._last, is_thorough=True)
-        unfinished = [fact for end in machine.terminals for fact in reasoner.facts(end.condition, {})]
-        calls = self._blocked(machine.actions, self._last, _elements(unfinished))
-        found = (Reason(0, f"{self._semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls)
+    # ---- a run that ends
+
+    def deadlock(self) -> Ending:
+        """Work remains, and no action is enabled."""
+        reasoner = self._run.reasoner(self._last, is_thorough=True)
+        unfinished = [fact for end in self._machine.terminals for fact in reasoner.facts(end.condition, {})]
+        calls = self._blocked(self._machine.actions, self._last, _elements(unfinished))
+        found = (Reason(0, f"{self._run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls)
         heading = f"No action is enabled {_place(self._last)}"
-        evidence = Evidence(BUILT_IN_CLAIMS.get(self._trace.violated, ""), heading, _few(found, _MAX_REASONS))
-        return Ending(evidence, _section(heading, self._waits(calls)), is_stuck=True)
+        evidence = Evidence(BUILT_IN_CLAIMS.get(self._run.trace.violated, ""), heading, _few(found, _MAX_REASONS))
+        return Ending(evidence, _block(heading, list(blocked_lines(calls, history=self._since))), is_stuck=True)
 
-    def _of_last_state(self, claim: Property) -> Ending:
+    def broken_claim(self, claim: Property) -> Ending:
+        """An invariant is false in the last state, or a step property in the last step."""
         is_step = claim.kind is PropertyKind.STEP
-        reasoner = self._reasoner(self._last - is_step)
-        if claim.kind is PropertyKind.POSSIBLE:
-            return self._of_lost_goal(claim, reasoner)
-        facts = reasoner.facts(claim.condition, {})
+        facts = self._run.reasoner(self._last - 1 if is_step else self._last).facts(claim.condition, {})
         place = f"in step {self._last}" if is_step else _place(self._last)
-        evidence = self._evidence(claim, f"{claim.name} is violated {place}", facts, [{}])
-        disabled = [fact for fact in leaves(facts) if fact.kind is Kind.ENABLED and not fact.holds and not is_step]
-        meanings = [fact.expr.stands_for for fact in disabled if fact.expr.stands_for]
-        awaited = [action for meaning in meanings for action in meaning.actions]
-        waits = self._waits(self._blocked(awaited, self._last, _elements(facts))) if awaited else []
-        is_stuck = bool(waits) and len(meanings) == 1 and meanings[0].but is not None  # it is ``any_enabled``
-        told = self._stated(facts, omitted=disabled if is_stuck else []) or evidence.reasons
-        if is_stuck:
-            but = f" but {', '.join(meanings[0].but)}" if meanings[0].but else ""
-            lines = (*_section(place.capitalize(), told), *_section(f"No action can help{but}", waits))
-        else:
-            lines = _section(place.capitalize(), [*told, *waits])
-        return Ending(replace(evidence, place=place.capitalize()), lines, is_stuck=is_stuck)
+        heading = place.capitalize()
+        evidence = replace(self._evidence(claim, f"{claim.name} is violated {place}", facts, [{}]), place=heading)
+        # An invariant may demand that some action is enabled. Then the cause is what blocks that action.
+        demands = [] if is_step else _demands(facts)
+        actions = [action for demand in demands for action in demand.actions]
+        waiting = list(blocked_lines(self._blocked(actions, self._last, _elements(facts)), history=self._since))
+        if waiting and (demand := _sole_any_enabled(demands)):
+            told = self._with_history(facts, without=demand) or evidence.reasons
+            but = f" but {', '.join(demand.but)}" if demand.but else ""
+            return Ending(evidence, _block(heading, told) + _block(f"No action can help{but}", waiting), is_stuck=True)
+        return Ending(evidence, _block(heading, [*(self._with_history(facts) or evidence.reasons), *waiting]))
 
-    def _of_lost_goal(self, claim: Property, reasoner: Reasoner) -> Ending:
-        """Explain only the parts of a goal that are lost. Others may be false now, and still come true."""
-        parts = unreachable_parts(self._semantics, claim.condition, reasoner.state)
+    def lost_goal(self, claim: Property) -> Ending:
+        """No run can reach a goal any more. Only its lost parts are told, as others may still come true."""
+        reasoner = self._run.reasoner(self._last)
+        parts = unreachable_parts(self._run.semantics, claim.condition, reasoner.state)
         facts = [fact for part, env, _ in parts or () for fact in reasoner.facts(part, env)]
         heading = f"{claim.name} is false {_place(self._last)}, and no run from there makes it true"
         evidence = self._evidence(claim, heading, facts, [])
         if parts == []:
-            evidence = replace(
-                evidence, reasons=(Reason(0, "each part of it can still become true, but not all at once"),)
-            )
-        calls = self._blocked(self._semantics.machine.actions, self._last, _elements(facts))
-        waits = self._waits([call for call in calls if not call.distance.is_out_of_turn])
-        return Ending(evidence, _section(heading, [*(self._stated(facts) or evidence.reasons), *waits]))
+            reason = Reason(0, "each part of it can still become true, but not all at once")
+            evidence = replace(evidence, reasons=(reason,))
+        calls = self._blocked(self._machine.actions, self._last, _elements(facts))
+        waiting = blocked_lines([call for call in calls if not call.distance.is_out_of_turn], history=self._since)
+        return Ending(evidence, _block(heading, [*(self._with_history(facts) or evidence.reasons), *waiting]))
 
-    def _of_lasso(self, claim: Property, start: int) -> Ending:
+    # ---- a run that repeats the steps after ``start`` for ever, or stays in its last state if there are none
+
+    def endless_run(self, claim: Property, start: int) -> Ending:
+        """Say what happens too often or never, and whether the run could leave the loop."""
         if claim.counted:
-            steps = enumerate(self._trace.steps[start:], start + 1)
-            number, step = next((number, step) for number, step in steps if step.action in claim.counted)
-            heading = f"{step.call} is taken again and again, as in step {number}"
-            ending = Ending(Evidence(doc_summary(claim.doc), heading, ()), _section(heading, []))
+            ending = self._recurring_action(claim, start)
         elif claim.kind is PropertyKind.FINITELY_OFTEN:
-            ending = self._of_recurring_state(claim, start)
+            ending = self._recurring_state(claim, start)
         else:
-            ending = self._of_missed_goal(claim, start)
-        if not self._reads_guards:
+            ending = self._missed_goal(claim, start)
+        if not self._run.reads_guards:
             return ending
-        assumed = assumptions(self._semantics, claim, self._states[start:])
+        assumed = assumptions(self._run.semantics, claim, self._run.states[start:])
         lines = (*ending.lines, Reason(0, assumed.text))
         return replace(ending, evidence=replace(ending.evidence, assumptions=assumed), lines=lines)
 
-    def _of_recurring_state(self, claim: Property, start: int) -> Ending:
-        """Explain the first state of the loop in which the event of a `finitely_often` holds."""
-        cases = itertools.product(range(start, self._last + 1), arguments(self._semantics.machine, claim))
-        step, env = next((i, env) for i, env in cases if not self._reasoner(i).value(claim.condition, env))
-        how_often = "stays true forever" if start == self._last else "is true again and again"
-        heading = f"{self._naming.text(claim.event, env)} {how_often}. {_place(step).capitalize()}"
-        evidence = self._evidence(claim, heading, self._reasoner(step).facts(claim.event, env), [])
-        return Ending(replace(evidence, quantities=()), _section(heading, _few(evidence.reasons, _MAX_LINES)))
+    def _recurring_action(self, claim: Property, start: int) -> Ending:
+        steps = enumerate(self._run.trace.steps[start:], start + 1)
+        number, step = next((number, step) for number, step in steps if step.action in claim.counted)
+        heading = f"{step.call} is taken again and again, as in step {number}"
+        return Ending(Evidence(doc_summary(claim.doc), heading, ()), _block(heading, []))
 
-    def _of_missed_goal(self, claim: Property, start: int) -> Ending:
+    def _recurring_state(self, claim: Property, start: int) -> Ending:
+        """Explain the first state of the loop in which the event of a `finitely_often` holds."""
+        cases = itertools.product(range(start, self._last + 1), arguments(self._machine, claim))
+        step, env = next((i, env) for i, env in cases if not self._run.reasoner(i).value(claim.condition, env))
+        how_often = "stays true forever" if start == self._last else "is true again and again"
+        heading = f"{self._run.naming.text(claim.event, env)} {how_often}. {_place(step).capitalize()}"
+        evidence = self._evidence(claim, heading, self._run.reasoner(step).facts(claim.event, env), [])
+        return Ending(replace(evidence, quantities=()), _block(heading, _few(evidence.reasons, _MAX_LINES)))
+
+    def _missed_goal(self, claim: Property, start: int) -> Ending:
         witnesses = list(self._witnesses(claim, start))
         assert witnesses, f"the run does not violate {claim.name}"
         env, since = witnesses[0]
-        goal = self._naming.text(claim.condition, env)
+        goal = self._run.naming.text(claim.condition, env)
         heading = f"{goal} is never true"
         if claim.trigger is not None:
-            heading = f"{self._naming.text(claim.trigger, env)} is true {_place(since)}, but from then on {heading}"
-        facts = self._reasoner(self._last).facts(claim.condition, env)
+            trigger = self._run.naming.text(claim.trigger, env)
+            heading = f"{trigger} is true {_place(since)}, but from then on {heading}"
+        facts = self._run.reasoner(self._last).facts(claim.condition, env)
         evidence = self._evidence(claim, f"{heading}. At the end", facts, [env for env, _ in witnesses])
-        blamed: set[tuple[object, int]] = {(symbol.domain, env[symbol.uid]) for symbol in claim.parameters}
-        blamed = blamed or _elements(facts)
-        read = _variables_in(claim.condition)
-        actions = self._semantics.machine.actions
-        writers = [action for action in actions if any(update.variable.name in read for update in action.updates)]
-        # If only others move, the step that matters may be one that would lead to a write of the goal.
-        calls = self._blocked(actions, start, blamed) if read or start == self._last else []
-        decided = [call for call in calls if not (call.distance.is_out_of_turn or call.distance.is_about_others)]
-        waits = self._waits(decided or [call for call in calls if call.instance.action in writers][:1], start)
+        blamed = {(symbol.domain, env[symbol.uid]) for symbol in claim.parameters} or _elements(facts)
+        calls = self._calls_toward(claim, start, blamed)
         is_stuck = start == self._last
-        if not is_stuck and not claim.parameters and claim.doc:  # the docstring has said it better
-            return Ending(evidence, _section("In the loop", waits) if decided else ())
+        waiting = blocked_lines(calls, history=self._since) if is_stuck else blocked_lines(calls, when=_THROUGHOUT)
+        idle = self._idle_edits(start)
+        if claim.doc and not claim.parameters and not is_stuck:  # the docstring has named the goal, and better
+            lines = [*idle, *waiting] if calls and _is_decided(calls[0]) else idle
+            return Ending(evidence, _block("In the loop", lines) if lines else ())
         owed = "Never true" if claim.trigger is None or not since else f"Never true from step {since} on"
-        return Ending(evidence, (Reason(0, f"{owed}:"), Reason(1, goal), *(_deeper(waits))), is_stuck=is_stuck)
+        return Ending(evidence, _block(owed, [Reason(0, goal), *idle, *waiting]), is_stuck=is_stuck)
 
     def _witnesses(self, claim: Property, start: int) -> Iterator[tuple[Environment, int]]:
         """Yield the arguments for which a lasso violates ``claim``, each with the step after which its goal is owed."""
-        holds, states = self._semantics.evaluate, self._states
-        for env in arguments(self._semantics.machine, claim):
+        holds, states = self._run.semantics.evaluate, self._run.states
+        for env in arguments(self._machine, claim):
             since = 1 + max((i for i, state in enumerate(states) if holds(claim.condition, state, env)), default=-1)
             if claim.trigger is None and since == 0:
                 yield env, 0
@@ -182,118 +194,107 @@ class Endings:
                         yield env, step
                         break
 
-    def _reasoner(self, step: int, *, is_thorough: bool = False) -> Reasoner:
-        return Reasoner(self._semantics, self._naming, self._states[step], self._states[-1], is_thorough=is_thorough)
+    def _calls_toward(self, claim: Property, start: int, blamed: Elements) -> list[Blocked]:
+        """Return the calls that a decision keeps from the goal, or else the closest that would write a cell of it."""
+        read = _variables_in(claim.condition)
+        if not read and start < self._last:
+            return []
+        calls = self._blocked(self._machine.actions, start, blamed)
+        decided = [call for call in calls if _is_decided(call)]
+        # A step without fairness, such as a new job, need not happen even if it is enabled.
+        fair = {action.name for fairness in claim.fairness for action in fairness.actions}
+        owed = [call for call in decided if call.instance.action.name in fair]
+        writers = [call for call in calls if any(each.variable.name in read for each in call.instance.action.updates)]
+        return owed or decided or writers[:1]
+
+    def _idle_edits(self, start: int) -> list[Reason]:
+        """Tell a step of a variation that is enabled in the loop, but without effect. No run would show it."""
+        run, states = self._run, self._states_from(start)
+        for instance in run.semantics.instances:
+            if not (mark := run.naming.edits.mark(instance.action)):
+                continue
+            enabling = [step for step in states if run.semantics.is_enabled(instance, run.states[step])]
+            if enabling and all(run.semantics.fire(instance, run.states[i]) == run.states[i] for i in enabling):
+                parts = omissions_of(run.reasoner(enabling[0]), instance)
+                notes = Notes(run.semantics).of(instance.action, parts, terms_text, has_all_writes=False)
+                call = marked(run.semantics.call(instance), mark)
+                return list(_block(f"{call} can happen, but changes nothing", list(notes)))
+        return []
+
+    # ---- what all kinds share
 
     def _evidence(self, claim: Property, heading: str, facts: list[Fact], cases: list[Environment]) -> Evidence:
         """A picture marks what violates ``claim`` for any of the arguments in ``cases``, such as a second gang."""
         is_step = claim.kind is PropertyKind.STEP
         found = [reason for reason, _ in reasons(facts)]
         if not found and cases:
-            found = [Reason(0, f"{self._naming.text(claim.condition, cases[0])} is false")]
-        compared = (
-            fact
-            for fact in leaves(facts)
-            if fact.compares_integers and not (fact.is_premise or fact.is_constant or fact.reasoner.is_later)
-        )
-        quantities = (self._quantity(fact, is_step) for fact in itertools.islice(compared, _MAX_QUANTITIES))
-        drawn = {(quantity.text, quantity.bound): quantity for quantity in quantities}
-        involved = self._involved(facts)
-        if self._semantics.machine.picture_function is not None:
-            reasoner = self._reasoner(self._last - is_step, is_thorough=True)
-            involved |= self._involved([fact for env in cases for fact in reasoner.facts(claim.condition, env)])
-        return Evidence(
-            doc_summary(claim.doc), heading, _few(found, _MAX_REASONS), tuple(drawn.values()), involved=involved
-        )
+            found = [Reason(0, f"{self._run.naming.text(claim.condition, cases[0])} is false")]
+        at_fault = involved(self._machine, facts)
+        if self._machine.picture_function is not None:
+            reasoner = self._run.reasoner(self._last - 1 if is_step else self._last, is_thorough=True)
+            at_fault |= involved(
+                self._machine, [fact for env in cases for fact in reasoner.facts(claim.condition, env)]
+            )
+        charts = quantities(self._run, facts, is_step=is_step)
+        return Evidence(doc_summary(claim.doc), heading, _few(found, _MAX_REASONS), charts, involved=at_fault)
 
-    def _involved(self, facts: list[Fact]) -> frozenset[frozenset[str]]:
-        """Return the names of the elements of each fact, and of each term in one."""
-        sorts = self._semantics.machine.sorts.items()
-        names: dict[object, tuple[str, ...]] = {sort: declared.names for sort, declared in sorts}
-        found = set()
-        for fact in itertools.islice((fact for fact in _all_of(facts) if not fact.is_constant), _MAX_MARKED):
-            terms = (term for side in fact.reasoner.terms(fact) for term in side)
-            for elements in (fact.elements, *itertools.starmap(elements_in, terms)):
-                found.add(frozenset(names[sort][raw] for sort, raw in elements if sort in names))
-        return frozenset(filter(None, found))
-
-    def _stated(self, facts: list[Fact], omitted: Sequence[Fact] = ()) -> tuple[Reason, ...]:
+    def _with_history(self, facts: list[Fact], without: Enabled | None = None) -> tuple[Reason, ...]:
         """Return the reasons, where a cell has the step that has given it its value."""
-        skipped = {id(fact.expr) for fact in omitted}
         lines: dict[object, Reason] = {}
         for reason, fact in reasons(facts):
-            if id(fact.expr) not in skipped:
-                cell = self._cell_of(fact)  # of several tests of one cell, the first has its value
-                key = reason if cell is None else self._naming.text(cell, fact.env)
+            if without is None or fact.expr.stands_for is not without:
+                cell = _tested_cell(fact)  # of several tests of one cell, the first has its value
+                key = reason if cell is None else self._run.naming.text(cell, fact.env)
                 lines.setdefault(key, replace(reason, text=reason.text + self._since(fact)))
         return _few(lines.values(), _MAX_LINES)
 
-    @staticmethod
-    def _cell_of(fact: Fact) -> Read | None:
-        """Return the cell of the state that a fact only tests."""
-        cell = fact.expr.args[0] if isinstance(fact.expr, Op) else fact.expr
-        is_alone = not isinstance(fact.expr, Op) or isinstance(fact.expr.args[-1], Const)
-        is_test = fact.kind is Kind.TURN and is_alone and not fact.reasoner.is_later
-        return cell if is_test and isinstance(cell, Read) else None
-
     def _since(self, fact: Fact) -> str:
-        if (cell := self._cell_of(fact)) is None:
+        """If a fact tests a cell, name the last step that has changed that, and note it as a key step."""
+        if (cell := _tested_cell(fact)) is None:
             return ""
-        at = next(i for i in range(self._last, -1, -1) if self._states[i] is fact.reasoner.state)
-        values = [self._semantics.evaluate(cell, state, fact.env) for state in self._states[: at + 1]]
-        step = next((i for i in range(at, 0, -1) if values[i - 1] != values[i]), 0)
-        self._key_steps.add(step)
+        states = self._run.states
+        now = next(i for i in range(self._last, -1, -1) if states[i] is fact.reasoner.state)
+        values = [self._run.semantics.evaluate(cell, state, fact.env) for state in states[: now + 1]]
+        step = next((i for i in range(now, 0, -1) if values[i - 1] != values[i]), 0)
+        self.key_steps.add(step)
         return f", since step {step}" if step else ""
 
-    def _blocked(self, actions: Sequence[Action], start: int, blamed: set[tuple[object, int]]) -> list[Blocked]:
-        """Return the closest calls of ``actions`` that no state from ``start`` on enables."""
+    def _states_from(self, start: int) -> Sequence[int]:
+        """Return the states of the loop, or the last one. There are none if their guards are too much to read."""
         steps = range(start, max(self._last, start + 1))
-        if not self._reads_guards or len(steps) > _MAX_LOOP_STATES:
-            return []
-        names = {action.name for action in actions}
-        instances = (instance for instance in self._semantics.instances if instance.action.name in names)
-        return blocked(self._semantics, instances, [self._reasoner(i, is_thorough=True) for i in steps], blamed)
+        return steps if self._run.reads_guards and len(steps) <= _MAX_LOOP_STATES else []
 
-    def _waits(self, calls: list[Blocked], start: int | None = None) -> list[Reason]:
-        """Tell the closest calls. If an amount stops one, those whose turn it is not would only distract."""
-        lines = []
-        is_loop = start is not None and start < self._last
-        as_close = [call for call in calls if call.distance.kind == calls[0].distance.kind]
-        for call in as_close[:_MAX_BLOCKED]:
-            subject = self._semantics.call(call.instance)
-            if call.distance.is_out_of_turn:
-                texts = (fact.text + ("" if is_loop else self._since(fact)) for fact in call.obstacles)
-                lines.append(
-                    Reason(0, f"{subject} is blocked: {'; '.join(list(dict.fromkeys(texts))[:_MAX_OBSTACLES])}")
-                )
-                continue
-            lines.append(Reason(0, f"{subject} is blocked{' throughout, at best' if is_loop else ''} by"))
-            for fact in call.obstacles[:_MAX_OBSTACLES]:
-                lines += [Reason(1, str(fact)), *(Reason(2, terms) for terms in fact.reasoner.terms_text(fact))]
-        return lines
+    def _blocked(self, actions: Sequence[Action], start: int, blamed: Elements) -> list[Blocked]:
+        """Return the closest calls of ``actions`` that no state from ``start`` on enables."""
+        states = [self._run.reasoner(step, is_thorough=True) for step in self._states_from(start)]
+        return blocked(actions, states, blamed) if states and actions else []
 
-    def _quantity(self, fact: Fact, is_step: bool) -> Quantity:
-        """A column shows the state after its step. Only a comparison with ``after`` also needs the state before."""
-        assert isinstance(fact.expr, Op)
-        states = self._states
-        is_left_after, is_right_after = map(_reads_after, fact.expr.args)
-        spans_a_step = is_left_after or is_right_after
-        earlier = [states[0], *states[:-1]] if spans_a_step else states
-        pairs = list(zip(earlier, states, strict=True))
-        sides = [
-            (text, tuple(self._semantics.evaluate(side, a, fact.env, b) for a, b in pairs))
-            for side, text in zip(fact.expr.args, self._naming.operands(fact.expr, fact.env), strict=True)
-        ]
-        relation = fact.relation
-        left_values, right_values = (set(values) for _, values in sides)
-        # Draw the side that belongs to the column's state, or else the one that changes.
-        if is_left_after != is_right_after:
-            draws_right_side = is_right_after
-        else:
-            draws_right_side = len(left_values) == 1 and len(right_values) > 1
-        if draws_right_side:
-            sides, relation = sides[::-1], relation.translate(str.maketrans("<>", "><"))
-        return Quantity(*sides[0], relation, *sides[1], violated_at=-2 if is_step and not spans_a_step else -1)
+
+def _demands(facts: list[Fact]) -> list[Enabled]:
+    """Return each ``enabled`` or ``any_enabled`` that is false."""
+    return [fact.expr.stands_for for fact in leaves(facts) if fact.expr.stands_for and not fact.holds]
+
+
+def _sole_any_enabled(demands: list[Enabled]) -> Enabled | None:
+    """Return the demand of a property that says "something can still happen", which a stuck run violates."""
+    return demands[0] if len(demands) == 1 and demands[0].but is not None else None
+
+
+def _is_decided(call: Blocked) -> bool:
+    """Return whether it is the turn of an element at fault, and only a decision stops it."""
+    return not (call.distance.is_out_of_turn or call.distance.is_about_others)
+
+
+def _tested_cell(fact: Fact) -> Read | None:
+    """Return the cell of a fact such as ``runs[job1]`` or ``phase[job1] == NEW``, if it is about a state of the run."""
+    if fact.kind is not Kind.TURN or fact.reasoner.is_later or fact.reasoner.start is not None:
+        return None
+    match fact.expr:
+        case Read() as cell:
+            return cell
+        case Op(args=(Read() as cell, Const())):
+            return cell
+    return None
 
 
 def _elements(facts: Iterable[Fact]) -> set[tuple[object, int]]:
@@ -311,26 +312,12 @@ def _variables_in(goal: Expr) -> set[str]:
     return found
 
 
-def _reads_after(expr: Expr) -> bool:
-    return any(isinstance(part, After) for part in walk(expr))
-
-
-def _all_of(facts: Iterable[Fact]) -> Iterator[Fact]:
-    for fact in facts:
-        yield fact
-        yield from _all_of(fact.below)
-
-
 def _place(step: int) -> str:
     return f"after step {step}" if step else "in the initial state"
 
 
-def _section(heading: str, lines: Sequence[Reason]) -> tuple[Reason, ...]:
-    return Reason(0, heading + (":" if lines else ".")), *_deeper(lines)
-
-
-def _deeper(lines: Iterable[Reason]) -> Iterator[Reason]:
-    return (replace(line, depth=line.depth + 1) for line in lines)
+def _block(heading: str, lines: Sequence[Reason]) -> tuple[Reason, ...]:
+    return section(heading + (":" if lines else "."), lines)
 
 
 def _few(lines: Iterable[Reason], most: int) -> tuple[Reason, ...]:

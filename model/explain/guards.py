@@ -1,29 +1,29 @@
-"""Explains an action's guard in a state, conjunct by conjunct."""
+"""Explains the guards of one call in one state, for `explain`, `why_not`, `diff`, `replay`, `conform` and `fuzz`.
+
+The lines are those that `check` prints for a blocked call. A `Part` has the same facts as data, for the JSON.
+"""
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from model.errors import QueryError
-from model.explain.calls import read_call
+from model.explain.blocked import false_guards, obstacle_lines, stopped
+from model.explain.calls import instances_of, read_call
 from model.explain.naming import Naming
-from model.explain.reasons import Ordering, Reasoner
-from model.explain.timers import timer_fact
+from model.explain.reasons import OPPOSITE, Fact, Kind, Ordering, Reasoner
+from model.explain.terms import terms_of
 from model.json_types import EnablingJson, PartJson
-from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
+from model.language import Const, Expr, Machine, Op, Symbol
 from model.language.printing.wording import Wording
-from model.language.terms.definitions import Definition
-from model.language.terms.expressions import Let
-from model.language.terms.listed import argument_values, bound_values
-from model.language.terms.walking import operands, walk
+from model.language.terms.walking import operands
 from model.semantics import Environment, Fault, Instance, Semantics, State
+from model.story import Reason
 from model.trace import Value, named_state, show
 
-_COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
-_MAX_PARTS = 12
+_MAX_PARTS: Final = 12
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +55,10 @@ class Conjunct:
     part: Part
     holds: bool
     at: str
+    requirement: str = field(default="", kw_only=True, repr=False)
+    """For a whole guard, its condition in the author's names."""
+    lines: tuple[Reason, ...] = field(default=(), kw_only=True, repr=False)
+    """For a whole guard that is false, why it is."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +75,8 @@ class Enabling:
     effect: Mapping[str, tuple[Value, Value]]
     fault: str | None
     choices: tuple[int, int] | None
+    guards: tuple[Conjunct, ...] = field(default=(), kw_only=True, repr=False)
+    """The guards as they were written, where ``conjuncts`` has each operand of ``&``."""
 
     @property
     def enabled(self) -> bool:
@@ -99,14 +105,13 @@ def explain_call(machine: Machine, call: str, state: State) -> Enabling:
     semantics = Semantics(machine)
     instances, left_open = _instances(machine, semantics, call)
     enabled = [i for i in instances if semantics.is_enabled(i, state)]
-
-    def closeness(instance: Instance) -> int:
-        env = instance.environment()
-        return sum(bool(semantics.evaluate(g.condition, state, env)) for g in instance.action.guards)
-
-    chosen = enabled[0] if enabled else max(instances, key=closeness)
-    teller = _Teller(machine, semantics, state)
-    conjuncts = tuple(teller.conjuncts(chosen.action.guards, chosen.environment()))
+    reasoner, wording = Reasoner(semantics, Naming(semantics), state, is_thorough=True), Wording(machine)
+    chosen = min(instances, key=lambda instance: len(false_guards(instance, reasoner)))
+    conjuncts = []
+    for guard in chosen.action.guards:
+        for condition in [guard.condition] if isinstance(guard.condition, Ordering) else operands(guard.condition, "&"):
+            part = _part_of_condition(reasoner, wording, condition, chosen.environment())
+            conjuncts.append(Conjunct(part, bool(part.value), str(guard.at)))
     effect: dict[str, tuple[Value, Value]] = {}
     before, fault = named_state(machine, state), None
     if enabled:
@@ -115,20 +120,21 @@ def explain_call(machine: Machine, call: str, state: State) -> Enabling:
             fault = after.message
         else:
             effect = {n: (before[n], v) for n, v in named_state(machine, after).items() if v != before[n]}
-    shown = semantics.call(chosen)
-    return Enabling(shown, before, conjuncts, effect, fault, (len(enabled), len(instances)) if left_open else None)
+    choices = (len(enabled), len(instances)) if left_open else None
+    guards = explain_guards(reasoner, chosen, wording)
+    return Enabling(semantics.call(chosen), before, tuple(conjuncts), effect, fault, choices, guards=guards)
 
 
-def explain_guards(semantics: Semantics, instance: Instance, state: State, wording: Wording) -> list[Conjunct]:
-    """Each guard of ``instance`` as it was written, with its value in ``state``."""
-    teller, env = _Teller(semantics.machine, semantics, state, wording), instance.environment()
-    parts = ((teller.part(each.condition, env), each.at) for each in instance.action.guards)
-    return [Conjunct(part, bool(part.value), str(at)) for part, at in parts]
-
-
-def explain_value(semantics: Semantics, expr: Expr, env: Environment, state: State) -> Part:
-    """``expr`` with its value in ``state``, and the parts that determine it."""
-    return _Teller(semantics.machine, semantics, state).part(expr, env)
+def explain_guards(reasoner: Reasoner, instance: Instance, wording: Wording) -> tuple[Conjunct, ...]:
+    """Each guard of ``instance`` as it was written, with its value. ``wording`` is for the texts of its parts."""
+    env, found = instance.environment(), []
+    for guard in instance.action.guards:
+        part = _part_of_condition(reasoner, wording, guard.condition, env)
+        lines = () if part.value else tuple(obstacle_lines(stopped(instance, reasoner, [guard])))
+        text = reasoner.naming.short(guard.condition, env)
+        requirement = f"{guard.name}: {text}" if guard.name else text
+        found.append(Conjunct(part, bool(part.value), str(guard.at), requirement=requirement, lines=lines))
+    return tuple(found)
 
 
 def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[Instance], bool]:
@@ -140,126 +146,36 @@ def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[
         takes = ", ".join(s.name for s in action.parameters)
         takes += "".join(f", {s.name}" for s in action.choices) if action.choices else ""
         raise QueryError(f"{call!r}: {name} takes ({takes}), found {len(arguments)} arguments")
-    for symbol, values, given in zip(action.symbols, argument_values(machine, action), arguments, strict=False):
-        known = [machine.show(symbol.domain, v) for v in values]
-        if given not in known:
-            few = ", ".join(known[:20]) + (f" and {len(known) - 20} more" if len(known) > 20 else "")
-            raise QueryError(f"{call!r}: {symbol.name} must be one of {few}, not {given}")
-    found = [
-        i
-        for i in semantics.instances
-        if i.action is action and tuple(v for _, v in semantics.arguments(i))[: len(arguments)] == arguments
-    ]
-    return found, len(arguments) < most
+    return instances_of(semantics, action, arguments), len(arguments) < most
 
 
-class _Teller:
-    """Explains the values of expressions in one state."""
-
-    def __init__(self, machine: Machine, semantics: Semantics, state: State, wording: Wording | None = None) -> None:
-        self._machine: Final = machine
-        self._semantics: Final = semantics
-        self._state: Final = state
-        self._wording: Final = wording or Wording(machine)
-        self._explained: Final[set[tuple[Definition, tuple[int, ...]]]] = set()
-
-    def conjuncts(self, guards: Sequence[Guard], env: Environment) -> Iterator[Conjunct]:
-        """Each conjunct, those joined by & one by one."""
-        for guard in guards:
-            is_whole = isinstance(guard.condition, Ordering)
-            for condition in [guard.condition] if is_whole else operands(guard.condition, "&"):
-                part = self.part(condition, env)
-                yield Conjunct(part, bool(part.value), str(guard.at))
-
-    def part(self, expr: Expr, env: Environment) -> Part:
-        """``expr`` with its value and the parts that determine it."""
-        if isinstance(expr, Ordering):
-            return self._ordering(expr, env)
-        if isinstance(expr, Let) and expr.definition.stage is not None:
-            return self._after_writes(expr, env)
-        if isinstance(expr, Let) and expr.definition.is_encoding:
-            return replace(self.part(expr.body, env), text=self._wording.text(expr, env))
-        if (fact := timer_fact(self._semantics, self._wording, expr, self._state, env)) is not None:
-            return Part(self._wording.text(expr, env), bool(self._raw(expr, env)), compared=fact)
-        inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
-        shown = tuple(inside[:_MAX_PARTS])
-        value = self._wording.value(expr, self._raw(expr, env))
-        return Part(self._wording.text(expr, env), value, shown, len(inside) - len(shown), self._compared(expr, env))
-
-    def _after_writes(self, guard: Let, env: Environment) -> Part:
-        inner, text = guard.environment(env), self._wording.text(guard, env)
-        state = self._semantics.state_of(guard.definition, self._state, inner)
-        if state is None:
-            return Part(text, True)
-        teller = _Teller(self._machine, self._semantics, state, self._wording)
-        return replace(teller.part(guard.definition.body, inner), text=text)
-
-    def _ordering(self, expr: Ordering, env: Environment) -> Part:
-        """Show shares and keys as the spec writes them, because their encoding is unreadable."""
-        wording, value = Naming(self._semantics), bool(self._raw(expr, env))
-        compared = Reasoner(self._semantics, wording, self._state).compared(expr, env)
-        parts = () if value or compared else (self.part(expr.args[0], env),)
-        return Part(wording.text(expr, env), value, parts, compared=compared)
-
-    def _compared(self, expr: Expr, env: Environment) -> str | None:
-        if not isinstance(expr, Op) or expr.op not in _COMPARISONS:
-            return None
-        values = [
-            self._wording.text(x, env) if _is_plain(x) else show(self._wording.value(x, self._raw(x, env)))
-            for x in expr.args
-        ]
-        return f"{values[0]} {expr.op} {values[1]}"
-
-    def _raw(self, expr: Expr, env: Environment) -> int:
-        return self._semantics.evaluate(expr, self._state, env)
-
-    def _below(self, expr: Expr, env: Environment) -> list[tuple[Expr, Environment]]:
-        """The non-trivial subexpressions that determine the value of ``expr``."""
-        match expr:
-            case Op(op="&" | "|" as op, args=args):
-                parts = [x for a in args for x in operands(a, op)]
-                decides = int(op == "|")
-                deciding = [p for p in parts if self._raw(p, env) == decides]
-                return [(p, env) for p in deciding or parts]
-            case Op(op="=>", args=(premise, conclusion)):
-                return [(premise, env), *([(conclusion, env)] if self._raw(premise, env) else [])]
-            case Op(op="+"):
-                return [(a, env) for a in operands(expr, "+") if not _is_plain(a) and self._raw(a, env)]
-            case Op(args=args):
-                return [(a, env) for a in args if not _is_plain(a)]
-            case Ite(condition=c, then=t, otherwise=e):
-                taken = t if self._raw(c, env) else e
-                varies = any(isinstance(x, Read) for x in walk(c))
-                return [*([(c, env)] if varies else []), *([] if _is_plain(taken) else [(taken, env)])]
-            case Quantified(kind=kind, body=body):
-                return self._elements(kind, expr, body, env)
-            case Let(definition=definition):
-                key = definition, tuple(expr.environment(env).values())
-                if key not in self._explained:
-                    self._explained.add(key)
-                    return [(definition.body, expr.environment(env))]
-        return []
-
-    def _elements(self, kind: str, expr: Quantified, body: Expr, env: Environment) -> list[tuple[Expr, Environment]]:
-        ranges = bound_values(self._machine, expr)
-        uids = [s.uid for s in expr.symbols]
-        inner = [{**env, **dict(zip(uids, values, strict=True))} for values in itertools.product(*ranges)]
-        values = [self._raw(body, e) for e in inner]
-        match kind:
-            case "all" | "any":
-                decides = int(kind == "any")
-                deciding = [e for e, v in zip(inner, values, strict=True) if v == decides]
-                # No single element explains a result that needs all of them.
-                return [(body, e) for e in deciding or ([] if kind == "all" else inner)]
-            case "sum" | "count":
-                return [(body, e) for e, v in zip(inner, values, strict=True) if v]
-            case _:
-                best = self._raw(expr, env)
-                return [(body, e) for e, v in zip(inner, values, strict=True) if v == best][:1]
+def _part_of_condition(reasoner: Reasoner, wording: Wording, condition: Expr, env: Environment) -> Part:
+    facts = reasoner.facts(condition, env)
+    if len(facts) == 1 and facts[0].expr is condition:
+        return _part_of_fact(facts[0], wording)
+    whole = Fact(Kind.HELPER, condition, env, bool(reasoner.value(condition, env)), reasoner, below=tuple(facts))
+    return _part_of_fact(whole, wording)
 
 
-def _is_plain(expr: Expr) -> bool:
-    return isinstance(expr, (Const, Symbol))
+def _part_of_fact(fact: Fact, wording: Wording) -> Part:
+    reasoner, expr, env = fact.reasoner, fact.expr, fact.env
+    if len(fact.below) == 1 and fact.below[0].expr is expr:  # a helper that is one comparison
+        return _part_of_fact(fact.below[0], wording)
+    if isinstance(expr, Ordering):  # its encoding is unreadable
+        return Part(reasoner.naming.text(expr, env), fact.holds, compared=None if fact.below else fact.text)
+    part = _part(reasoner, wording, expr, env, [_part_of_fact(each, wording) for each in fact.below])
+    if (timer := reasoner.timer_text(expr, env)) is not None:
+        return replace(part, compared=timer)
+    if not (isinstance(expr, Op) and expr.op in OPPOSITE):
+        return part
+    sides = []
+    for side in expr.args:
+        terms = [_part(reasoner, wording, *term, []) for term in terms_of(reasoner, side, env) if term[0] is not side]
+        sides.append(_part(reasoner, wording, side, env, terms))
+    computed = [each for each, side in zip(sides, expr.args, strict=True) if not isinstance(side, Const | Symbol)]
+    return replace(part, parts=tuple(computed), compared=f"{show(sides[0].value)} {expr.op} {show(sides[1].value)}")
 
 
-__all__ = ["Conjunct", "Enabling", "Part", "explain_call", "explain_guards", "explain_value"]
+def _part(reasoner: Reasoner, wording: Wording, expr: Expr, env: Environment, parts: list[Part]) -> Part:
+    value = wording.value(expr, reasoner.value(expr, env))
+    return Part(wording.text(expr, env), value, tuple(parts[:_MAX_PARTS]), left_out=len(parts[_MAX_PARTS:]))

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from types import CodeType, FunctionType
 from typing import Final
 
+from model.explain.edits import Edits
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Share, Symbol
 from model.language.printing.helpers import HelperWording, is_opaque, not_passed
 from model.language.printing.wording import ATOM
@@ -25,6 +26,7 @@ from model.semantics import Semantics
 
 _MAX_LAMBDA: Final = 30
 """Characters. A longer one would hide the call that it stands in."""
+_MAX_CHARACTERS: Final = 200
 _ARITHMETIC: Final = {ast.Add: operator.add, ast.Sub: operator.sub, ast.Mult: operator.mul}
 _ORDERINGS: Final = {ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">="}
 _SUM: Final = 5
@@ -42,6 +44,12 @@ class Naming(HelperWording):
         self._scalars = {variable.label for variable in semantics.machine.variables if not variable.sorts}
         """A parameter of such a name would read as that variable."""
         self.parameters: Final[dict[str, int]] = {}
+        self.edits: Final = Edits(semantics.machine)
+
+    def short(self, expr: Expr, env: Mapping[int, int]) -> str:
+        """Return the text of ``expr``, within a few lines."""
+        text = self.text(expr, env)
+        return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
 
     def reads_state(self, expr: Expr) -> bool:
         """Return whether ``expr`` depends on more than constants."""
@@ -69,14 +77,14 @@ class Naming(HelperWording):
             limit = _local_limit(expr)
             sources[1] = None if limit is None or limit.id in self._scalars else limit
         return [
-            source.id if isinstance(source, ast.Name) else self.text(side, env)
+            source.id if isinstance(source, ast.Name) else self.short(side, env)
             for side, source in zip(expr.args, sources, strict=True)
         ]
 
     def expanded(self, expr: Expr, env: Mapping[int, int]) -> str:
         """Return the body of the helper whose result is ``expr``."""
         outer, self._defined = self._defined, expr
-        text = self.text(expr, env)
+        text = self.short(expr, env)
         self._defined = outer
         return text
 

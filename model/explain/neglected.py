@@ -1,4 +1,4 @@
-"""Says what a looping counterexample assumes, and which steps it neglects.
+"""Says whether a looping counterexample is forced, what it assumes, and which steps it neglects.
 
 A lasso is a flaw of the design only if its fairness is all that the real system promises. A reader can judge that from
 the steps that the loop could take and never does. For example, ticks of a clock satisfy ``m.progress()``, so a running
@@ -25,7 +25,7 @@ def assumptions(semantics: Semantics, claim: Property, loop: Sequence[State]) ->
     """Describe a counterexample to ``claim`` that repeats ``loop``, whose last state is its first."""
     fairness = tuple(fairness_text(semantics.machine, assumed) for assumed in claim.fairness)
     if len(loop) * len(semantics.instances) > _MAX_TRIES:
-        return Assumptions(fairness)
+        return Assumptions(fairness, is_standstill=len(loop) == 1)
     steps = {state: moves(semantics, state) for state in loop}
     call_of = [_call(semantics, instance) for instance in semantics.instances]
     # An instance that has the effect of a step of the loop might as well have been taken.
@@ -34,7 +34,8 @@ def assumptions(semantics: Semantics, claim: Property, loop: Sequence[State]) ->
     neglected = [call for call in dict.fromkeys(call_of) if call not in taken]
     always = [call for call in neglected if all(call in calls for calls in enabled)]
     at_times = [call for call in neglected if call not in always and any(call in calls for calls in enabled)]
-    return Assumptions(fairness, tuple(always), tuple(at_times))
+    exits = dict.fromkeys(call_of[number] for state in loop for number, end in steps[state] if end not in steps)
+    return Assumptions(fairness, tuple(always), tuple(at_times), exits=tuple(exits), is_standstill=len(loop) == 1)
 
 
 def _call(semantics: Semantics, instance: Instance) -> str:

@@ -15,7 +15,7 @@ from fractions import Fraction
 from model.explain.naming import Naming, source_at
 from model.language import Const, Expr, Ite, Op, Share
 from model.language.terms.expressions import Let
-from model.language.terms.types import BOOL, INT
+from model.language.terms.types import INT
 from model.language.terms.walking import free_symbols
 from model.language.vocabulary.shares import ShareComparison
 from model.semantics import Environment, Semantics
@@ -95,26 +95,45 @@ class Orders:
 
     def _key(self, comparison: Op, is_rival_first: bool, rival: Expr, env: Environment) -> Key | None:
         """Return None for a key that is the same for all elements, as one is that a parameter has switched off."""
+        if not isinstance(comparison, ShareComparison) and comparison.args[0].type != INT:
+            return Key("its number", (), comparison)
         sides: list[Share | Expr]
         if isinstance(comparison, ShareComparison):
-            sides = [-share if share.is_negated else share for share in comparison.shares]
-            origin = comparison.shares[0].origin
-        elif comparison.args[0].type != INT:
-            return Key("its number", (), comparison)
+            sides = list(comparison.shares)
         else:
-            sides = [key := _unwrapped(comparison.args[0]), _unwrapped(comparison.args[1])]
-            origin = key.origin
+            sides = [_unwrapped(side, comparison) for side in comparison.args]
         rivals = [any(symbol is rival for symbol in _symbols(side)) for side in sides]
         if not any(rivals):
             return None
+        node = _source_of_key(sides[0], comparison)
+        # The text says who goes first, so ``-prio[j]`` reads better as prio. A sign within a helper belongs to it.
+        while isinstance(node, ast.UnaryOp):
+            operands = [operand for operand in map(_without_sign, sides) if operand is not None]
+            if len(operands) < len(sides):
+                break
+            node, sides = node.operand, operands
         if rivals[0] != is_rival_first:
             sides.reverse()
-        # The key's function is the outermost call that has ended when the keys are compared.
-        around = list(comparison.origin.call.stack()) if comparison.origin else []
-        frames = zip(origin.call.stack(), origin.stack(), strict=True) if origin else ()
-        places = [place for call, place in frames if call not in around]
-        node = source_at(*places[-1]) if places else None
         return Key(_name(node), tuple(self.value_text(side, env) for side in sides), comparison)
+
+
+def _source_of_key(key: Share | Expr, comparison: Op) -> ast.expr | None:
+    """Find ``key`` in the key's function, which is the outermost call that has ended when the keys are compared."""
+    if key.origin is None:
+        return None
+    around = list(comparison.origin.call.stack()) if comparison.origin else []
+    frames = zip(key.origin.call.stack(), key.origin.stack(), strict=True)
+    places = [place for call, place in frames if call not in around]
+    return source_at(*places[-1]) if places else None
+
+
+def _without_sign(key: Share | Expr) -> Share | Expr | None:
+    match key:
+        case Share():
+            return -key
+        case Op(op="-", args=(Const(raw=0), operand)) | Op(op="~", args=(operand,)):
+            return operand
+    return None
 
 
 def _name(node: ast.expr | None) -> str:
@@ -124,8 +143,6 @@ def _name(node: ast.expr | None) -> str:
             return ast.unparse(node)  # a word of the language says nothing by itself
         case ast.Call(func=named) | ast.Subscript(value=named):
             return ast.unparse(named)
-        case ast.UnaryOp(operand=operand):
-            return _name(operand)
     return "the key" if node is None else ast.unparse(node)
 
 
@@ -150,14 +167,12 @@ def _comparisons(is_no_worse: Expr) -> Iterator[Op]:
                 return
 
 
-def _unwrapped(key: Expr) -> Expr:
-    """Strip the minus, the ``not`` and the encoding from a key, since the text says who goes first."""
+def _unwrapped(key: Expr, comparison: Op) -> Expr:
+    """Undo the encoding of a key: its definition, and the number that stands for a condition."""
     match key:
         case Let(definition=definition, arguments=arguments) if definition.is_encoding and definition.name == "key":
             is_as_built = all(map(operator.is_, arguments, definition.parameters))
-            return _unwrapped(definition.body) if is_as_built else key
-        case Op(op="-", args=(Const(raw=0), operand)) | Op(op="~", args=(operand,)):
-            return _unwrapped(operand)
-        case Ite(condition=condition, then=Const(raw=1), otherwise=Const(raw=0)) if condition.type == BOOL:
-            return _unwrapped(condition)
+            return _unwrapped(definition.body, comparison) if is_as_built else key
+        case Ite(condition=condition, then=Const(raw=1), otherwise=Const(raw=0)) if key.origin is comparison.origin:
+            return _unwrapped(condition, comparison)
     return key

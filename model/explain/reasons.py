@@ -14,10 +14,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
+from model.explain.edits import CHANGED
 from model.explain.naming import Naming
 from model.explain.orders import Order, Orders
+from model.explain.terms import Case, terms_text
 from model.explain.timers import timer_fact
-from model.language import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
+from model.language import Action, After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.expressions import Let
 from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL, INT
@@ -26,19 +28,16 @@ from model.language.terms.walking import free_symbols, walk
 from model.language.vocabulary.ranking import Ranked
 from model.language.vocabulary.shares import ShareComparison
 from model.semantics import Environment, Semantics, State
-from model.story import Reason
+from model.story import Reason, marked
 from model.trace import show
 
 OPPOSITE: Final = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 Ordering: TypeAlias = ShareComparison | Ranked
-Case: TypeAlias = tuple[Expr, Environment]
 _MAX_DEPTH: Final = 3
 _MAX_CASES: Final = 4
 """Of a condition that needs all its cases, those that the reasons list."""
 _MAX_VISITS: Final = 1_500
 """Parts of one condition that are explained. That takes about a tenth of a second, and nobody reads more."""
-_MAX_TERMS: Final = 8
-_MAX_CHARACTERS: Final = 200
 
 
 class Kind(enum.Enum):
@@ -88,6 +87,11 @@ class Fact:
         return self.kind is not Kind.HELPER and self.reasoner.compares_integers(self.expr)
 
     @property
+    def sides(self) -> tuple[Expr, ...]:
+        """The two integers that it compares, or nothing."""
+        return self.expr.args if self.compares_integers and isinstance(self.expr, Op) else ()
+
+    @property
     def relation(self) -> str:
         """How the sides of a comparison are related in fact."""
         assert isinstance(self.expr, Op)
@@ -108,14 +112,27 @@ class Fact:
     @property
     def gist(self) -> object:
         """What it has in common with a fact that would tell a reader the same."""
-        if not (self.compares_integers and isinstance(self.expr, Op)):
+        if not self.sides:
             return self.text
-        return self.place, frozenset(self.elements), *(self.reasoner.value(side, self.env) for side in self.expr.args)
+        return self.place, frozenset(self.elements), *(self.reasoner.value(side, self.env) for side in self.sides)
 
     @property
     def text(self) -> str:
         """Such as ``used(node1) = 2 >= 2 = capacity[node1]``."""
-        return self.reasoner.text(self)
+        text = self.reasoner.text(self)
+        return f"{text}, midway through the step" if self.reasoner.has_written(self.expr) else text
+
+    def is_edit_of(self, action: Action) -> bool:
+        """Return whether a variation has put it into ``action``."""
+        return self.reasoner.naming.edits.is_own(action, self.expr)
+
+    def is_marked_in(self, action: Action) -> bool:
+        """Return whether it is an edit of an inherited action. In a new action, all would have a mark."""
+        return self.reasoner.naming.edits.mark(action) == CHANGED and self.is_edit_of(action)
+
+    def stated_in(self, action: Action) -> str:
+        """Return its label, its text and its mark."""
+        return marked(str(self), CHANGED if self.is_marked_in(action) else "")
 
     def __str__(self) -> str:
         return f"{self.label}: {self.text}" if self.label else self.text
@@ -154,14 +171,13 @@ def closest(facts: Iterable[Fact]) -> list[Fact]:
 
 def gap(fact: Fact) -> float:
     """Return how far the sides of a comparison differ. Two zeros say least: they come from an unused resource."""
-    if not fact.compares_integers:
+    if not fact.sides:
         return 0
-    assert isinstance(fact.expr, Op)
-    left, right = (fact.reasoner.value(side, fact.env) for side in fact.expr.args)
+    left, right = (fact.reasoner.value(side, fact.env) for side in fact.sides)
     if left or right:
         return abs(left - right)
     tables = (part.table for part in walk(fact.expr) if isinstance(part, Lookup))
-    is_used = isinstance(fact.expr.args[1], Const) and all(any(table.values.values()) for table in tables)
+    is_used = isinstance(fact.sides[1], Const) and all(any(table.values.values()) for table in tables)
     return 0 if is_used else math.inf
 
 
@@ -181,18 +197,30 @@ class Reasoner:
         *,
         is_thorough: bool = False,
         is_later: bool = False,
+        start: State | None = None,
     ) -> None:
-        self._semantics, self._after, self._is_thorough = semantics, after, is_thorough
+        self._after, self._is_thorough = after, is_thorough
+        self.semantics: Final = semantics
         self.naming: Final = naming
         self.state: Final = state
         self.is_later: Final = is_later
-        """Whether ``state`` follows the writes of a step, and another one was asked about."""
+        """Whether ``state`` is that of ``after``, and the one before was asked about."""
+        self.start: Final = start
+        """If ``state`` lies within a step, after a loop or ``then()``, the state in which that step began."""
         self.orders: Final = Orders(semantics, naming, self.value)
         self._visits = 0
 
     def value(self, expr: Expr, env: Environment) -> int:
         """Return the raw value of ``expr``."""
-        return self._semantics.evaluate(expr, self.state, env, self._after)
+        return self.semantics.evaluate(expr, self.state, env, self._after)
+
+    def has_written(self, expr: Expr) -> bool:
+        """Return whether the step has changed a variable of ``expr``, so that no state of the run has its value."""
+        if self.start is None:
+            return False
+        values = zip(self.semantics.cells, self.start, self.state, strict=False)  # local cells come last
+        written = {cell.variable.name for cell, before, now in values if before != now}
+        return any(isinstance(part, Read) and part.variable.name in written for part in walk(expr))
 
     def facts(self, expr: Expr, env: Environment) -> list[Fact]:
         """Return the facts that give the condition ``expr`` its value."""
@@ -207,7 +235,7 @@ class Reasoner:
         if expr.stands_for is not None:
             return [replace(fact, kind=Kind.ENABLED)]
         is_encoded = self.naming.is_construct(expr) and not isinstance(expr, Ordering)
-        if is_encoded or self._visits > _MAX_VISITS or self._timer_text(expr, env):
+        if is_encoded or self._visits > _MAX_VISITS or self.timer_text(expr, env):
             return [fact]
         below = self._below(fact)
         return [replace(fact, kind=Kind.HELPER, below=tuple(below))] if self.naming.helper_name(expr) else below
@@ -220,7 +248,7 @@ class Reasoner:
             case Ranked():
                 return self._ranked(fact, expr)
             case Op(op="&" | "|" as op):
-                cases = ((operand, env) for side in expr.args for operand in self._operands(side, op))
+                cases = ((operand, env) for side in expr.args for operand in self.operands(side, op))
                 return self._cases(fact, cases, is_one_enough=fact.holds == (op == "|"))
             case Op(op="=>", args=(premise, conclusion)):
                 is_due = self.value(premise, env)
@@ -241,16 +269,19 @@ class Reasoner:
                 return [*self._facts(taken, env), *(replace(f, is_premise=True) for f in self._facts(condition, env))]
             case Let(definition=definition) if definition.stage is not None:
                 inner = expr.environment(env)
-                state = self._semantics.state_of(definition, self.state, inner)
-                return [] if state is None else self._later(state, None).facts(definition.body, inner)
+                state = self.semantics.state_of(definition, self.state, inner)
+                return [] if state is None else self._midway(state).facts(definition.body, inner)
             case Let(definition=definition):
                 return self._facts(definition.body, expr.environment(env))
             case After(body=body) if self._after is not None:
-                return self._later(self._after, self._after).facts(body, env)
+                return self._later(self._after).facts(body, env)
         return [fact]
 
-    def _later(self, state: State, after: State | None) -> Reasoner:
-        return Reasoner(self._semantics, self.naming, state, after, is_thorough=self._is_thorough, is_later=True)
+    def _midway(self, state: State) -> Reasoner:
+        return Reasoner(self.semantics, self.naming, state, is_thorough=self._is_thorough, start=self.state)
+
+    def _later(self, after: State) -> Reasoner:
+        return Reasoner(self.semantics, self.naming, after, after, is_thorough=self._is_thorough, is_later=True)
 
     def _cases(self, whole: Fact, cases: Iterable[Case], *, is_one_enough: bool) -> list[Fact]:
         deciding = (self._facts(*case) for case in cases if bool(self.value(*case)) == whole.holds)
@@ -299,7 +330,7 @@ class Reasoner:
                 return list(itertools.islice(lost, 1))
         return []
 
-    def _operands(self, expr: Expr, op: str) -> list[Expr]:
+    def operands(self, expr: Expr, op: str) -> list[Expr]:
         """Flatten a chain of ``op``, but keep the helpers in it."""
         found, todo = [], [expr]
         while todo:
@@ -316,7 +347,7 @@ class Reasoner:
 
     def bindings(self, expr: Quantified, env: Environment) -> Iterator[Environment]:
         """Yield ``env`` with each value of the symbols of ``expr``."""
-        for values in itertools.product(*bound_values(self._semantics.machine, expr)):
+        for values in itertools.product(*bound_values(self.semantics.machine, expr)):
             yield env | {symbol.uid: raw for symbol, raw in zip(expr.symbols, values, strict=True)}
 
     def compares_integers(self, expr: Expr) -> bool:
@@ -351,19 +382,19 @@ class Reasoner:
             return "and so on"
         if fact.order is not None:
             return str(fact.order)
-        if text := self._timer_text(expr, env):
+        if text := self.timer_text(expr, env):
             return text
         is_plain = fact.kind in (Kind.HELPER, Kind.ENABLED)
         if isinstance(expr, ShareComparison) and not is_plain:
             names = [self.naming.share_text(share, expr.origin, env) for share in expr.shares]
             values = [self.orders.value_text(share, env) for share in expr.shares]
             compared = _compared(names[0] or values[0], values[0], fact.relation, values[1], names[1] or values[1])
-            return compared if any(names) else f"{self._short(expr, env)} is {show(fact.holds)}: {compared}"
+            return compared if any(names) else f"{self.naming.short(expr, env)} is {show(fact.holds)}: {compared}"
         is_enum = isinstance(expr, Op) and expr.op in OPPOSITE and not isinstance(expr.args[0], Symbol | Lookup)
         if is_plain or not (fact.compares_integers or (is_enum and not self.naming.is_construct(expr))):
-            return f"{self._short(expr, env)} is {show(fact.holds)}"
+            return f"{self.naming.short(expr, env)} is {show(fact.holds)}"
         assert isinstance(expr, Op)
-        left, right = map(_cut, self.naming.operands(expr, env))
+        left, right = self.naming.operands(expr, env)
         a, b = (self.orders.value_text(side, env) for side in expr.args)
         if right == a == b == "0" and fact.kind is Kind.TURN:
             return f"{left} = 0"
@@ -371,79 +402,9 @@ class Reasoner:
             return f"{left} = {a}" + (f", not {b}" if fact.relation == "!=" else "")
         return _compared(left, a, fact.relation, b, right)
 
-    def terms(self, fact: Fact) -> list[list[Case]]:
-        """Return for each side of a comparison the cells and helpers that make it up."""
-        sides = fact.expr.args if fact.compares_integers and isinstance(fact.expr, Op) else ()
-        return [list(self._terms(side, fact.env)) for side in sides]
-
-    def terms_text(self, fact: Fact) -> list[str]:
-        """Return a line for each side of a comparison that has terms."""
-        lines = []
-        for terms in filter(None, self.terms(fact)):
-            texts = list(dict.fromkeys(self._term_text(fact, *term) for term in terms[: 2 * _MAX_TERMS]))[:_MAX_TERMS]
-            lines.append(", ".join(texts) + (", and more" if len(terms) > len(texts) == _MAX_TERMS else ""))
-        return lines
-
-    def _term_text(self, fact: Fact, term: Expr, env: Environment) -> str:
-        """A whole side is a helper of constants. Its value stands in the comparison, so show its formula."""
-        is_side = isinstance(fact.expr, Op) and any(term is side for side in fact.expr.args)
-        value = _cut(self.naming.expanded(term, env)) if is_side else self.orders.value_text(term, env)
-        return f"{self._short(term, env)} {'is' if term.type == BOOL else '='} {value}"
-
-    def _terms(self, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[Case]:
-        """Terms of a sum that are 0 are left out. So is a constant that is always added."""
-        if not self.naming.reads_state(expr):
-            if self.naming.helper_name(expr) and not (is_top and isinstance(expr, Let)):
-                yield expr, env
-            return
-        if not is_top and (self.naming.is_named(expr) or expr.type == BOOL or isinstance(expr, Read | After)):
-            yield expr, env
-            return
-        below: list[Case] = []
-        match expr:
-            case _ if self.naming.is_construct(expr):
-                pass
-            case Let(definition=definition):
-                below = [(definition.body, expr.environment(env))]
-            case Op(op="+"):
-                below = [(term, env) for side in expr.args for term in self._operands(side, "+")]
-                below = [case for case in below if self.value(*case)]
-            case Op(args=args):
-                below = [(operand, env) for operand in args]
-            case Ite(condition=condition, then=then, otherwise=otherwise):
-                taken = then if self.value(condition, env) else otherwise
-                if isinstance(taken, Lookup):
-                    yield taken, env
-                else:
-                    below = [(taken if self.naming.reads_state(taken) else condition, env)]
-            case Quantified(kind=kind, body=body):
-                below = [(body, inner) for inner in self.bindings(expr, env)]
-                below = [case for case in below if kind in ("min", "max") or self.value(*case)]
-        for part, inner in below:
-            yield from self._terms(part, inner, is_top=False)
-
-    def compared(self, expr: Ordering, env: Environment) -> str | None:
-        """Return the values of two shares, or the keys of a candidate and of a better rival if there is one."""
-        if isinstance(expr, ShareComparison):
-            return f" {expr.relation} ".join(self.orders.value_text(share, env) for share in expr.shares)
-        is_candidate, is_best = expr.args
-        assert isinstance(is_best, Quantified)
-        if not self.value(is_candidate, env):
-            return None
-        for inner in self.bindings(is_best, env):
-            if not self.value(is_best.body, inner):
-                sides = []
-                for element, key in zip((expr.element, *is_best.symbols), expr.keys, strict=True):
-                    values = ", ".join(self.orders.value_text(part, inner) for part in key)
-                    sides.append(f"{values if len(key) == 1 else f'({values})'} of {self._short(element, inner)}")
-                return f" {expr.relation} ".join(sides)
-        return None
-
-    def _timer_text(self, expr: Expr, env: Environment) -> str | None:
-        return timer_fact(self._semantics, self.naming, expr, self.state, env)
-
-    def _short(self, expr: Expr, env: Environment) -> str:
-        return _cut(self.naming.text(expr, env))
+    def timer_text(self, expr: Expr, env: Environment) -> str | None:
+        """Return a fact such as "boot[node1] is off" if ``expr`` tests a timer."""
+        return timer_fact(self.semantics, self.naming, expr, self.state, env)
 
 
 def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) -> Iterator[tuple[Reason, Fact]]:
@@ -460,12 +421,8 @@ def reasons(facts: Iterable[Fact], depth: int = 0, *, is_later: bool = False) ->
         yield Reason(depth, f"afterwards, {text}" if is_after and not is_later else text), fact
         yield from reasons(fact.below, depth + 1, is_later=is_after)
         if depth < _MAX_DEPTH:
-            for line in fact.reasoner.terms_text(fact):
+            for line in terms_text(fact):
                 yield Reason(depth + 1, line), replace(fact, kind=Kind.MORE)
-
-
-def _cut(text: str) -> str:
-    return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
 
 
 def _compared(left: str, a: str, relation: str, b: str, right: str) -> str:

@@ -5,20 +5,22 @@ from __future__ import annotations
 import enum
 import functools
 import importlib.util
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from gangproof.errors import UnmetExpectationError
 from model.errors import QueryError
-from model.explain.calls import read_call
+from model.explain.blocked import false_guards
+from model.explain.calls import instances_of, read_call
 from model.explain.evidence import with_evidence
-from model.explain.guards import Conjunct, Part, explain_guards, explain_value
+from model.explain.guards import Conjunct, explain_guards
 from model.explain.listing import wrapped
+from model.explain.naming import Naming
+from model.explain.reasons import Reasoner, reasons
 from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording
-from model.language.terms.listed import argument_values
 from model.language.terms.partial import definedness
 from model.notebook import Displayed
 from model.query import read_condition, read_query
@@ -29,7 +31,6 @@ from model.verdict import Outcome, PropertyVerdict
 if TYPE_CHECKING:
     from model.explain.widget import Explorer
 
-_DEPTH = 3
 _MAX_LISTED = 12
 
 
@@ -49,32 +50,23 @@ class WhyNot(Displayed):
         """The answer in one line."""
         if not self.failing:
             return f"{self.call} is enabled"
-        return f"{self.call} is disabled{', and no other instance is closer' if self.is_closest else ''}"
+        return f"{self.call}{', which comes closest,' if self.is_closest else ''} is blocked"
 
     @property
     def reasons(self) -> tuple[tuple[int, str], ...]:
-        """Each failing guard, and below it the values that decide it, with their depth."""
-        return tuple(dict.fromkeys(line for each in self.failing for line in _reasons(each.part, 0)))
+        """The facts that make the guards fail, and below each the values that decide it, with their depth."""
+        return tuple((line.depth, line.text) for guard in self.failing for line in guard.lines)
 
     @property
     def summary(self) -> tuple[tuple[int, str], ...]:
         """The `reasons` of the first failing guard, and a line for each later one, which often fails because of it."""
-        lines = [line for each in self.failing[:1] for line in _reasons(each.part, 0)]
-        if others := self.failing[1:]:
-            lines += [(0, "Also false:"), *((1, each.part.text) for each in others)]
-        return tuple(dict.fromkeys(lines))
+        lines = [line for guard in self.failing[:1] for line in guard.lines]
+        lines += dict.fromkeys(guard.lines[0] for guard in self.failing[1:] if guard.lines[0] not in lines)
+        return tuple((line.depth, line.text) for line in lines)
 
     def __repr__(self) -> str:
         lines = [line for depth, text in self.summary for line in wrapped("  " * (depth + 1) + text)]
-        return "\n".join([f"{self.headline}{':' if lines else '.'}", *lines])
-
-
-def _reasons(part: Part, depth: int) -> Iterator[tuple[int, str]]:
-    values = f": {part.compared}" if part.compared not in (None, part.text) else ""
-    yield depth, f"{part.text} is {show(part.value)}{values}"
-    if depth + 1 < _DEPTH and isinstance(part.value, bool) and not values:
-        for each in part.parts:
-            yield from _reasons(each, depth + 1)
+        return "\n".join([f"{self.headline}{' by' if lines else '.'}", *lines])
 
 
 class _Interpreter(Semantics):
@@ -83,6 +75,10 @@ class _Interpreter(Semantics):
     @functools.cached_property
     def wording(self) -> HelperWording:
         return HelperWording(self.machine, functions=True)
+
+    @functools.cached_property
+    def naming(self) -> Naming:
+        return Naming(self)
 
 
 class Run(Displayed):
@@ -198,13 +194,9 @@ class Run(Displayed):
     def why_not(self, action: str, *arguments: object) -> WhyNot:
         """Explain which guards of a step fail now. Arguments that are left out get the values that come closest."""
         interpreter, state, instances = self._interpreter, self._states[-1], self._instances(action, arguments)
-
-        def failures(instance: Instance) -> int:
-            env = instance.environment()
-            return sum(not interpreter.evaluate(each.condition, state, env) for each in instance.action.guards)
-
-        closest = min(instances, key=failures)
-        failing = [each for each in explain_guards(interpreter, closest, state, interpreter.wording) if not each.holds]
+        reasoner = Reasoner(interpreter, interpreter.naming, state, is_thorough=True)
+        closest = min(instances, key=lambda instance: len(false_guards(instance, reasoner)))
+        failing = [each for each in explain_guards(reasoner, closest, interpreter.wording) if not each.holds]
         return WhyNot(interpreter.call(closest), tuple(failing), len(instances) > 1)
 
     def value(self, expression: str | Callable[..., object], *arguments: object) -> Value:
@@ -255,9 +247,11 @@ class Run(Displayed):
         __tracebackhide__ = True
         query, state = read_condition(self.machine, condition), self._states[-1]
         if not self._interpreter.evaluate(query.expr, state, dict(query.elements)):
-            part = explain_value(self._interpreter, query.expr, dict(query.elements), state)
-            lines = ["  " * depth + text for depth, text in _reasons(part, 0)]
-            raise UnmetExpectationError(f"after step {len(self)}: " + "\n".join(lines))
+            naming = self._interpreter.naming
+            naming.add(query.expr, None)
+            facts = Reasoner(self._interpreter, naming, state).facts(query.expr, dict(query.elements))
+            lines = ["  " * (reason.depth + 1) + reason.text for reason, _ in reasons(facts)]
+            raise UnmetExpectationError("\n".join([f"after step {len(self)}: {condition} is false", *lines]))
         return self
 
     def __len__(self) -> int:
@@ -290,17 +284,7 @@ class Run(Displayed):
         symbols = called.symbols
         if len(given) > len(symbols):
             raise QueryError(f"{name} takes ({', '.join(each.name for each in symbols)}), found {len(given)} arguments")
-        values = []
-        for symbol, raws, word in zip(symbols, argument_values(machine, called), given, strict=False):
-            known = {machine.show(symbol.domain, raw): raw for raw in raws}
-            if word not in known:
-                raise QueryError(f"{name}: {symbol.name} must be one of {', '.join(list(known)[:20])}, not {word}")
-            values.append(known[word])
-        return [
-            each
-            for each in interpreter.instances
-            if each.action.name == name and list(each.values[: len(given)]) == values
-        ]
+        return instances_of(interpreter, called, given)
 
 
 def _position(step: int | None, length: int) -> int:

@@ -1,26 +1,40 @@
-"""Chooses what the story of a run says about its steps: which are folded, which are explained, and how briefly."""
+"""Chooses what the story of a run says about its steps.
+
+    1-9  submit(job1), begin(), ..., launch(node1)      a *fold*: many steps in one row
+     10  restart(node1) [new]: phase = LOST             a step that a variation has added or changed
+    11-13  tick() x3: clock = 3                         a series of equal calls
+     14  admit(job1): phase = RUNNING
+           "Admit a job that fits."                     the docstring of its action
+           fits: size[job1] = 3 <= 4 = free()           its *notes*: what it has decided
+
+The cause is mostly in the loop, or else in the last step. So those steps get notes, and the way there is folded if it
+is long. A *notable* step gets a row and notes wherever it is: one that a variation has added or changed, and a timeout.
+"""
 
 from __future__ import annotations
 
+import functools
 import itertools
 import re
-from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from model.explain.blocked import awaited_calls, blocked_lines, is_timeout
 from model.explain.cast import constants_of
-from model.explain.decisions import Part, parts_of
-from model.explain.naming import Naming
+from model.explain.decisions import Part, arguments_of, parts_of
+from model.explain.edits import CHANGED
+from model.explain.notes import Notes, few_changes
+from model.explain.original import Original
 from model.explain.reasons import Fact
+from model.explain.replayed import Replayed
+from model.explain.terms import terms_text
 from model.language import Action, Read
 from model.language.printing.statements import doc_summary
-from model.language.terms.components import Cell
 from model.language.terms.types import BOOL, INT, domain_type
 from model.language.terms.walking import walk
-from model.semantics import Instance, Semantics, State
 from model.story import Reason, Row, Story
-from model.trace import NamedState, Trace, named_state, show, summary
+from model.trace import show, summary
 
 _MAX_ROWS: Final = 20
 """With the headline and the ending, so many still fit on a screen or two. In a longer run, some steps are folded."""
@@ -28,247 +42,246 @@ _LAST_ROWS: Final = 14
 """Of a longer run without a loop, the last ones are kept."""
 _RARE_ROWS: Final = 6
 """Of a longer loop, those of its rarest actions are kept. The others mostly open and close a cycle of the scheduler."""
+_MAX_EDITED_ROWS: Final = 8
+"""If a variation's actions take more steps, only the first and the last of each are sure of a row."""
+_MAX_COMPARED: Final = 200
+"""Steps of changed actions that the unchanged spec takes too. Each may cost some milliseconds."""
 _LONG_SERIES: Final = 3
 """Two equal calls are easier to follow in two rows, each with its own changes."""
 _MAX_NOTES: Final = 30
 """Below all steps together. Later steps of a loop then show only their changes."""
-_MAX_FACTS: Final = 4
-"""Of one pass."""
-_MAX_PASSES: Final = 5
 _MAX_DOCS: Final = 3
-_MAX_CALLS: Final = 12
-_MAX_CALLS_IN_LOOP: Final = 4
-_MAX_CHANGES: Final = 16
+"""More quotations would hide the run."""
+_CALLS_IN_FOLD: Final = 12
+_CALLS_IN_FOLD_OF_LOOP: Final = 4
+"""A loop may have several folds, so each is shorter."""
 _BLANK: Final = {"0", "false", "none", "off", "[]", "{}"}
 
 
-class Teller:
-    """Tells a trace, whose steps are ``instances`` and whose raw states are ``states``.
+def story_of(run: Replayed, ending: Sequence[Reason], key_steps: Collection[int], *, explains_last: bool) -> Story:
+    """Tell ``run``. The ``ending`` refers to the ``key_steps``, so their docstrings are quoted."""
+    last, start, teller = run.last, run.trace.loop_start, _Teller(run)
+    if start is not None and start < last:
+        rows = teller.rows(range(1, start + 1), kept=(), explained=(), quoted=())
+        steps = range(start + 1, last + 1)
+        loop = teller.rows(steps, kept=_kept_in_loop(run, steps), explained=steps, quoted=steps)
+    else:
+        steps = range(1, last + 1)
+        explained = [last] if explains_last else []
+        quoted = sorted({*explained, *key_steps}, reverse=True)
+        rows, loop = teller.rows(steps, kept=_kept_at_end(run, steps), explained=explained, quoted=quoted), []
+    return Story(
+        constants=constants_of(
+            run.semantics.machine, {element for each in run.instances for element in arguments_of(each)}
+        ),
+        parameters=tuple(run.naming.parameters.items()),
+        rows=(*_start(run), *rows),
+        loop=tuple(loop),
+        ending=tuple(ending),
+    )
 
-    Without ``reads_guards`` it explains no step, because the guards are too large for the interpreter.
-    """
 
-    def __init__(
-        self,
-        semantics: Semantics,
-        naming: Naming,
-        trace: Trace,
-        states: Sequence[State],
-        instances: Sequence[Instance],
-        *,
-        reads_guards: bool,
-    ) -> None:
-        self._semantics, self._naming, self._trace = semantics, naming, trace
-        self._states, self._instances = states, instances
-        self._named = [trace.initial, *(step.state for step in trace.steps)]
-        self._cells = {semantics.machine.show_cell(cell): cell for cell in semantics.cells}
-        self._shapes: set[object] = set()
-        self._notes_left = _MAX_NOTES if reads_guards else 0
+def _start(run: Replayed) -> list[Row]:
+    """List the variables whose start a reader cannot guess: those that the spec leaves open, and remarks."""
+    machine, initial = run.semantics.machine, run.trace.initial
+    enums = {machine.show_cell(c) for c in run.semantics.cells if domain_type(c.variable.domain) not in (INT, BOOL)}
+    listed = {cell.partition("[")[0] for cell in initial if cell not in enums and show(initial[cell]) not in _BLANK}
+    for variable in machine.variables:
+        if any(len(choice.values) > 1 for _, choice in machine.initial_choices(variable)):
+            listed.add(variable.label)
+    words = summary({cell: value for cell, value in initial.items() if cell.partition("[")[0] in listed})
+    return [Row(0, 0, "at the start", few_changes(words))] if words else []
 
-    def story(self, ending: Sequence[Reason], key_steps: Collection[int] = (), *, explains_last: bool = True) -> Story:
-        """Explain the steps of the loop, or else the last. The docstrings of the ``key_steps`` are quoted too."""
-        last, start = len(self._trace), self._trace.loop_start
-        if start is not None and start < last:
-            steps = range(start + 1, last + 1)
-            rows, loop = [self._folded(1, start)] if start else [], self._rows(steps, explained=steps, described=steps)
-        else:
-            steps = range(1, last + 1)
-            explained = [last] if explains_last else []
-            rows, loop = self._rows(steps, explained, sorted({*explained, *key_steps}, reverse=True)), []
-        involved = {
-            (symbol.domain, raw)
-            for instance in self._instances
-            for symbol, raw in zip(instance.action.symbols, instance.values, strict=True)
-        }
-        return Story(
-            constants=constants_of(self._semantics.machine, involved),
-            parameters=tuple(self._naming.parameters.items()),
-            rows=(*self._start(), *rows),
-            loop=tuple(loop),
-            ending=tuple(ending),
-        )
 
-    def _start(self) -> list[Row]:
-        """List the variables whose start a reader cannot guess: those that the spec leaves open, and amounts."""
-        machine, initial = self._semantics.machine, self._trace.initial
-        telling = set()
-        for name, value in initial.items():
-            variable = self._cells[name].variable if name in self._cells else None
-            is_enum = variable is not None and domain_type(variable.domain) not in (INT, BOOL)
-            if show(value) not in _BLANK and not is_enum:
-                telling.add(name.partition("[")[0])
-        for variable in machine.variables:
-            if any(len(choice.values) > 1 for _, choice in machine.initial_choices(variable)):
-                telling.add(variable.label)
-        words = summary({name: value for name, value in initial.items() if name.partition("[")[0] in telling})
-        return [Row(0, 0, "at the start", _few(words))] if words else []
+def _series(run: Replayed, steps: Sequence[int]) -> list[list[int]]:
+    """Split ``steps`` into series of equal calls."""
+    return [list(same) for _, same in itertools.groupby(steps, lambda number: run.trace.steps[number - 1].call)]
 
-    def _folded(self, first: int, last: int) -> Row:
-        """Return one row with the calls of these steps. Outside the loop, it has the state that they lead to."""
-        is_in_loop = self._trace.loop_start is not None and first > self._trace.loop_start
-        groups = itertools.groupby(step.call for step in self._trace.steps[first - 1 : last])
-        calls = [_repeated(call, len(list(same))) for call, same in groups]
-        if len(calls) > (most := _MAX_CALLS_IN_LOOP if is_in_loop else _MAX_CALLS):
-            calls[most // 2 : -most // 2] = ["..."]
-        changes = "" if is_in_loop else self._changes(self._named[first - 1], self._named[last])
-        return Row(first, last, ", ".join(calls), "", notes=(Reason(0, f"now {changes}"),) if changes else ())
 
-    def _rows(self, steps: range, explained: Collection[int], described: Sequence[int]) -> list[Row]:
-        """A long series of equal calls without decisions, such as ticks, shares a row."""
-        calls = {number: self._trace.steps[number - 1].call for number in steps}
-        starts = [number for number in steps if calls[number] != calls.get(number - 1)]
-        kept = self._unfolded(steps, starts)
-        series = (range(start, end) for start, end in itertools.pairwise([*starts, steps.stop]))
-        repeats = {number for equal in series if len(equal) >= _LONG_SERIES for number in equal[1:]}
-        docs: dict[Action, int] = {}
-        for number in (number for number in described if number in kept):
-            action = self._instances[number - 1].action
-            if action.doc and len(docs) < _MAX_DOCS and not _is_clock(action):
-                docs.setdefault(action, number)
+def _kept_at_end(run: Replayed, steps: range) -> Collection[int]:
+    series = _series(run, steps)
+    return steps if len(series) <= _MAX_ROWS else range(series[-_LAST_ROWS][0], steps.stop)
+
+
+def _kept_in_loop(run: Replayed, steps: range) -> Collection[int]:
+    series = _series(run, steps)
+    if len(series) <= _MAX_ROWS:
+        return steps
+    starts: dict[Action, list[int]] = {}
+    for first, *_ in series:
+        starts.setdefault(run.instances[first - 1].action, []).append(first)
+    return [numbers[0] for numbers in sorted(starts.values(), key=len)[:_RARE_ROWS]]
+
+
+class _Teller:
+    """Writes the rows of a run in order. It remembers what it has explained, so that it does not repeat itself."""
+
+    def __init__(self, run: Replayed) -> None:
+        self._run, self._edits, self._notes = run, run.naming.edits, Notes(run.semantics)
+        self._named = [run.trace.initial, *(step.state for step in run.trace.steps)]
+        self._told: set[object] = set()
+        self._notes_left = _MAX_NOTES
+
+    def rows(self, steps: range, kept: Collection[int], explained: Collection[int], quoted: Sequence[int]) -> list[Row]:
+        """Fold the ``steps`` that are neither ``kept`` nor notable. Of the ``quoted`` ones, the first few get a doc."""
+        notable = self._notable(steps)
+        shown = {*kept, *notable}
+        edited = [number for number in notable if self._edits.mark(self._action(number))]
+        with_doc = self._first_with_docs([number for number in (*edited, *quoted) if number in shown])
         rows: list[Row] = []
-        for is_kept, group in itertools.groupby(steps, kept.__contains__):
+        for is_shown, group in itertools.groupby(steps, shown.__contains__):
             numbers = list(group)
-            if not is_kept:
-                rows.append(self._folded(numbers[0], numbers[-1]))
+            if not is_shown and len(numbers) > 1:
+                rows.append(self._folded(numbers))
                 continue
-            for number in numbers:
-                row = self._row(number, is_explained=number in explained and self._notes_left > 0)
-                if number in docs.values():
-                    row = replace(row, doc=self._doc(self._instances[number - 1]))
-                is_plain = not (row.notes or row.doc or self._trace.steps[number - 1].fault)
-                if is_plain and number > numbers[0] and number in repeats and not rows[-1].notes:
-                    row = self._merged(rows.pop(), row)
-                rows.append(row)
+            for series in _series(self._run, numbers):
+                own = [self._row(n, is_explained=is_shown and n in explained, is_notable=n in notable) for n in series]
+                own = [replace(row, doc=self._doc(row.last)) if row.last in with_doc else row for row in own]
+                rows += self._merged(own) if len(own) >= _LONG_SERIES else own
         return rows
 
-    def _unfolded(self, steps: range, starts: list[int]) -> Collection[int]:
-        """Return the steps that are told one by one. Each of ``starts`` begins a series of equal calls."""
-        if len(starts) <= _MAX_ROWS:
-            return steps
-        if self._trace.loop_start in (None, len(self._trace)):
-            return range(starts[-_LAST_ROWS], steps.stop)
-        actions = {number: self._trace.steps[number - 1].action for number in starts}
-        counts, firsts = Counter(actions.values()), {action: number for number, action in reversed(actions.items())}
-        return sorted(firsts.values(), key=lambda number: (counts[actions[number]], number))[:_RARE_ROWS]
+    def _action(self, number: int) -> Action:
+        return self._run.instances[number - 1].action
 
-    def _merged(self, earlier: Row, row: Row) -> Row:
-        changes = self._changes(self._named[earlier.first - 1], self._named[row.last], self._instances[row.last - 1])
-        calls = _repeated(row.calls, row.last - earlier.first + 1)
-        return replace(earlier, last=row.last, calls=calls, changes=changes or "nothing changes")
+    def _notable(self, steps: range) -> list[int]:
+        """Return the last of each timeout and the steps of a variation's actions, or those that tell most."""
+        by_action: dict[Action, list[int]] = {}
+        for number in steps:
+            by_action.setdefault(self._action(number), []).append(number)
+        found = {numbers[-1] for action, numbers in by_action.items() if is_timeout(action) and not _is_clock(action)}
+        edited = []
+        for action, numbers in by_action.items():
+            if self._edits.mark(action) == CHANGED:  # many of its steps may do just what they did before
+                edited.append([number for number in numbers if self._matters(number)] or numbers[:1])
+            elif self._edits.mark(action):
+                edited.append(numbers)
+        if sum(map(len, edited)) > _MAX_EDITED_ROWS:
+            edited = [[numbers[0], numbers[-1]] for numbers in edited]
+        return sorted(found.union(*edited))
 
-    def _row(self, number: int, *, is_explained: bool) -> Row:
-        instance, step = self._instances[number - 1], self._trace.steps[number - 1]
-        parts = parts_of(self._semantics, self._naming, instance, self._states[number - 1]) if is_explained else []
-        # A step that takes the same decisions as an earlier one, for other elements, needs no second telling.
-        shape: tuple[object, ...] = tuple((id(fact.expr), fact.holds) for part in parts for fact in part.facts)
-        orders = (order for part in parts for order in (part.order, *(fact.order for fact in part.facts)))
-        shape += tuple(len(order.ties) for order in orders if order)
-        is_told = not shape or shape in self._shapes
-        self._shapes.add(shape)
-        # The writes of a loop are told pass by pass, unless there are too many.
-        writing = [part for part in parts if self._written(part)]
-        is_by_pass = not is_told and any(part.title for part in writing) and len(writing) <= _MAX_PASSES
-        notes = () if is_told else tuple(self._notes(number, parts, is_by_pass=is_by_pass))
-        self._notes_left -= len(notes)
-        if step.fault is not None:
-            return Row(number, number, step.call, f"FAULT: {step.fault}", notes=notes)
-        changes = self._changes(self._named[number - 1], step.state, instance) or "nothing changes"
-        return Row(number, number, step.call, "" if is_by_pass else changes, notes=notes)
+    def _matters(self, number: int) -> bool:
+        """Return whether the unchanged spec has no such step, or the step writes a variable of the variation."""
+        assert self._edits.base is not None
+        inherited = {variable.name for variable in self._edits.base.variables}
+        values = zip(self._run.semantics.cells, *self._run.states[number - 1 : number + 1], strict=True)
+        writes_own = any(before != after and cell.variable.name not in inherited for cell, before, after in values)
+        return writes_own or bool(self._without_change.get(number))
 
-    def _notes(self, number: int, parts: list[Part], *, is_by_pass: bool) -> Iterator[Reason]:
-        """Tell each part that writes or decides something new. Of many passes, those that write come first."""
-        listed = [
-            part
-            for part in _without_repeats(parts)
-            if part.facts or self._written(part) or (part.title and self._marked(part))
-        ]
-        passes = sorted((part for part in listed if part.title), key=lambda part: not self._written(part))
-        left_out = passes[_MAX_PASSES:]
-        for part in (part for part in listed if part not in left_out):
-            changes, depth = self._written(part), int(bool(part.title))
-            if part.title:
-                changes = changes or self._marked(part)
-                yield Reason(0, f"{part.title}: {changes or 'nothing changes'}")
-            if part.order and part.order.is_by_key and not changes:
-                yield Reason(1, str(part.order))
-            for fact in part.facts:
-                yield Reason(depth, str(fact))
-                yield from (Reason(depth + 1, text) for text in self._stale(fact, number))
-            if changes and is_by_pass and not part.title:
-                yield Reason(0, changes)
-        if more := len(left_out):
-            yield Reason(0, f"and {more} more {'pass' if more == 1 else 'passes'}")
+    @functools.cached_property
+    def _without_change(self) -> dict[int, tuple[Reason, ...]]:
+        """For the steps of changed actions, what the unchanged spec would do instead."""
+        run = self._run
+        changed = [n for n in range(1, run.last + 1) if self._edits.mark(self._action(n)) == CHANGED]
+        if self._edits.base is None or not (changed and run.reads_guards):
+            return {}
+        original = Original(self._edits.base, run.semantics.machine)
+        return {n: original.instead_of(run.trace.steps[n - 1], run.states[n - 1]) for n in changed[-_MAX_COMPARED:]}
 
-    def _stale(self, fact: Fact, number: int) -> Iterator[str]:
+    def _folded(self, steps: list[int]) -> Row:
+        """Return one row with the calls of these steps. Outside the loop, it has the state that they lead to."""
+        trace, first, last = self._run.trace, steps[0], steps[-1]
+        is_in_loop = trace.loop_start is not None and first > trace.loop_start
+        calls = [_repeated(trace.steps[same[0] - 1].call, len(same)) for same in _series(self._run, steps)]
+        if len(calls) > (most := _CALLS_IN_FOLD_OF_LOOP if is_in_loop else _CALLS_IN_FOLD):
+            calls[most // 2 : -most // 2] = ["..."]
+        changes = "" if is_in_loop else self._notes.changes(self._named[first - 1], self._named[last])
+        return Row(first, last, ", ".join(calls), "", notes=(Reason(0, f"now {changes}"),) if changes else ())
+
+    def _merged(self, series: list[Row]) -> list[Row]:
+        """Let the equal calls that have nothing to say, such as ticks, share a row."""
+        rows = series[:1]
+        for row in series[1:]:
+            earlier = rows[-1]
+            if row.notes or row.doc or earlier.notes or self._run.trace.steps[row.last - 1].fault:
+                rows.append(row)
+            else:
+                calls = _repeated(row.calls, row.last - earlier.first + 1)
+                rows[-1] = replace(earlier, last=row.last, calls=calls, changes=self._changes(earlier.first, row.last))
+        return rows
+
+    def _changes(self, first: int, last: int) -> str:
+        instance = self._run.instances[last - 1]
+        return self._notes.changes(self._named[first - 1], self._named[last], instance) or "nothing changes"
+
+    def _row(self, number: int, *, is_explained: bool, is_notable: bool) -> Row:
+        step, action = self._run.trace.steps[number - 1], self._action(number)
+        changes = self._changes(number, number) if step.fault is None else f"FAULT: {step.fault}"
+        notes: list[Reason] = []
+        if self._run.reads_guards and (is_notable or (is_explained and self._notes_left > 0)):
+            parts = self._new_parts(number, is_explained=is_explained)
+            is_by_pass = self._notes.has_writes_by_pass(parts)
+            if is_by_pass and step.fault is None:
+                changes = ""
+            details = functools.partial(self._details, number)
+            notes += self._notes.of(action, parts, details, has_all_writes=is_by_pass)
+            notes += self._awaited(number)
+            if self._is_first(instead := self._without_change.get(number, ())):
+                notes += instead
+            self._notes_left -= len(notes)
+        return Row(number, number, step.call, changes, notes=tuple(notes), mark=self._edits.mark(action))
+
+    def _new_parts(self, number: int, *, is_explained: bool) -> list[Part]:
+        """Return the parts of a step, unless an earlier step has taken the same decisions for other elements."""
+        run, action = self._run, self._action(number)
+        parts = parts_of(run.reasoner(number - 1), run.instances[number - 1])
+        if not is_explained:  # only a variation's own conditions are notable
+            parts = [replace(part, facts=[fact for fact in part.facts if fact.is_edit_of(action)]) for part in parts]
+        facts = [fact for part in parts for fact in part.facts]
+        orders = [order for order in (*(part.order for part in parts), *(fact.order for fact in facts)) if order]
+        decisions = tuple((id(fact.expr), fact.holds) for fact in facts), tuple(len(order.ties) for order in orders)
+        remarks = tuple(text for part in parts for text in part.remarks)
+        return parts if (facts or orders or remarks) and self._is_first((decisions, remarks)) else []
+
+    def _is_first(self, topic: object) -> bool:
+        is_first = topic not in self._told
+        self._told.add(topic)
+        return is_first
+
+    def _awaited(self, number: int) -> list[Reason]:
+        """If a step may only fire while others cannot, say what blocks those. Only a timeout says it again."""
+        instance = self._run.instances[number - 1]
+        if _is_clock(instance.action) or not (is_timeout(instance.action) or self._is_first(instance.action)):
+            return []
+        calls = awaited_calls(instance, self._run.reasoner(number - 1, is_thorough=True))
+        return list(blocked_lines(calls, opening="since "))
+
+    def _details(self, number: int, fact: Fact) -> Iterator[str]:
+        """Yield the lines below a fact. A loop has many facts, so there only the limits that are hit get terms."""
+        is_in_loop = self._run.trace.loop_start is not None and number > self._run.trace.loop_start
+        if not (is_in_loop and fact.holds) or fact.is_edit_of(self._action(number)):
+            yield from terms_text(fact, only_sums=True)
+        if fact.order and self._run.trace.loop_start is None:
+            yield from self._stale_keys(fact, number)
+
+    def _stale_keys(self, fact: Fact, number: int) -> Iterator[str]:
         """Name a tied key that reads only what no step has changed yet. The flaw may be that it is out of date."""
-        machine = self._semantics.machine
-        if not fact.order or self._trace.loop_start is not None:
-            return
+        assert fact.order is not None
+        semantics, states = self._run.semantics, self._run.states
         for key in fact.order.ties:
-            read = {part.variable for part in walk(key.expr) if isinstance(part, Read)}
-            cells = [i for i, cell in enumerate(self._semantics.cells) if any(cell.variable is v for v in read)]
-            if cells and all(state[i] == self._states[0][i] for state in self._states[:number] for i in cells):
-                writers = [a.name for a in machine.actions if any(u.variable is v for u in a.updates for v in read)]
-                names = ", ".join(sorted(variable.label for variable in read))
+            read = {part.variable.name: part.variable.label for part in walk(key.expr) if isinstance(part, Read)}
+            cells = [place for place, cell in enumerate(semantics.cells) if cell.variable.name in read]
+            if cells and all(state[place] == states[0][place] for state in states[:number] for place in cells):
+                actions = semantics.machine.actions
+                writers = [each.name for each in actions if any(u.variable.name in read for u in each.updates)]
+                names = ", ".join(sorted(read.values()))
                 yield f"{key.name} reads {names}, which {' or '.join(writers) or 'a step'} has not changed yet"
 
-    def _doc(self, instance: Instance) -> str:
+    def _first_with_docs(self, steps: list[int]) -> Collection[int]:
+        """Return one step for each of the first few actions that have a docstring which was not quoted yet."""
+        found: list[int] = []
+        for number in steps:
+            action = self._action(number)
+            is_wanted = len(found) < _MAX_DOCS and self._edits.doc(action) and not _is_clock(action)
+            if is_wanted and self._is_first(("doc", action)):
+                found.append(number)
+        return found
+
+    def _doc(self, number: int) -> str:
         """A parameter of one letter becomes its element, unless it is the word "a"."""
-        given = dict(self._semantics.arguments(instance))
+        given = dict(self._run.trace.steps[number - 1].arguments)
         letters = r"(?<![\w'.-])[b-z](?![\w-]|\.\w)"
-        text = re.sub(letters, lambda letter: given.get(letter[0], letter[0]), doc_summary(instance.action.doc))
+        text = re.sub(letters, lambda letter: given.get(letter[0], letter[0]), doc_summary(self._action(number).doc))
         return re.sub(r"(?i)\b([a-z]+) (\1\d+)", r"\2", text)  # "node node2"
-
-    def _written(self, part: Part) -> str:
-        size = len(self._semantics.cells)
-        if part.before[:size] == part.after[:size]:
-            return ""
-        before, after = (named_state(self._semantics.machine, state[:size]) for state in (part.before, part.after))
-        return self._changes(before, after)
-
-    def _marked(self, part: Part) -> str:
-        """Return how a pass has changed the marks on elements that last for one step, such as ``victim[job1]``."""
-        before, after = (
-            {self._semantics.machine.show_cell(cell) for cell in self._semantics.local_values(state) if _is_mark(cell)}
-            for state in (part.before, part.after)
-        )
-        return "; ".join(f"{name} = {show(name in after)}" for name in sorted(before ^ after))
-
-    def _changes(self, before: NamedState, after: NamedState, instance: Instance | None = None) -> str:
-        """The indices of a cell are left out if they are just the arguments of the call."""
-        changed = {name: value for name, value in after.items() if before[name] != value}
-        cells = {name: self._cells[name] for name in changed if name in self._cells}
-        counts = Counter(cell.variable.name for cell in cells.values())
-        short = {
-            name: cell.variable.label
-            for name, cell in cells.items()
-            if instance is not None and counts[cell.variable.name] == 1 and _is_implied(cell, instance)
-        }
-        return _few([f"{short.get(name, name)} = {show(value)}" for name, value in changed.items()])
-
-
-def _without_repeats(parts: list[Part]) -> Iterator[Part]:
-    """State each fact once, and at most a few in each part. Those about constants give way first."""
-    told: set[object] = set()
-    for part in parts:
-        new = []
-        for fact in part.facts:
-            if (gist := fact.gist) not in told:
-                told.add(gist)
-                new.append(fact)
-        kept = sorted(new, key=lambda fact: fact.is_constant)[:_MAX_FACTS]
-        yield replace(part, facts=[fact for fact in new if fact in kept])
-
-
-def _is_implied(cell: Cell, instance: Instance) -> bool:
-    """Return whether the arguments of a call name one element of each sort of ``cell``, and that is its index."""
-    arguments = [(symbol.domain, raw) for symbol, raw in zip(instance.action.symbols, instance.values, strict=True)]
-    indices = zip(cell.variable.sorts, cell.indices, strict=True)
-    return all([raw for domain, raw in arguments if domain is sort] == [index] for sort, index in indices)
-
-
-def _is_mark(cell: Cell) -> bool:
-    return bool(cell.indices) and not cell.variable.is_generated and domain_type(cell.variable.domain) == BOOL
 
 
 def _is_clock(action: Action) -> bool:
@@ -277,9 +290,3 @@ def _is_clock(action: Action) -> bool:
 
 def _repeated(call: str, count: int) -> str:
     return f"{call} x{count}" if count > 1 else call
-
-
-def _few(changes: list[str]) -> str:
-    if len(changes) > _MAX_CHANGES:
-        changes = [*changes[: _MAX_CHANGES - 1], f"and {len(changes) - _MAX_CHANGES + 1} more"]
-    return "; ".join(changes)

@@ -105,7 +105,10 @@ def cited_rules(text: str) -> list[str]:
     return [f"Design rule {word}: {RULES[word]}" for word in dict.fromkeys(re.findall(r"\w+", text)) if word in RULES]
 
 
-def description(doc: str, file: str) -> list[str]:
-    """Return the first paragraph of ``doc``, then the statement of each rule that it cites if ``file`` is bundled."""
-    rules = cited_rules(doc) if owner_of(file).is_ours else []  # in a user's spec, T1 means something else
+def description(doc: str, file: str, *, is_varied: bool = False) -> list[str]:
+    """Return the first paragraph of ``doc``, then each rule that it cites if the design is bundled and unchanged.
+
+    In a user's spec, T1 means something else. In a variation, the cause is the change and not the rule.
+    """
+    rules = cited_rules(doc) if owner_of(file).is_shipped and not is_varied else []
     return [" ".join(doc.partition("\n\n")[0].split()), *rules] if doc else []

@@ -69,7 +69,7 @@ class Wording:
                 return self._indexed(definition.name, arguments, env), ATOM
             case After(body=body):
                 return f"after({self.text(body, env)})", ATOM
-            case Ite() if not self.is_as_released and (word := _extreme(expr)):
+            case Ite() if not self.is_as_released and (word := extreme(expr)):
                 return f"{word}({', '.join(self.text(value, env) for value in _candidates(expr))})", ATOM
             case Ite(condition=c, then=t, otherwise=e):
                 return f"ite({', '.join(self.text(x, env) for x in (c, t, e))})", ATOM
@@ -110,7 +110,7 @@ class Wording:
         return f"{domain.start}..{domain.stop - 1}" if isinstance(domain, range) else domain.__name__
 
 
-def _extreme(expr: Expr) -> str | None:
+def extreme(expr: Expr) -> str | None:
     """Return "min" or "max" if ``expr`` chooses one of the two values that it compares, as ``min_`` and ``max_`` do."""
     match expr:
         case Ite(condition=Op(op="<" | ">" as op, args=(left, right))) if left is expr.then and right is expr.otherwise:
@@ -122,7 +122,7 @@ def _candidates(expr: Ite) -> list[Expr]:
     """Return the values that one call of ``min_`` or ``max_`` was given."""
     found = []
     for part in (expr.then, expr.otherwise):
-        if isinstance(part, Ite) and part.origin is expr.origin and _extreme(part) == _extreme(expr):
+        if isinstance(part, Ite) and part.origin is expr.origin and extreme(part) == extreme(expr):
             found += _candidates(part)
         else:
             found.append(part)

@@ -47,6 +47,18 @@ def unchanged(machine: Machine) -> Machine | None:
     return unchanged(machine.base) or machine.base
 
 
+def before_users_edits(machine: Machine) -> Machine | None:
+    """Like `unchanged`, but our own variations, such as mutants and reductions, count as part of the design."""
+    base = machine
+    while isinstance(base, Variation) and base._needs_checking():
+        if base.bundled is not base.base.bundled:  # a bundled spec that was edited in place
+            return unchanged(base)
+        base = base.base
+    if base is not machine:
+        return base
+    return None if isinstance(machine, Variation) else unchanged(machine)
+
+
 def _lines_of(action: Action) -> list[Location]:
     guards = [guard.at for guard in action.guards]
     writes = [update.at for update in action.updates]

@@ -80,6 +80,13 @@ def differ(machine: Variation, first: Part, second: Part) -> bool:
     return first is not second and _Shapes(first.name, machine._successors).differ(first, second)
 
 
+def occurs_in(machine: Variation, part: Action) -> Callable[[Expr], bool]:
+    """Return a test of whether an expression states the same as one of those in ``part``."""
+    shapes = _Shapes(part.name, machine._successors)
+    known = set(map(shapes._of, _own_expressions(part)))
+    return lambda expr: shapes._of(expr) in known
+
+
 def _check_repeats(machine: Variation, part: Part, rerun: Rerun[Part]) -> None:
     """An environment restores names and containers, but not an iterator, a random number or a file."""
     with amending(machine, machine._amendments):

@@ -20,15 +20,13 @@ Key: TypeAlias = "Operand | Share | tuple[Operand | Share, ...]"
 
 
 class Ranked(Op):
-    """An element is a candidate, and no rival is better. It keeps the ``keys`` of both for explanations."""
+    """``element`` is a candidate, and no rival is better. Explanations know it by its class."""
 
-    __slots__ = ("element", "keys", "relation")
+    __slots__ = ("element",)
 
-    def __init__(
-        self, is_candidate: Expr, is_best: Expr, element: Sort, keys: tuple[list[Any], list[Any]], is_least: bool
-    ) -> None:
+    def __init__(self, is_candidate: Expr, is_best: Expr, element: Sort) -> None:
         super().__init__("&", BOOL, is_candidate, is_best)
-        self.element, self.keys, self.relation = element, keys, "<=" if is_least else ">="
+        self.element = element
 
 
 def is_argmin(element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
@@ -112,11 +110,11 @@ def _is_best(
     for left, right in reversed(earlier):
         is_no_worse = (left < right) | ((left <= right) & is_no_worse)
     if where is None:
-        return Ranked(Const(True), Quantified("all", (rival,), is_no_worse), element, keys, is_least)
+        return Ranked(Const(True), Quantified("all", (rival,), is_no_worse), element)
     is_candidate, is_rival = (boolean(where(each), f"{word}()'s where") for each in (element, rival))
     if is_shared:
         is_rival = shared("is_candidate", is_rival)
-    return Ranked(is_candidate, Quantified("all", (rival,), ~is_rival | is_no_worse), element, keys, is_least)
+    return Ranked(is_candidate, Quantified("all", (rival,), ~is_rival | is_no_worse), element)
 
 
 def _shared(parts: list[Any]) -> list[Any]:

@@ -79,8 +79,8 @@ def test_explain_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> 
     asked = ["--property", "no_starving_gangs", "--action", "allocate_placeholder(app1, node1)"]
     assert run(["explain", "yunikorn", "edition=seed", "queues=two_leaves", *asked]) == 0
     lines = capsys.readouterr().out.splitlines()
-    assert "is NOT enabled after step 6" in lines[0]
-    assert "         5 <= 4 is false" in lines
+    assert "is blocked after step 6" in lines[0]
+    assert "= 5 > 4" in " ".join(lines)
     assert max(map(len, lines)) <= 80
     assert run(["explain", "gang", "--state", "state[app1] == KILLED"]) == 0
     lines = capsys.readouterr().out.splitlines()

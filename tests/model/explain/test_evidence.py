@@ -72,7 +72,7 @@ def reasons(verdict):
 def test_the_values_that_violate_a_property():
     found = gangproof.check(slots)
     last = found["quota"].trace.last
-    terms = f"pods[job1] = {last['pods[job1]']}, pods[job2] = {last['pods[job2]']}"
+    terms = f"total() = 5: {last['pods[job1]']} for pods[job1], {last['pods[job2]']} for pods[job2]"
     assert reasons(found["quota"]) == ["total() = 5 > 4", terms, "spare = 2"]
     assert found["quota"].trace.evidence.quantities == (Quantity("total()", (0, 1, 2, 3, 4, 5), ">", "4", (4,) * 6),)
     assert reasons(found["fair"])[0].endswith(": 2 > 1")
@@ -195,7 +195,7 @@ def test_a_reviewer_clicks_through_a_run():
     explorer.buttons.children[1].click()
     assert (explorer.run.state["pods[job2]"], explorer.buttons.children) == (1, ())
     explorer.why.value = "grow(job1)"
-    assert "total() &lt; 1 is false" in explorer.answer.value
+    assert "total() = 1 &gt;= 1 = most" in explorer.answer.value
     explorer.back.click()
     assert (len(explorer.run), explorer.answer.value) == (0, "")
 

@@ -104,8 +104,8 @@ def test_choices_may_be_left_open() -> None:
     ]
     broken = given_.conjuncts[1].part
     assert [(p.text, p.value, p.compared) for p in broken.parts] == [
-        ("2 == 2", True, "2 == 2"),
         ("held[a1] == 3", False, "1 == 3"),
+        ("2 == 2", True, "2 == 2"),
     ]
 
 
@@ -140,8 +140,7 @@ def test_a_sum_is_explained_by_its_terms() -> None:
     assert failing[0].at.rpartition(":")[0].endswith("specs/gang/machine.py")
     (total,) = failing[0].part.parts
     assert total.value == 2
-    assert [(p.text, p.value) for p in total.parts] == [("placeholders[app1, node1] + reals[app1, node1]", 2)]
-    assert [(p.text, p.value) for p in total.parts[0].parts] == [("placeholders[app1, node1]", 2)]
+    assert [(p.text, p.value) for p in total.parts] == [("placeholders[app1, node1]", 2)]
 
 
 @pytest.mark.parametrize(

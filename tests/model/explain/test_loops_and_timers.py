@@ -53,6 +53,7 @@ def test_a_loop_names_its_fairness_and_the_step_that_it_neglects() -> None:
         "fairness": ["progress()"],
         "always_enabled": ["finish(job1)"],
         "sometimes_enabled": [],
+        "exits": ["finish(job1)"],
     }
     assert "finish(job1)" in str(trace)
     assert "finish(job1)" in trace._repr_html_()

@@ -5,6 +5,7 @@ import operator
 import random
 import re
 import shlex
+from fractions import Fraction
 
 import pytest
 from hypothesis import given, settings
@@ -35,6 +36,7 @@ from model.language import (
     require,
     share,
     sum_,
+    then,
     when,
 )
 from model.query import read_query
@@ -45,6 +47,11 @@ from tests.helpers.samples import example_count
 
 RELATIONS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge, "==": operator.eq}
 COMPARISON = re.compile(r"(?P<left>[^:]+?) = (?P<a>-?\d+) (?P<relation>[<>=]=?) (?P<b>-?\d+)(?: = (?P<right>.+))?")
+SUM = re.compile(r"(?P<name>.+?) = (?P<total>-?\d+): (?P<summands>-?\d+ for .+)")
+SUMMAND = re.compile(r"(?:^|, )(-?\d+)(?: for (.+?))??(?=, -?\d+ for |, -?\d+$|$)")
+ORDER = re.compile(r"(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
+TRUTH = {"false": "0", "true": "1"}
+MIDWAY = ", midway through the step"
 
 
 class Job(Sort):
@@ -161,6 +168,14 @@ def test_each_number_is_that_of_its_pass(seed):
         elif skip := re.fullmatch(r"skips job(\d): size\[job\1\] = (\d) > 4 = largest", text):
             skipped.add(int(skip[1]) - 1)
             assert size[int(skip[1]) - 1] == int(skip[2])
+        elif total := SUM.fullmatch(text):
+            summands = [(int(amount), name) for amount, name in SUMMAND.findall(total["summands"])]
+            assert sum(amount for amount, _ in summands) == int(total["total"])
+            assert current.get(total["name"], int(total["total"])) == int(total["total"])
+            for amount, name in summands:
+                assert abs(amount) == (values["capacity"] if name == "capacity" else size[int(name[-2]) - 1])
+        elif unused := re.fullmatch(r"(used\(beside\(job\d\)\)) = 0", text):
+            assert current[f"{unused[1]} + size[{told[-1]}]"] == current[f"size[{told[-1]}]"]
         elif text != "has_run = true":
             found = COMPARISON.fullmatch(text)
             a, b = int(found["a"]), int(found["b"])
@@ -183,6 +198,12 @@ def value_of(semantics, text, state):
     return semantics.evaluate(query.expr, state, dict(query.elements))
 
 
+def key_of(semantics, name, element, state):
+    """Evaluate a key by its printed name, which is that of a helper or a table."""
+    values = (value_of(semantics, text, state) for text in (f"{name}({element})", f"{name}[{element}]"))
+    return next((value for value in values if value is not None), None)
+
+
 def checked_comparisons(machine, **limits):
     """Evaluate each comparison in the stories of ``machine`` from its text, and return how many there were."""
     semantics, count = Semantics(machine), 0
@@ -197,8 +218,15 @@ def checked_comparisons(machine, **limits):
             at_the_end = states[-1 if trace.loop_start is None else trace.loop_start :]
             placed += [(line, at_the_end) for line in trace.story.ending]
         for line, candidates in placed:
+            if order := ORDER.match(line.text):
+                keys = [key_of(semantics, order[3], element, candidates[0]) for element in order.group(1, 2)]
+                if None not in keys:
+                    assert keys == [Fraction(TRUTH.get(value, value)) for value in order.group(4, 5)], line.text
+                    count += 1
+            if (total := SUM.fullmatch(line.text)) and not line.text.endswith(("and more", "...")):
+                assert sum(int(amount) for amount, _ in SUMMAND.findall(total["summands"])) == int(total["total"])
             found = COMPARISON.fullmatch(re.sub(r", since step \d+$", "", line.text).rpartition(": ")[2])
-            if found is None or line.text.startswith(("afterwards", "now ")):
+            if found is None or line.text.startswith(("afterwards", "now ")) or line.text.endswith(MIDWAY):
                 continue
             printed = int(found["a"]), int(found["b"])
             assert RELATIONS[found["relation"]](*printed), line.text
@@ -229,6 +257,97 @@ def test_each_comparison_of_a_generated_spec_agrees_with_the_interpreter(monkeyp
 
     check()
     assert sum(counts) >= 10
+
+
+def ranked(key: str) -> Machine:
+    m = Machine("ranked")
+    m.sort(Job, 2, ordered=True)
+    prio, safe = m.constant("prio", Job, [1, 3]), m.constant("safe", Job, [False, True])
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def cost(j):
+        return -prio[j]
+
+    def is_exposed(j):
+        return ~safe[j]
+
+    def bonus(j):
+        return ite(safe[j], 1, 0)
+
+    def part(j):
+        return share(prio[j], 4)
+
+    def lack(j):
+        return -part(j)
+
+    keys = {
+        "-prio": lambda j: -prio[j],
+        "~safe": lambda j: ~safe[j],
+        "cost": lambda j: cost(j),
+        "-cost": lambda j: -cost(j),
+        "is_exposed": lambda j: is_exposed(j),
+        "~is_exposed": lambda j: ~is_exposed(j),
+        "bonus": lambda j: bonus(j),
+        "-part": lambda j: -part(j),
+        "lack": lambda j: lack(j),
+        "-lack": lambda j: -lack(j),
+    }
+
+    @m.action
+    def start(j: Job):
+        require(is_argmax(j, keys[key], where=lambda k: ~runs[k]))
+        runs[j] = True
+
+    @m.always
+    def nothing_runs():
+        return all_(~runs[j] for j in Job)
+
+    return m
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("key", ["-prio", "~safe", "cost", "-cost", "is_exposed", "~is_exposed", "bonus"])
+def test_a_key_has_the_values_of_the_name_that_it_is_printed_with(key):
+    assert checked_comparisons(ranked(key)) >= 1
+
+
+@pytest.mark.parametrize(
+    ("key", "told"),
+    [("-part", "part (1/4 against 3/4)"), ("lack", "lack (-1/4 against -3/4)"), ("-lack", "lack (-3/4 against -1/4)")],
+)
+def test_so_has_a_share(key, told):
+    run = gangproof.run(ranked(key)).do("start")
+    assert notes(run.counterexample.story)[0].endswith(told)
+
+
+def preemption(size: int = 3) -> Machine:
+    m = Machine("preemption")
+    free = m.scalar("free", range(4), init=2)
+    runs = m.scalar("runs", bool, init=False)
+
+    @m.action(must_fire=False)
+    def preempt():
+        require(~runs)
+        free.next += 1
+        then()
+        require(fits=free >= size)
+        with when(free > 2):
+            runs.next = True
+
+    @m.always
+    def waits():
+        return ~runs
+
+    return m
+
+
+@pytest.mark.parametrize(
+    ("size", "name", "fact"), [(4, "deadlock_free", "3 < 4 = size"), (3, "waits", "3 >= 3 = size")]
+)
+def test_a_value_within_a_step_does_not_pass_for_that_of_a_state(size, name, fact):
+    checked_comparisons(gangproof.machine(preemption, size=size))
+    story = story_of(preemption, name, size=size)
+    assert f"fits: free = {fact}{MIDWAY}" in [*notes(story), *ending(story).splitlines()]
 
 
 def test_the_constants_stand_above_the_run():

@@ -314,7 +314,7 @@ def test_the_example_holds_and_depends_on_its_order():
 def test_why_not_names_the_rival_and_both_keys():
     run = gangproof.run(f"{EXAMPLE}:volcano_order").do("submit", "train").do("submit", "tune")
     ((_, reason),) = run.why_not("allocate", "research", "tune").reasons
-    assert reason.endswith("(0, false, 0, 1) of tune <= (0, false, 0, 0) of train")
+    assert reason.startswith("train goes before tune by submitted.position (0 against 1), after a tie in priority")
 
 
 def test_new_words_do_not_change_the_digest_of_a_spec_that_has_such_names():

@@ -1,0 +1,161 @@
+"""Puts the parts of a step into lines: what each pass of a loop has written, and which facts have decided that.
+
+    for job1: nothing changes
+      not may_take: in_leaf(leaf1, stays) = 1 <= 1 = deserved[leaf1]
+    for job2: runs[job2] = false
+
+A step that fires and one that is blocked after its loop are told alike.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from model.explain.decisions import Part, arguments_of
+from model.explain.edits import CHANGED
+from model.explain.reasons import Fact
+from model.language import Action
+from model.language.terms.components import Cell
+from model.language.terms.types import BOOL, domain_type
+from model.semantics import Instance, Semantics
+from model.story import Reason, marked
+from model.trace import NamedState, named_state, show
+
+_MAX_FACTS: Final = 4
+"""Of one pass. With the next two limits, a step takes at most a screen."""
+_MAX_PASSES: Final = 5
+_MAX_CHANGES: Final = 16
+_MAX_TESTS: Final = 2
+"""Behind the name of one guard or helper."""
+
+
+class Notes:
+    """Writes the lines about the steps of one machine."""
+
+    def __init__(self, semantics: Semantics) -> None:
+        self._semantics = semantics
+        self._cells = {semantics.machine.show_cell(cell): cell for cell in semantics.cells}
+
+    def has_writes_by_pass(self, parts: list[Part]) -> bool:
+        """Return whether a loop has written something, in few enough passes for the notes to show all writes."""
+        writing = [part for part in parts if self._written(part)]
+        return any(part.title for part in writing) and len(writing) <= _MAX_PASSES
+
+    def of(
+        self, action: Action, parts: list[Part], details: Callable[[Fact], Iterable[str]], *, has_all_writes: bool
+    ) -> Iterator[Reason]:
+        """Tell each part that writes or decides something new. Of many passes, those that write come first.
+
+        ``details`` gives the lines below a fact. ``has_all_writes`` adds the writes outside the loops.
+        """
+        listed = [
+            part
+            for part in _without_repeats(action, parts)
+            if part.facts or part.remarks or self._written(part) or (part.title and self._marked(part))
+        ]
+        passes = sorted((part for part in listed if part.title), key=lambda part: not self._written(part))
+        left_out = passes[_MAX_PASSES:]
+        for part in listed:
+            if part in left_out:
+                continue
+            if part.title:
+                changes = self._written(part) or self._marked(part)
+                order = [Reason(0, str(part.order))] if part.order and part.order.is_by_key and not changes else []
+                heading = f"{part.title}: {changes or 'nothing changes'}"
+                yield from section(heading, [*order, *_decided(action, part, details)])
+            else:
+                yield from _decided(action, part, details)
+                if has_all_writes and (changes := self._written(part)):
+                    yield Reason(0, changes)
+        if more := len(left_out):
+            yield Reason(0, f"and {more} more {'pass' if more == 1 else 'passes'}")
+
+    def changes(self, before: NamedState, after: NamedState, instance: Instance | None = None) -> str:
+        """Return the new values. The indices of a cell are left out if they are just the arguments of the call."""
+        changed = {name: value for name, value in after.items() if before[name] != value}
+        cells = {name: self._cells[name] for name in changed if name in self._cells}
+        counts = Counter(cell.variable.name for cell in cells.values())
+        short = {
+            name: cell.variable.label
+            for name, cell in cells.items()
+            if instance is not None and counts[cell.variable.name] == 1 and _is_implied(cell, instance)
+        }
+        return few_changes([f"{short.get(name, name)} = {show(value)}" for name, value in changed.items()])
+
+    def _written(self, part: Part) -> str:
+        size = len(self._semantics.cells)
+        if part.before[:size] == part.after[:size]:
+            return ""
+        before, after = (named_state(self._semantics.machine, state[:size]) for state in (part.before, part.after))
+        return self.changes(before, after)
+
+    def _marked(self, part: Part) -> str:
+        """Return how a pass has changed the marks on elements that last for one step, such as ``victim[job1]``."""
+        before, after = (
+            {self._semantics.machine.show_cell(cell) for cell in self._semantics.local_values(state) if _is_mark(cell)}
+            for state in (part.before, part.after)
+        )
+        return "; ".join(f"{name} = {show(name in after)}" for name in sorted(before ^ after))
+
+
+def section(heading: str, lines: Iterable[Reason]) -> tuple[Reason, ...]:
+    """Return ``lines`` below ``heading``."""
+    return Reason(0, heading), *(replace(line, depth=line.depth + 1) for line in lines)
+
+
+def few_changes(changes: list[str]) -> str:
+    """Join the first of ``changes``, and count the others."""
+    if len(changes) > _MAX_CHANGES:
+        changes = [*changes[: _MAX_CHANGES - 1], f"and {len(changes) - _MAX_CHANGES + 1} more"]
+    return "; ".join(changes)
+
+
+def _decided(action: Action, part: Part, details: Callable[[Fact], Iterable[str]]) -> Iterator[Reason]:
+    if tests := [fact for fact in part.facts if not fact.is_decision]:
+        yield Reason(0, _tests_text(action, tests))
+    for fact in part.facts:
+        if fact.is_decision:
+            yield from section(fact.stated_in(action), (Reason(0, text) for text in details(fact)))
+    yield from (Reason(0, text) for text in part.remarks[:_MAX_FACTS])
+
+
+def _tests_text(action: Action, tests: list[Fact]) -> str:
+    """Plain tests share a line, which must not read like writes. A name stands for the many tests behind it."""
+    texts = []
+    for label, group in itertools.groupby(tests, lambda fact: fact.label):
+        facts = list(group)
+        if label and len(facts) > _MAX_TESTS:
+            texts.append(label)
+        else:
+            texts.append((f"{label}: " if label else "") + " and ".join(fact.text for fact in facts))
+    is_changed = any(fact.is_marked_in(action) for fact in tests)
+    return marked(f"given {'; '.join(texts)}", CHANGED if is_changed else "")
+
+
+def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:
+    """State each fact once, and at most a few in each part. A variation's own stay, and constants give way first."""
+    told: set[object] = set()
+    for part in parts:
+        new = []
+        for fact in part.facts:
+            if (gist := fact.gist) not in told:
+                told.add(gist)
+                new.append(fact)
+        inherited = [fact for fact in new if not fact.is_edit_of(action)]
+        left_out = sorted(inherited, key=lambda fact: fact.is_constant)[_MAX_FACTS:]
+        yield replace(part, facts=[fact for fact in new if fact not in left_out][: 3 * _MAX_FACTS])
+
+
+def _is_implied(cell: Cell, instance: Instance) -> bool:
+    """Return whether the arguments of a call name one element of each sort of ``cell``, and that is its index."""
+    arguments = arguments_of(instance)
+    indices = zip(cell.variable.sorts, cell.indices, strict=True)
+    return all([raw for domain, raw in arguments if domain is sort] == [index] for sort, index in indices)
+
+
+def _is_mark(cell: Cell) -> bool:
+    return bool(cell.indices) and not cell.variable.is_generated and domain_type(cell.variable.domain) == BOOL

@@ -1,0 +1,253 @@
+"""An answer follows a blocked step to its cause, and for a variation it is about the change."""
+
+import pytest
+
+import gangproof
+from gangproof.cli import run as command
+from gangproof.render.diff import difference_text
+from model.language import Machine, Sort, all_, in_order, ite, local, require, sum_
+
+
+class Job(Sort):
+    """A job of one pod."""
+
+
+def flat(text):
+    return " ".join(str(text).split())
+
+
+def told(spec, name, **parameters):
+    return flat(gangproof.check(spec, **parameters)[name].trace)
+
+
+def reclaiming() -> Machine:
+    """job3 needs the room of both others. One is protected, and the other has its guarantee."""
+    m = Machine("reclaiming")
+    m.sort(Job, 3, ordered=True)
+    protected = m.constant("protected", Job, [True, False, False])
+    size, guarantee = m.constant("size", Job, [1, 2, 3]), m.constant("guarantee", Job, [0, 2, 0])
+    runs = m.variable("runs", Job, bool, init=[True, True, False])
+
+    @m.action(must_fire=False)
+    def reclaim(j: Job):
+        require(~runs[j])
+        goes = local(False, over=Job)
+        for v in in_order(Job, where=lambda v: runs[v]):
+            goes[v] = ~protected[v] & (size[v] > guarantee[v])
+        require(enough=sum_(ite(goes[v], size[v], 0) for v in Job) >= size[j])
+        runs[j] = True
+
+    return m
+
+
+def test_a_blocked_cycle_says_why_each_victim_is_spared():
+    for text in (told(reclaiming, "deadlock_free"), flat(gangproof.run(reclaiming).why_not("reclaim", "job3"))):
+        assert "for job1: nothing changes given protected[job1] is true" in text
+        assert "for job2: nothing changes size[job2] = 2 <= 2 = guarantee[job2]" in text
+
+
+def counting(limit: int = 4) -> Machine:
+    """A job counts as admitted, and again as bound."""
+    m = Machine("counting")
+    m.sort(Job, 2, ordered=True)
+    size = m.constant("size", Job, [2, 1])
+    admitted = m.variable("admitted", Job, bool, init=[True, False])
+    bound = m.variable("bound", Job, bool, init=[True, False])
+    failed = m.variable("failed", Job, bool, init=False)
+    is_reported = m.scalar("is_reported", bool, init=False)
+
+    def counted():
+        return sum_(ite(admitted[k], size[k], 0) + ite(bound[k], size[k], 0) for k in Job)
+
+    @m.action(must_fire=False)
+    def admit(j: Job):
+        require(~admitted[j], ~failed[j], has_room=counted() + size[j] <= limit)
+        admitted[j] = True
+
+    @m.action
+    def report(j: Job):
+        require(failed[j])
+        is_reported.next = True
+
+    @m.action
+    def time_out(j: Job):
+        require(~admitted[j], ~failed[j], ~m.any_enabled())
+        failed[j] = True
+
+    @m.always
+    def nothing_is_reported():
+        return ~is_reported
+
+    return m
+
+
+OBSTACLE = (
+    "has_room: counted() + size[job2] = 5 > 4 = limit "
+    "counted() = 4: 2 for size[job1] as admitted[job1], 2 for size[job1] as bound[job1]"
+)
+
+
+def test_an_earlier_timeout_names_the_limit_and_the_job_that_counts_twice():
+    assert f"since admit(job2) is blocked by {OBSTACLE} 2 report(job2)" in told(counting, "nothing_is_reported")
+
+
+def test_every_command_words_a_blocked_guard_alike(capsys):
+    spec = f"{__file__}:counting"
+    assert f"admit(job2) is blocked by {OBSTACLE}" in flat(gangproof.run(counting).why_not("admit", "job2"))
+    for words in (["explain", spec, "--action", "admit(job2)"], ["diff", spec, spec, "--old", "limit=5"]):
+        command(words)
+        assert OBSTACLE in flat(capsys.readouterr().out).rpartition("is blocked")[2], words[0]
+
+
+def flipping(can_stop: bool = False) -> Machine:
+    m = Machine("flipping")
+    side, stopped = m.scalar("side", bool, init=False), m.scalar("stopped", bool, init=False)
+
+    @m.action
+    def flip():
+        require(~stopped)
+        side.next = ~side
+
+    @m.action(must_fire=False)
+    def stop():
+        require(can_stop, side)
+        stopped.next = True
+
+    @m.finitely_often(fairness=[])
+    def ends():
+        return flip
+
+    return m
+
+
+def test_a_loop_is_forced_only_if_no_step_leaves_it():
+    assert "The loop is forced" in told(flipping, "ends", can_stop=False)
+    assert "not forced: stop() could leave it" in told(flipping, "ends", can_stop=True)
+
+
+def ladder(length: int = 60) -> Machine:
+    """Two actions take turns, in a run that is long enough to be folded."""
+    m = Machine("ladder")
+    place, spent = m.scalar("place", range(length + 1), init=0), m.scalar("spent", range(2), init=0)
+
+    @m.action
+    def even():
+        """Climb, and forget the cost."""
+        require(place % 2 == 0, below_top=place < length)
+        place.next += 1
+        spent.next = 0
+
+    @m.action
+    def odd():
+        require(place % 2 == 1, below_top=place < length - 1)
+        spent.next = ite(place == 9, 1, spent)
+        place.next += 1
+
+    @m.always
+    def top_is_free():
+        return (place < length - 1) | (spent == 0)
+
+    @m.always
+    def stays_below():
+        return place < length
+
+    return m
+
+
+def rows_of(machine, name):
+    return {row.first: row for row in gangproof.check(machine)[name].trace.story.rows if row.first == row.last}
+
+
+def test_a_fold_keeps_the_step_in_which_a_dropped_write_matters():
+    row = rows_of(gangproof.vary(ladder).drop_write("even", "spent"), "top_is_free")[11]
+    assert (row.title, row.doc) == ("even() [changed]", "")
+    assert [note.text for note in row.notes] == ["without the change, spent would be 0, not 1"]
+
+
+def test_a_dropped_guard_says_that_it_would_have_blocked_the_step():
+    text = told(gangproof.vary(ladder).drop_guard("odd", "below_top"), "stays_below")
+    assert "it would be blocked by below_top: place = 59 >= 59 = length - 1" in text
+
+
+def test_a_fold_keeps_a_new_step_and_a_loop_shows_one_without_effect():
+    new = gangproof.vary(ladder)
+    s, debt = new.state, new.scalar("debt", range(10), init=0)
+    new.add_guard("odd", lambda: (s.place != 5) | (debt > 0))
+
+    @new.action
+    def borrow():
+        require(s.place == 5, debt == 0)
+        debt.next += s.place - 2
+
+    @new.action
+    def repay():
+        require(s.place == 59)
+        debt.next = ite(debt > 2, debt, 0)
+
+    @new.leads_to(fairness=[new.progress()])
+    def is_repaid():
+        return debt > 0, debt == 0
+
+    row = rows_of(new, "is_repaid")[6]
+    assert row.title == "borrow() [new]"
+    assert row.notes[-1].text == "debt += place - 2, which is 3"
+    assert "repay() [new] can happen, but changes nothing: debt = 3 > 2" in told(new, "is_repaid")
+
+
+def test_of_a_replaced_helper_only_the_added_condition_is_marked():
+    new = gangproof.vary("reservation")
+    new.replace_helper("lacks_placeholders", lambda old, a: old(a) & (new.state.reserved(a) < 1))
+    run = gangproof.run(new).do("submit", "app1").do("admit").do("launch", "instance1").do("join").do("reserve")
+    marks = [run.why_not("reserve", app, "instance1").reasons[0][1].endswith("[changed]") for app in ("app1", "app2")]
+    assert marks == [True, False]
+
+
+@pytest.mark.extended
+def test_a_design_rule_is_quoted_only_for_the_unchanged_design():
+    sizes = {"queues": "two_leaves", "capacity": 3}
+    changed = gangproof.vary("yunikorn", **sizes).drop_guard("complete", "is_clean")
+    for result, is_quoted in ((gangproof.check("yunikorn", **sizes), True), (gangproof.check(changed), False)):
+        assert ("Design rule Y11" in result.markdown("no_starving_gangs")) == is_quoted
+        assert ("Design rule" in str(result)) == is_quoted
+
+
+@pytest.mark.extended
+def test_a_proof_for_any_size_has_the_headline_of_check():
+    new = f"{__file__}:crowd"
+    assert "VIOLATED: nobody_runs. Step 1 breaks it" in flat(gangproof.check(new))
+    assert "VIOLATED: nobody_runs. Step 1 breaks it" in flat(gangproof.prove(new, any_size=True))
+
+
+def crowd(jobs: int = 2) -> Machine:
+    m = Machine("crowd")
+    m.sort(Job, jobs)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    @m.action
+    def start(j: Job):
+        runs[j] = True
+
+    @m.always
+    def nobody_runs():
+        return all_(~runs[j] for j in Job)
+
+    return m
+
+
+def wide(limit: int = 7, lines: int = 1) -> Machine:
+    m = Machine("wide")
+    parts = [m.scalar(f"a_long_name_of_a_counter_{number}", range(2), init=0) for number in range(14)]
+
+    @m.action
+    def step():
+        for number in range(lines):
+            require(sum(parts[1:], parts[0]) < limit + 100 * number)
+        parts[0].next = 1
+
+    return m
+
+
+@pytest.mark.parametrize("lines", [1, 15])
+def test_diff_cuts_no_line_before_it_differs(lines):
+    text = flat(difference_text(gangproof.diff(wide(7, lines), wide(9, lines))))
+    assert all(f"counter_13 < {limit} " in text for limit in (7, 9))
