@@ -13,7 +13,8 @@ from pathlib import Path
 
 from gangproof._owners import PACKAGES
 from model.language import Machine, SpecError
-from specs._support.loading import SpecLoadError, load_spec, spec_builder, split_name
+from specs._support.loading import SpecLoadError, file_and_function, load_spec, spec_builder
+from specs._support.packages import root_of
 
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()
@@ -65,18 +66,20 @@ def source_of(spec: str | Callable[..., Machine]) -> Source:
     """Return the source of a spec, without running it."""
     if not isinstance(spec, str):
         return Source(spec.__name__, function=spec)
-    file, function = split_name(spec)
-    if not file.endswith(".py"):
+    if (located := file_and_function(spec)) is None:
         return Source(spec)
+    file, function = located
     path = Path(file).resolve()
+    folder = root_of(path) or path.parent
+    first = path.relative_to(folder)
     files: dict[str, bytes] = {}
-    todo = [Path(path.name)]
+    todo = [first]
     while todo:
         each = todo.pop()
-        if each.as_posix() not in files and (path.parent / each).is_file():
-            files[each.as_posix()] = content = (path.parent / each).read_bytes()
+        if each.as_posix() not in files and (folder / each).is_file():
+            files[each.as_posix()] = content = (folder / each).read_bytes()
             todo += _imported(each, content)
-    return Source(f"{path.name}:{function}", path.parent, files)
+    return Source(f"{first.as_posix()}:{function}", folder, files)
 
 
 def _imported(file: Path, content: bytes) -> Iterator[Path]:

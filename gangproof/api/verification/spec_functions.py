@@ -78,7 +78,7 @@ def _as_argument(function: Callable[..., Machine]) -> str:
     name = function.__name__
     if name in SHIPPED and function.__module__.startswith("specs."):
         return f'"{name}"'
-    if function.__module__.startswith("gangproof_user_spec_"):  # it was loaded by name, and so is not imported
+    if "gangproof_user_spec_" in function.__module__:  # it was loaded by name, and so is not imported
         return f'"{inspect.getsourcefile(inspect.unwrap(function))}:{name}"'
     return name
 

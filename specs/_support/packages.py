@@ -1,0 +1,54 @@
+"""Finds a user's spec that lies in a Python package, without importing anything."""
+
+from __future__ import annotations
+
+import ast
+import importlib.util
+import itertools
+from pathlib import Path
+
+from gangproof._owners import PACKAGES, holds_gangproof, is_installed
+
+
+def file_of_module(name: str) -> Path | None:
+    """Return the source of ``package.module``, from the current folder or else from where Python would import it."""
+    top, *below = parts = name.split(".")
+    if not all(part.isidentifier() for part in parts):
+        return None
+    places = [Path(*parts)]
+    try:
+        found = importlib.util.find_spec(top)
+    except (ImportError, ValueError):
+        found = None
+    if found is not None:
+        places += [Path(folder, *below) for folder in found.submodule_search_locations or ()]
+        if found.origin and not below:
+            places.append(Path(found.origin))
+    files = (file for place in places for file in (place.with_suffix(".py"), place / "__init__.py"))
+    return next((file for file in files if file.is_file()), None)
+
+
+def root_of(file: Path) -> Path | None:
+    """Return the folder that holds the package of the absolute ``file``, or None if it can be loaded by itself."""
+    try:
+        nodes = list(ast.walk(ast.parse(file.read_bytes())))
+    except (OSError, SyntaxError, ValueError):
+        return None  # loading it will report the error
+    folders = file.parents
+    depth = max((node.level for node in nodes if isinstance(node, ast.ImportFrom)), default=0)
+    if depth or is_installed(str(file)):
+        with_init = itertools.takewhile(lambda folder: (folder / "__init__.py").is_file(), folders)
+        depth = max(depth, len(list(with_init)))
+    else:  # it may import its package by name, as in `from lab.helpers import fits`
+        imported = {node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)}
+        imported |= {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
+        modules = [Path(*name.split(".")) for name in imported if name and not _is_in(folders[0], name.split(".")[0])]
+        names = [(folder, module) for folder in folders for module in modules if module.parts[0] == folder.name]
+        depth = next((folders.index(folder) + 1 for folder, module in names if _is_in(folder.parent, module)), 0)
+    if not 0 < depth < len(folders) or (holds_gangproof(folders[depth]) and folders[depth - 1].name in PACKAGES):
+        return None
+    return folders[depth]
+
+
+def _is_in(folder: Path, module: Path | str) -> bool:
+    return (folder / module).is_dir() or (folder / module).with_suffix(".py").is_file()
