@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
-from model.language.python.errors import SpecError, standing_at
+from model.language.python.errors import ADVICE_ON_TIMEOUTS, SpecError, standing_at
 from model.language.terms import enabling
 from model.language.terms.definitions import Definition, expressions_of, stage_of
 from model.language.terms.expressions import Const, Expr, Let, Read, Symbol
@@ -56,8 +56,11 @@ class Relinker:
         if self._settled is not None and id(self._actions[name]) in self._settled:
             return self._actions[name]
         if name in self._open:
-            cycle = " and ".join(self._open[self._open.index(name) :])
-            raise SpecError(f"the guards of {cycle} depend on each other through enabled()", self._actions[name].at)
+            cycle = self._open[self._open.index(name) :]
+            problem = f"the guards of {' and '.join(cycle)} depend on each other through enabled()"
+            if any(enabling.uses_any_enabled(self._actions[member]) for member in cycle):
+                problem += f". {ADVICE_ON_TIMEOUTS}"
+            raise SpecError(problem, self._actions[name].at)
         if name not in self._done:
             self._open.append(name)
             old = self._actions[name]

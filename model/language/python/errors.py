@@ -22,6 +22,11 @@ from gangproof.errors import UserError
 
 LANGUAGE = str(Path(__file__).parents[1]) + os.sep
 INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
+ADVICE_ON_TIMEOUTS = (
+    "For a timeout that fires only if nothing else can, declare it after all other actions, and write "
+    "require(~m.any_enabled()), without `but`. If there are several, list the other actions in each: "
+    "require(~any_(m.enabled(other) for other in (start, finish)))"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,6 +192,9 @@ def explained(error: BaseException) -> str:
         return f"{error.obj!r} has no attribute {error.name}"
     if (name := _missing_name(error)) in sys.modules["model.language"].__all__:
         return f"{type(error).__name__}: {error}; write: from model.language import {name}"
+    if type(error) is NameError and (at := raised_at(error.__traceback__)):
+        if re.search(rf"any_enabled\(but=\[[^]]*\b{error.name}\b", linecache.getline(at.file, at.line)):
+            return f"{error.name} is not declared yet. {ADVICE_ON_TIMEOUTS}"
     if type(error) is TypeError:
         return f"{type(error).__name__}: {error}{precedence_hint(raised_at(error.__traceback__))}"
     return str(error) if isinstance(error, UserError) else f"{type(error).__name__}: {error}"

@@ -68,6 +68,16 @@ def any_enabled(actions: Sequence[Action], but: Sequence[str] = ()) -> Expr:
     return marked(disjunction([enabled(action, ()) for action in actions]), Enabled(tuple(actions), (), tuple(but)))
 
 
+def is_in_action() -> bool:
+    """Whether the body of an action is being read."""
+    return OPEN.recording is not None and OPEN.recording.kind is Kind.ACTION
+
+
+def uses_any_enabled(action: Action) -> bool:
+    """Whether the guard of ``action`` refers to all other actions."""
+    return any(expr.stands_for is not None and expr.stands_for.but is not None for expr in walk(action.guard))
+
+
 def enabled_toward(meaning: EnabledToward) -> Expr:
     """Whether steps of ``meaning.actions`` may write one of the named variables, or enable one of the targets.
 

@@ -755,6 +755,44 @@ def action_after_any_enabled() -> None:
         s.tasks[a] = 2
 
 
+@mistakes("action late comes after time_out", "declare it after all other actions")
+def action_after_a_timeout() -> None:
+    s = small()
+
+    @s.m.action
+    def act(a: App) -> None:
+        s.tasks[a] = 1
+
+    @s.m.action
+    def time_out(a: App) -> None:
+        require(~s.m.any_enabled())
+        s.tasks[a] = 0
+
+    @s.m.action
+    def late(a: App) -> None:  # ERR
+        s.tasks[a] = 2
+
+
+@mistakes("time_out is not declared yet", "require(~m.any_enabled())")
+def timeout_that_names_itself() -> None:
+    s = small()
+
+    @s.m.action
+    def time_out(a: App) -> None:
+        require(~s.m.any_enabled(but=[time_out]))  # ERR
+        s.tasks[a] = 0
+
+
+@mistakes("takes actions of this machine", "require(~m.any_enabled())")
+def timeout_that_quotes_its_name() -> None:
+    s = small()
+
+    @s.m.action
+    def time_out(a: App) -> None:
+        require(~s.m.any_enabled(but=["time_out"]))  # ERR
+        s.tasks[a] = 0
+
+
 @mistakes("any_enabled(but=...) takes actions of this machine")
 def any_enabled_but_a_function() -> None:
     s = small()
