@@ -46,7 +46,7 @@ class DrawnSearch:
     ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
     violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
     ``machine`` is the spec at the given point, ``derives_defaults`` is for `Trials`, and ``defaults`` for `Shape`.
-    Raises OutOfTime.
+    ``thresholds`` count as numbers that the spec mentions. Raises OutOfTime.
     """
 
     def __init__(
@@ -62,10 +62,12 @@ class DrawnSearch:
         machine: Machine | None = None,
         derives_defaults: bool = True,
         defaults: Point | None = None,
+        thresholds: Collection[int] = (),
     ) -> None:
         self.finder: Final = finder
         self.budget: Final = finder.budget
         self.max_states: Final = max_states
+        self._thresholds: Final = thresholds
         self.fired: Final = fired
         self._is_claimed: Final = is_claimed
         self.machine: Final = machine or finder.build(**finder.given).finish()
@@ -83,7 +85,7 @@ class DrawnSearch:
         """The numbers that the spec mentions, without its given values, which most machines contain."""
         names = [claim.name for claim in self.machine.properties]
         computed = (n for n in thresholds_in(self.machine, names, ()) if n not in self.space.given.values())
-        return sorted({*numbers_in_source(self.machine), *computed}, reverse=True)
+        return sorted({*numbers_in_source(self.machine), *computed, *self._thresholds}, reverse=True)
 
     @functools.cached_property
     def points(self) -> Iterator[Point]:

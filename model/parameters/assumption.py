@@ -71,21 +71,33 @@ class Assumption:
             return self.expression
         return f"{getattr(self.function, '__name__', 'a function')}({', '.join(self.names)})"
 
+    @property
+    def numbers(self) -> list[int]:
+        """The integers in it. Values near them are worth a try."""
+        constants = (node.value for node in ast.walk(ast.parse(self.expression)) if isinstance(node, ast.Constant))
+        return [value for value in constants if type(value) is int]
+
     def negated(self) -> Assumption:
         """The assumption that keeps just the sets which this one excludes."""
         return replace(self, expression=f"not ({self.expression})")
 
     def require(self, values: Mapping[str, Any]) -> None:
         """Raise Excluded unless it is true of ``values``, which has each of ``names``."""
-        self._compiled(**values)
+        self._compiled["require"](**values)
+
+    def holds(self, values: Mapping[str, Any], judge: Callable[[Callable[[], object]], bool]) -> bool:
+        """Whether it is true of ``values``. ``judge`` evaluates the whole, and each item of an ``all`` or ``any``."""
+        return judge(functools.partial(self._compiled["holds"], judge, **values))
 
     @functools.cached_property
-    def _compiled(self) -> Callable[..., None]:
+    def _compiled(self) -> dict[str, Any]:
         file = f"<assume {self.expression}>"
         lines = [
             f"def require({', '.join(self.names)}):\n",
             f"    if not ({self.expression}):\n",
             "        raise _Excluded('the assumption is false')\n",
+            f"def holds(_judge, {', '.join(self.names)}):\n",
+            f"    return {_with_judged_items(self.expression)}\n",
         ]
         linecache.cache[file] = (0, None, lines, file)
         namespace: dict[str, Any] = {
@@ -95,8 +107,18 @@ class Assumption:
             _CALLED: self.function,
         }
         exec(compile("".join(lines), file, "exec", dont_inherit=True), namespace)  # noqa: S102 - `_parsed` has checked it
-        require: Callable[..., None] = namespace["require"]
-        return require
+        return namespace
+
+
+def _with_judged_items(expression: str) -> str:
+    """Write ``all(a or b for ...)`` as ``all(_judge(lambda: a or b) for ...)``."""
+    tree = ast.parse(expression)
+    for node in list(ast.walk(tree)):
+        match node:
+            case ast.Call(func=ast.Name(id="all" | "any"), args=[ast.GeneratorExp() | ast.ListComp() as items]):
+                call: Any = ast.parse("_judge(lambda: None)", mode="eval").body
+                call.args[0].body, items.elt = items.elt, call
+    return ast.unparse(tree)
 
 
 def _parsed(text: str) -> ast.expr:
@@ -134,9 +156,10 @@ def _text_of(function: Callable[..., object]) -> str | None:
     code = function.__code__
     match source.function(code):
         case ast.Lambda(body=body) | ast.FunctionDef(body=[*_, ast.Return(value=ast.expr() as body)]):
-            text, names = ast.unparse(body), code.co_varnames[: code.co_argcount]
+            written = ast.get_source_segment("\n".join(source.lines), body) or "\n"
         case _:
             return None
+    text, names = ast.unparse(body) if "\n" in written else written, code.co_varnames[: code.co_argcount]
     try:
         is_closed = set(_free_names(_parsed(text))) <= set(names)
     except AssumptionError:

@@ -3,35 +3,31 @@
 Each way through ``all(low < s or s == 1 for s in size)`` would be a path of its own, with its own build and program.
 Five elements have 32, and `model.ranges` would then go value by value. So the assumption alone is first run for every
 outcome of its comparisons, which takes no build. The spec then has two paths: the union of those that accept, and the
-rest.
+rest. Each item of ``all`` or ``any`` is joined in the same way first, so that their runs grow only with their number.
 """
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Callable
 from typing import Final
 
 from model.language.terms.open_values import negated
 from model.language.terms.sizes import Record, Term, Use
-from model.parameters.assumption import Excluded
 
-_MAX_COMPARISONS: Final = 30_000
-"""In all runs together, about a second. That is enough for ten elements with two outcomes each."""
+_MAX_COMPARISONS: Final = 10_000
+"""In all runs of one test, about a second."""
 
 
-def decide_at_once(require: Callable[[], None], record: Record, bounds: Callable[[Term], range]) -> bool | None:
-    """Whether ``require`` accepts, as one decision of ``record``. None means that it must be called as usual.
-
-    ``bounds`` returns the values that a term may take.
-    """
-    decide, outcomes = record.decide, _Outcomes(require, bounds)
+def decide_at_once(test: Callable[[], object], record: Record, bounds: Callable[[Term], range]) -> bool:
+    """The truth of ``test``, as one decision of ``record``. ``bounds`` returns the values that a term may take."""
+    decide, outcomes = record.decide, _Outcomes(test, bounds)
     assert decide is not None
     record.decide = outcomes.decide
     try:
         accepted = outcomes.accepted({})
     except Exception:  # noqa: BLE001 - no set need have these outcomes, so only the usual paths can tell
-        return None
+        record.decide = decide
+        return bool(test())
     finally:
         record.decide = decide
     if outcomes.use is None or not isinstance(accepted, tuple):
@@ -40,11 +36,11 @@ def decide_at_once(require: Callable[[], None], record: Record, bounds: Callable
 
 
 class _Outcomes:
-    """The runs of ``require``. Each begins with chosen outcomes, and takes every further comparison for true."""
+    """The runs of ``test``. Each begins with chosen outcomes, and takes every further comparison for true."""
 
-    def __init__(self, require: Callable[[], None], bounds: Callable[[Term], range]) -> None:
-        self._require: Final = require
-        self._bounds: Final = functools.cache(bounds)
+    def __init__(self, test: Callable[[], object], bounds: Callable[[Term], range]) -> None:
+        self._test: Final = test
+        self._bounds: Final = bounds
         self._chosen: dict[Term, bool] = {}
         self._left = _MAX_COMPARISONS
         self.use: Use | None = None
@@ -62,11 +58,7 @@ class _Outcomes:
     def accepted(self, chosen: dict[Term, bool]) -> Term:
         """The condition under which it accepts, given the ``chosen`` outcomes. It may be True or False."""
         self._chosen = dict(chosen)
-        try:
-            self._require()
-            found: Term = True
-        except Excluded:
-            found = False
+        found: Term = bool(self._test())
         outcomes = list(self._chosen.items())
         for position in reversed(range(len(chosen), len(outcomes))):
             comparison, _ = outcomes[position]

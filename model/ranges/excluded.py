@@ -26,7 +26,7 @@ def with_excluded(
 ) -> Verdict:
     """Add to ``verdict`` what is found in ``others``, the question with the opposite assumption."""
     covered = verdict.ranges
-    if covered is None or not covered.rejected or verdict.outcome is not Outcome.HOLDS:
+    if covered is None or not covered.rejected or verdict.outcome not in (Outcome.HOLDS, Outcome.VACUOUS):
         return verdict
     work = max(_LEAST_WORK, 2 * budget.spent)
     deadline = Deadline(budget.deadline.left, stop=lambda: budget.deadline.stop() or own.spent > work)

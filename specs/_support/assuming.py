@@ -14,8 +14,7 @@ import enum
 import functools
 import itertools
 import random
-import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -94,21 +93,23 @@ class Restriction:
         if absent := [name for name in self.assumption.names if name not in point]:
             raise self._error(f"this edition has no parameter {absent[0]}")
         values = {name: self._value(name, point) for name in self.assumption.names}
-        require = functools.partial(self.assumption.require, values)
-        opened = [item for value in values.values() for item in _items(value) if type(item) is Open]
         try:
-            bounds = BOUNDS.get()
-            is_met = decide_at_once(require, opened[0]._record, bounds) if opened and bounds else None
-            if is_met is None:
-                require()
-            elif not is_met:
-                raise Excluded("the assumption is false")
+            self._evaluate(values)
         except Excluded:
             raise
         except Exception as error:  # noqa: BLE001 - the user's condition may raise anything
             where = format_values({name: _plain(point[name]) for name in values})
             tables = f". A table is a tuple here: {', '.join(self._tables)}" if self._tables else ""
             raise self._error(f"with {where}: {explained(error)}{tables if type(error) is TypeError else ''}") from None
+
+    def _evaluate(self, values: Mapping[str, object]) -> None:
+        opened = [item for value in values.values() for item in _items(value) if type(item) is Open]
+        if not opened or (bounds := BOUNDS.get()) is None:
+            self.assumption.require(values)
+            return
+        at_once = functools.partial(decide_at_once, record=opened[0]._record, bounds=functools.cache(bounds))
+        if not self.assumption.holds(values, at_once):
+            raise Excluded("the assumption is false")
 
     def _value(self, name: str, point: Point) -> object:
         value = point[name]
@@ -232,7 +233,8 @@ def _changes(instance: Instance, assumption: Assumption) -> Iterator[Point]:
     ]
     free.sort(key=lambda name: name not in assumption.names)  # another may be the length of a table
     greatest = {name: max(items_of(defaults[name])) for name in free}
-    seen = {*greatest.values(), *map(int, re.findall(r"\b\d+\b", f"{assumption.expression} {instance.values}"))}
+    given = filter(is_numeric, instance.values.values())
+    seen = {*greatest.values(), *assumption.numbers, *(item for value in given for item in items_of(value))}
     numbers = sorted({*range(13), *(near for number in seen for near in (number, number + 1, 2 * number + 1))})
 
     def like_default(name: str, items: tuple[int, ...]) -> object:
