@@ -45,7 +45,11 @@ SECTIONS = {
         "list": _Help("List the bundled specs, or explain one", ["yunikorn"]),
         "check": _Help(
             "Check a spec in every reachable state",
-            ["gang apps=3", "yunikorn queues=two_leaves --trace-format itf --trace t.json"],
+            [
+                "reservation quota=5",
+                "reservation size=1..3 quota=1..6 --assume 'sum(size) > 3'",
+                "yunikorn queues=two_leaves --trace-format itf --trace t.json",
+            ],
         ),
         "show": _Help("Print a spec as it is built for its parameters", ["volcano_reclaim minimum=2"]),
         "explain": _Help("Explain a reachable state or a disabled action", ["gang --state 'state[app1] == RUNNING'"]),
@@ -68,7 +72,7 @@ SECTIONS = {
         "scenario": _Help("Run test scenarios against the reference schedulers", ["scenarios/"]),
     },
     "Review a design, also in a notebook": {
-        "example": _Help("Copy the notebooks or an example, or list them", ["notebooks", "spark-gangs"]),
+        "example": _Help("Copy the notebooks or an example, or list them", ["reservation", "notebooks"]),
         "diff": _Help("Compare a changed spec with the original", ["gang gang --new quota=2"]),
         "conform": _Help("Validate a log; report the first divergence", ["gang gang-log/queue.jsonl"]),
         "replay": _Help("Check that an ITF trace is a run of a spec", ["yunikorn queues=two_leaves --trace t.json"]),
@@ -89,6 +93,8 @@ SECTIONS = {
     },
 }
 _COMMANDS = {name: entry for section in SECTIONS.values() for name, entry in section.items()}
+_FIRST = ("example", "check", "prove", "diff", "compare", "review")
+"""The commands that the README uses. ``--help`` lists them before the sections."""
 
 
 def _verbatim(title: str, commands: list[str]) -> str:
@@ -158,9 +164,10 @@ class _Lazy(click.Group):
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         width = max(map(len, _COMMANDS))
-        for title, section in SECTIONS.items():
+        others = {title: [name for name in names if name not in _FIRST] for title, names in SECTIONS.items()}
+        for title, names in {"Main commands": _FIRST, **others}.items():
             with formatter.section(title):
-                formatter.write_dl([(name.ljust(width), entry.summary) for name, entry in section.items()])
+                formatter.write_dl([(name.ljust(width), _COMMANDS[name].summary) for name in names])
 
 
 @click.group(
@@ -168,9 +175,11 @@ class _Lazy(click.Group):
     epilog=_verbatim(
         "Get started",
         [
-            "check yunikorn queues=two_leaves",
-            "example spark-gangs",
-            "compare spark-gangs",
+            "example reservation",
+            "check reservation/design.py --draws 100",
+            "prove reservation --any",
+            "example busy-cluster busy",
+            "compare busy/jobs.csv --nodes busy/nodes.csv --policy kubernetes",
             "example notebooks",
             "COMMAND --help",
         ],

@@ -249,9 +249,10 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
         yield f"{_advice_on_ranges(draws)}."
     if draws.ran_out_of == "work":
         more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
-        yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} draws were made. {more} allows more."
+        yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn. {more} allows more."
     elif draws.ran_out_of == "sets":
-        yield f"Only {draws.explored:,} of {draws.asked:,} draws were made, because the spec accepts no others."
+        why = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
+        yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because {why} no others."
 
 
 def draws_statistics(draws: Draws) -> str:

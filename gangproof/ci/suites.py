@@ -250,7 +250,7 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     from gangproof.sweeps.text import check_command
     from specs._support.loading import find_function
 
-    places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."
+    places, about = (_defined(find_function(found.spec)),), "The spec holds for every set of the grid."
     cases = []
     for p in found.points:
         name, details = " ".join(assignments_of(p.parameters)), check_command(found.spec, p, symmetry, found.only)

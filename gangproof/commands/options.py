@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, TypeVar
 
@@ -160,6 +160,24 @@ def table_options(command: Command) -> Command:
             command
         )
     )
+
+
+class WithGroups(click.Command):
+    """A command whose ``--help`` lists its options under the titles of ``groups``. The last also gets all others."""
+
+    def __init__(self, *arguments: Any, groups: Mapping[str, Sequence[str]], **settings: Any) -> None:
+        super().__init__(*arguments, **settings)
+        self._groups = groups
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        titles = {flag: title for title, flags in self._groups.items() for flag in flags}
+        rows: dict[str, list[tuple[str, str]]] = {title: [] for title in self._groups}
+        for option in self.get_params(ctx):
+            if isinstance(option, click.Option) and (row := option.get_help_record(ctx)):
+                rows[titles.get(option.opts[0], list(rows)[-1])].append(row)
+        for title, group in rows.items():
+            with formatter.section(title):
+                formatter.write_dl(group)
 
 
 class Seconds(click.ParamType):  # type: ignore[type-arg]  # not generic in click 8.2

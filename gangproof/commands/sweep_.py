@@ -52,9 +52,7 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
     from gangproof.sweeps.points import EXIT_STATUS
 
     with Bar() as bar:
-        result = gangproof.sweep(
-            spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} points")
-        )
+        result = gangproof.sweep(spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} sets"))
     print_result(result, as_json, symmetry=options["symmetry"])
     reports.write(lambda: of_sweep(result, options["symmetry"]))
     return EXIT_STATUS[result.worst.verdict]

@@ -24,7 +24,7 @@ from specs._support.parameters import parameters_of
 
 
 @with_checked_limits
-@shows_progress(counting("points"))
+@shows_progress(counting("sets"))
 def sweep(
     spec: str | Callable[..., Machine],
     grid: Mapping[str, object] | Sequence[str] = (),

@@ -29,11 +29,11 @@ def headline(found: Sweep) -> Iterator[str]:
     verdicts = Counter(point.verdict for point in found.points)
     counts = ", ".join(f"{verdict} at {count:,}" for verdict, count in verdicts.items())
     reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
-    yield f"{counted(len(found.points), 'point')}: {counts}.{reused}"
+    yield f"{counted(len(found.points), 'set')}: {counts}.{reused}"
     if found.only:
         yield f"Only {', '.join(found.only)} and the built-in checks count."
     if little := sum(point.verdict == "holds" and bool(point.reason) for point in found.points):
-        yield f"Little was checked at {counted(little, 'point')}."
+        yield f"Little was checked at {counted(little, 'set')}."
 
 
 def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...] = ()) -> str:

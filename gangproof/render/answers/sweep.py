@@ -4,6 +4,6 @@ from gangproof.render.answers.views import View
 
 SWEEP = View(
     "SweepAnswer",
-    "The points in the order of the grid. verdict is the worst one; reused points were read from --results.",
+    "points has the sets in the order of the grid. verdict is the worst one; reused sets were read from --results.",
     "spec worst.verdict reused points warnings only",
 )
