@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import importlib.util
 import itertools
+import os
 from pathlib import Path
 
 from gangproof._owners import PACKAGES, holds_gangproof, is_installed
@@ -25,7 +26,7 @@ def file_of_module(name: str) -> Path | None:
         if found.origin and not below:
             places.append(Path(found.origin))
     files = (file for place in places for file in (place.with_suffix(".py"), place / "__init__.py"))
-    return next((file for file in files if file.is_file()), None)
+    return next(filter(os.path.isfile, files), None)  # unlike Path.is_file, it takes a name of any length
 
 
 def root_of(file: Path) -> Path | None:

@@ -89,7 +89,9 @@ def _summary(spec, **options):
 def test_it_means_the_same_as_a_raise_in_the_source(folder, pool, rule):
     raising = folder / f"raising{next(_FILES)}.py"
     raising.write_text(
-        POOL.replace("# the rule", f"if isinstance(size, tuple) and not ({rule}):  # intended\n        raise ValueError")
+        POOL.replace(
+            "# the rule", f"if isinstance(size, tuple) and not ({rule}):  # intended\n        raise ValueError"
+        )
     )
     sets = [{"size": (a, b), "quota": quota} for a, b, quota in itertools.product((1, 2, 3), (1, 2, 3), (1, 2, 3, 4))]
     left = [values for values in sets if eval(rule, dict(values))]  # noqa: S307

@@ -154,7 +154,7 @@ def test_values_may_be_python_values() -> None:
 @pytest.mark.parametrize(
     ("spec", "said"),
     [
-        ("gagn", f"no spec is named 'gagn': expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION"),
+        ("gagn", f"no spec is named 'gagn': expected one of {', '.join(SHIPPED)}, FILE.py:FUNCTION, or PACKAGE"),
         ("", "no spec is named ''"),
         ("gang:gang", "no spec is named 'gang:gang'"),
         ("nowhere/x.py:f", "nowhere/x.py: no such file"),
