@@ -69,16 +69,17 @@ class Covered:
         return format_values(self.ranges)
 
     @property
+    def share_searched(self) -> str:
+        """As in "all 12 sets" or "5 of 12 sets"."""
+        if self.sets == self.searched + self.rejected:
+            return "the only set" if self.searched == 1 else f"all {self.searched:,} sets"
+        return f"{self.searched:,} of the sets" if self.sets is None else f"{self.searched:,} of {self.sets:,} sets"
+
+    @property
     def extent(self) -> str:
         """The sets that were searched, for a sentence such as "It holds for ..."."""
-        if self.sets == self.searched + self.rejected:
-            count = "the only set" if self.searched == 1 else f"all {self.searched:,} sets"
-        elif self.sets is None:
-            count = f"{self.searched:,} of the sets"
-        else:
-            count = f"{self.searched:,} of {self.sets:,} sets"
         sizes = listed([f"{size} {sort}" for sort, size in self.sizes.items()])
-        return f"{count} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
+        return f"{self.share_searched} of {self.ranges_text}{self._accepted}" + (f", with {sizes}" if sizes else "")
 
     @property
     def but_not(self) -> str:

@@ -16,7 +16,7 @@ from model.difference.effect import have_same_graph
 from model.difference.inclusion import Search, Side, Unfinished, Witness
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.restating import DEADLOCK, former, with_old_statements
-from model.difference.result import NEVER_FIRES, NO_EFFECT, Change, Difference, Edited, Inclusion, PropertyChange
+from model.difference.result import NEVER_FIRES, NO_EFFECT, SLIP, Change, Difference, Edited, Inclusion, PropertyChange
 from model.explain.evidence import with_evidence
 from model.explain.listing import declarations
 from model.explain.scenes import illustrated
@@ -26,7 +26,7 @@ from model.explore.search.limits import out_of_time
 from model.explore.traces.steps import Numbers, Steps
 from model.language import Action, Expr, Location, Machine, PropertyKind
 from model.language.printing.helpers import HelperWording, enabled_text
-from model.language.printing.statements import Part, behaviour
+from model.language.printing.statements import Part, behaviour, claims
 from model.language.printing.wording import Wording
 from model.language.terms.walking import walk
 from model.semantics import Semantics
@@ -78,10 +78,9 @@ def difference(
             raise Unfinished(f"there are more than {pairs:,} pairs of states")
 
     edits = list(edits_between(old, new)) if mapping is None else []
-    redefined = {each.name for each in edits if each.kind == "property" and each.change == "changed"}
-    redefined |= {DEADLOCK for each in edits if each.kind == "terminal"}
+    redefined = redefined_properties(old, new) if mapping is None else set()
     # With other parameters, a property is expected to say something else.
-    doubtful = redefined if _is_same_scope(old, new) else set()
+    doubtful = redefined if is_same_scope(old, new) else set()
     _ = new.warnings  # of the machine itself, which its copy then shares
     before = explore(old)
     after = explore(with_old_statements(old, new, doubtful))
@@ -110,6 +109,7 @@ def difference(
             is_excused=name in verdict.excused_goals,
             old_statement=restated.get(name),
             new_statement=verdict[name] if name in restated else None,
+            has_lost_a_trigger=_has_lost_a_trigger(before, after, name, former(name) if name in restated else name),
         )
         for name in olds | news
     )
@@ -133,6 +133,14 @@ def difference(
     if mapping is None and _has_same_properties(found) and runs.are_the_same():
         return replace(found, has_no_effect=True, warnings=(*found.warnings, NO_EFFECT))
     return found
+
+
+def _has_lost_a_trigger(before: Exploration, after: Exploration, name: str, name_after: str) -> bool:
+    """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
+    if not (before.program.live and after.program.live and before.search.complete and after.search.complete):
+        return False
+    violated = (arguments for other, arguments in before.liveness.violated if other == name)
+    return any((name_after, arguments) in after.liveness.never_triggered for arguments in violated)
 
 
 def _as_old_statement(name: str, result: PropertyVerdict) -> PropertyVerdict:
@@ -162,7 +170,8 @@ def why_to_end(seconds: float, time_limit: float | None, stop: Callable[[], bool
     return out_of_time(time_limit) if time_limit is not None and seconds >= time_limit else None
 
 
-def _is_same_scope(old: Machine, new: Machine) -> bool:
+def is_same_scope(old: Machine, new: Machine) -> bool:
+    """Whether each parameter that both machines have has the same value in both."""
     return all(new.parameters.get(name, value) == value for name, value in old.parameters.items())
 
 
@@ -174,14 +183,14 @@ def never_run(old: Machine, new: Machine, edits: Sequence[Edited], verdict: Verd
     """Yield the new and changed actions that never fire, and their new ``when`` blocks that no step enters."""
     if not verdict.coverage.complete:
         return
-    is_same_scope = _is_same_scope(old, new)
+    has_same_parameters = is_same_scope(old, new)
     changes = {each.name: each.change for each in edits if each.kind == "action"}
     edited = [each for each in new.actions if each.name in changes]
     has_any_fired = any(verdict.coverage.actions[each.name] for each in edited)
     for action in edited:
         # Other sizes change the text of an action too.
-        is_proposed = is_same_scope or changes[action.name] == "added"
-        is_excused = not action.must_fire and (has_any_fired or not is_same_scope)
+        is_proposed = has_same_parameters or changes[action.name] == "added"
+        is_excused = not action.must_fire and (has_any_fired or not has_same_parameters)
         if is_proposed and not is_excused and not verdict.coverage.actions[action.name]:
             yield action.name
     if verdict.never_entered:
@@ -247,15 +256,27 @@ def _parts(machine: Machine, wording: HelperWording) -> dict[tuple[str, str], _L
     fixed = list(declarations(machine))
     listed = [*fixed, *behaviour(machine, wording)]
     expanded = [*fixed, *behaviour(machine, _Meaning(machine))]
-    properties = {each.value for each in PropertyKind} - {"terminal", "initially"}
 
     def lines(part: Part) -> list[str]:
         return [part.head, *(f"  {each}" for each in part.lines)]
 
-    return {
-        ("property" if a.kind in properties else a.kind, a.name): _Lines(lines(a), lines(b))
-        for a, b in zip(listed, expanded, strict=True)
-    }
+    return {(_kind_of(a), a.name): _Lines(lines(a), lines(b)) for a, b in zip(listed, expanded, strict=True)}
+
+
+def _kind_of(part: Part) -> str:
+    properties = {kind.value for kind in PropertyKind} - {"terminal", "initially"}
+    return "property" if part.kind in properties else part.kind
+
+
+def redefined_properties(old: Machine, new: Machine) -> set[str]:
+    """The properties that both machines have, and state differently. Terminal conditions state `deadlock_free`."""
+    before, after = (
+        {(_kind_of(part), part.name): (part.head, part.lines) for part in claims(machine, _Meaning(machine))}
+        for machine in (old, new)
+    )
+    differing = [key for key in before | after if before.get(key) != after.get(key)]
+    names = {name for kind, name in differing if kind == "property" and (kind, name) in before.keys() & after.keys()}
+    return names | {DEADLOCK for kind, _ in differing if kind == "terminal"}
 
 
 def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
@@ -342,11 +363,7 @@ class Runs:
             return Inclusion(leader, Outcome.UNKNOWN, why=str(limit))
         if found is None:
             slips = [text for each in self._semantics.values() for text in each.machine.warnings]
-            return (
-                Inclusion(leader, Outcome.UNKNOWN, why="a spec has a likely slip")
-                if slips
-                else Inclusion(leader, Outcome.HOLDS)
-            )
+            return Inclusion(leader, Outcome.UNKNOWN, why=SLIP) if slips else Inclusion(leader, Outcome.HOLDS)
         return found
 
     def are_the_same(self) -> bool:

@@ -6,7 +6,7 @@ import enum
 import pkgutil
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final, NamedTuple
+from typing import Any, ClassVar, Final, NamedTuple
 
 from gangproof.errors import UnknownKeyError
 from model.language import Machine
@@ -19,6 +19,8 @@ from model.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
 NEVER_FIRES: Final = "never fires in the new spec"
+HOLLOW: Final = "only because its trigger no longer occurs"
+SLIP: Final = "a spec has a likely slip"
 NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
 
 
@@ -62,6 +64,8 @@ class PropertyChange:
     """If the new spec was checked against both statements, its verdict on the old one."""
     new_statement: PropertyVerdict | None = field(default=None, kw_only=True)
     """In that case, its verdict on its own."""
+    has_lost_a_trigger: bool = field(default=False, kw_only=True)
+    """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
 
     @property
     def change(self) -> Change:
@@ -72,7 +76,9 @@ class PropertyChange:
             return Change.UNDECIDED
         if self.old.outcome is self.new.outcome:
             return Change.UNCHANGED
-        return {Outcome.VIOLATED: Change.BROKE, Outcome.VACUOUS: Change.VACUOUS}.get(self.new.outcome, Change.HEALED)
+        if self.new.outcome is Outcome.HOLDS:  # a property that was vacuous had nothing to heal
+            return Change.HEALED if self.old.outcome is Outcome.VIOLATED else Change.UNCHANGED
+        return Change.BROKE if self.new.outcome is Outcome.VIOLATED else Change.VACUOUS
 
     @property
     def outcome(self) -> Outcome:
@@ -109,8 +115,10 @@ class PropertyChange:
         """The change in a few words."""
         if self.is_excused:
             words = ["not tested"]
-        elif self.change is not Change.UNCHANGED or self.new is None:
+        elif self.change is not Change.UNCHANGED or self.old is None or self.new is None:
             words = [self.change.value]
+        elif self.old.outcome is not self.new.outcome:
+            words = [f"was {self.old.outcome.value}"]
         else:
             words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
         if self.is_redefined:
@@ -173,7 +181,7 @@ class BrokenScope:
     def summary(self) -> str:
         """What breaks, and where."""
         return (
-            f"{_few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
+            f"{few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
         )
 
     @property
@@ -190,6 +198,7 @@ class Difference(Displayed):
     """
 
     _renderer = "model.difference.views:html"
+    _writer: ClassVar[str] = "gangproof.render.diff:difference_text"
 
     old: Verdict
     new: Verdict
@@ -238,7 +247,7 @@ class Difference(Displayed):
 
     @property
     def healed(self) -> tuple[str, ...]:
-        """The properties that hold now, and did not before."""
+        """The properties that hold now, and were violated before."""
         return self._names(Change.HEALED)
 
     @property
@@ -283,6 +292,11 @@ class Difference(Displayed):
         unhealed = (self[name] for name in self.still_violated if not self[name].holds_only_as_restated)
         unmarked = [change for change in unhealed if change.new and not change.new.is_known]
         return min(self.violations or unmarked, key=lambda change: self.is_secondary(change.name), default=None)
+
+    @property
+    def leading_name(self) -> str | None:
+        """The name of the `leading_violation`."""
+        return self.leading_violation.name if self.leading_violation else None
 
     @property
     def counterexamples(self) -> list[PropertyChange]:
@@ -339,7 +353,7 @@ class Difference(Displayed):
         if self.never_run and outcome is Outcome.VACUOUS:
             groups["never runs"] = list(self.never_run)
         leads = {what: "the change breaks" if what == Change.BROKE.value else f"{what}:" for what in groups}
-        words = [f"{leads[what]} {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
+        words = [f"{leads[what]} {few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
         if self.refines is outcome:
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
             words.insert(0, f"{self.names[1]} {verb} {self.names[0]}")
@@ -366,7 +380,8 @@ class Difference(Displayed):
         untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
         changes = {
             "left out, and violated": [change.name for change in self.left_out if change.outcome is Outcome.VIOLATED],
-            "healed": self.healed,
+            "healed": [name for name in self.healed if not self[name].has_lost_a_trigger],
+            f"healed {HOLLOW}": [name for name in self.healed if self[name].has_lost_a_trigger],
             "no longer reached, so not tested": untested,
             "redefined": [
                 change.name for change in self.properties if change.is_redefined and not change.holds_only_as_restated
@@ -386,6 +401,15 @@ class Difference(Displayed):
             if any(finding is own for own in (*verdicts, *part.comparisons)):
                 return part
         return self
+
+    def where(self, part: Difference) -> str:
+        """Name one of the ``scopes``, as in "in the scope tight". Without scopes, this is empty."""
+        return f"in the scope {part.scope.name}" if part.scope else ""
+
+    def markdown(self, name: str | None = None) -> str:
+        """Return the answer as a comment that is fit to post. It has the run of the property ``name``, or the first."""
+        text: str = pkgutil.resolve_name("gangproof.render.diff_markdown:difference_markdown")(self, name)
+        return text
 
     @property
     def extent(self) -> str:
@@ -430,9 +454,13 @@ class Difference(Displayed):
         """The changes that notebook cells have made to either machine, if their IDs cannot tell an edit."""
         return tuple(dict.fromkeys([*self.old.changes, *self.new.changes]))
 
-    def __str__(self) -> str:
-        text: str = pkgutil.resolve_name("gangproof.render.diff:difference_text")(self)
+    def text(self, name: str | None = None) -> str:
+        """Return the answer of the command. It has the run of the property ``name``, or the first."""
+        text: str = pkgutil.resolve_name(self._writer)(self, name)
         return text
+
+    def __str__(self) -> str:
+        return self.text()
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
         printer.text(str(self))
@@ -444,8 +472,9 @@ class Difference(Displayed):
 
 
 def _listed(groups: Mapping[str, Sequence[str]]) -> list[str]:
-    return [f"{what}: {_few(names)}" for what, names in groups.items() if names]
+    return [f"{what}: {few(names)}" for what, names in groups.items() if names]
 
 
-def _few(names: Sequence[str]) -> str:
+def few(names: Sequence[str]) -> str:
+    """The first names, and the number of the others."""
     return ", ".join(names[:4]) + (f" and {len(names) - 4} more" if len(names) > 4 else "")

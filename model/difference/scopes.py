@@ -31,14 +31,14 @@ def difference_in_scopes(
     for scope, old, new in by_scope:
         spent = time.perf_counter() - started
         if why := why_to_end(spent, time_limit, stop):
-            part = _uncompared(old, new, why, is_refinement=mapping is not None)
+            part = uncompared(old, new, why, is_refinement=mapping is not None)
         else:
             part = difference(old, new, mapping, time_limit=time_limit, time_spent=spent, stop=stop, **options)
         parts.append(replace(part, scope=scope))
-    return _merged(parts)
+    return merged_difference(parts)
 
 
-def _uncompared(old: Machine, new: Machine, why: str, *, is_refinement: bool) -> Difference:
+def uncompared(old: Machine, new: Machine, why: str, *, is_refinement: bool) -> Difference:
     """A scope after the stop is not compiled. It still gets a result, so that its properties do not seem to hold."""
     before = unexplored(old, why)
     after = unexplored(new, why)
@@ -55,7 +55,7 @@ def _uncompared(old: Machine, new: Machine, why: str, *, is_refinement: bool) ->
     )
 
 
-def _merged(parts: Sequence[Difference]) -> Difference:
+def merged_difference(parts: Sequence[Difference]) -> Difference:
     """Return one difference for all ``parts``, each of which has a ``scope``. It has the machines of the first."""
     old = merged([ScopeVerdict(part.scope, part.old, part.machines[0]) for part in parts if part.scope])
     new = merged([ScopeVerdict(part.scope, part.new, part.machines[1]) for part in parts if part.scope])
@@ -126,6 +126,7 @@ def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str
         is_redefined=any(change.is_redefined for change in changes),
         is_lost=new is None and any(change.is_lost for change in changes),
         is_excused=name in excused_goals,
+        has_lost_a_trigger=any(change.has_lost_a_trigger for change in changes),
     )
 
 

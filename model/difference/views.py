@@ -24,7 +24,7 @@ def html(found: Difference) -> str:
 def both_sides(found: Difference, trace: Trace, side: str) -> str | None:
     """Return the SVG of ``trace``, a run of the "old" or "new" ``side``, or None if the other has nothing to show.
 
-    With scopes, ``found`` is the part that has the trace.
+    With scopes or ranges, ``found`` is the part that has the trace.
     """
     other = found.machines[0 if side == "new" else 1]
     if found.refines is not None or not trace.has_picture:  # a refinement does not match steps by name

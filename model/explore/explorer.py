@@ -269,7 +269,7 @@ class Exploration:
             if self.program.canonical is not None:
                 how = "liveness cannot be checked with symmetry reduction: run without --symmetry"
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
-            return self._undecided(p.name, p.kind.value) or self._liveness.verdict(p)
+            return self._undecided(p.name, p.kind.value) or self.liveness.verdict(p)
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
         must_apply = self.program.machine._needs_a_case(p)
         return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), must_apply)
@@ -294,7 +294,8 @@ class Exploration:
         return PropertyVerdict(name, kind, Outcome.HOLDS, self._all_transitions() if steps else self._all_states())
 
     @functools.cached_property
-    def _liveness(self) -> Liveness:
+    def liveness(self) -> Liveness:
+        """The analysis of the liveness properties."""
         return Liveness(self.search, self._recovery, self._all_states(), self._budget)
 
     def _sometimes(self, p: Property) -> PropertyVerdict:
@@ -317,7 +318,7 @@ class Exploration:
         if undecided is not None:
             return undecided
         try:
-            stuck = first_stuck(self.search, self._liveness.graphs, dict(self.program.possible)[p.name], self._budget)
+            stuck = first_stuck(self.search, self.liveness.graphs, dict(self.program.possible)[p.name], self._budget)
         except OutOfBudget as out:
             how = f"{out} while checking reachability in {self._all_states()}"
             return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)

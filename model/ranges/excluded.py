@@ -21,6 +21,15 @@ _MAX_STATES: Final = 1_000_000
 """At one set. The assumption may be there to leave out the sets that are too large."""
 
 
+def budget_for_excluded(budget: Budget) -> Budget:
+    """The limits for the count, once ``budget`` has paid for the answer itself."""
+    work = max(_LEAST_WORK, 2 * budget.spent)
+    deadline = Deadline(budget.deadline.left, stop=lambda: budget.deadline.stop() or own.spent > work)
+    max_states = min(budget.max_states or _MAX_STATES, _MAX_STATES)
+    own: Budget = replace(budget, deadline=deadline, spent=0.0, max_states=max_states)
+    return own
+
+
 def with_excluded(
     verdict: Verdict, others: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]
 ) -> Verdict:
@@ -28,10 +37,8 @@ def with_excluded(
     covered = verdict.ranges
     if covered is None or not covered.rejected or verdict.outcome not in (Outcome.HOLDS, Outcome.VACUOUS):
         return verdict
-    work = max(_LEAST_WORK, 2 * budget.spent)
-    deadline = Deadline(budget.deadline.left, stop=lambda: budget.deadline.stop() or own.spent > work)
-    own: Budget = replace(budget, deadline=deadline, spent=0.0)
-    limited = functools.partial(explore, max_states=min(budget.max_states or _MAX_STATES, _MAX_STATES))
+    own = budget_for_excluded(budget)
+    limited = functools.partial(explore, max_states=own.max_states)
     try:
         found = RangeCheck(others, limited, own, names).run(lambda _: replace(verdict, properties=()))
     except UserError:  # the spec rejects all of them too, or it fails at one

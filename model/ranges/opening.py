@@ -71,6 +71,14 @@ def open_box(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) 
     return Opened(programs, rejected, may_require=selected & required)
 
 
+def open_or_narrow(build: Build, box: Box, budget: Budget, names: Sequence[str] = ()) -> Opened:
+    """Like `open_box`, but NeedsValues names one parameter."""
+    try:
+        return open_box(build, box, budget, names)
+    except NeedsValues as needs:
+        raise narrowed(needs, build, box, budget) from None
+
+
 def narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> NeedsValues:
     """``needs``, for one of its parameters: one that does not open even alone, or else that with the fewest sets."""
     suspects = sorted(needs.parameters, key=lambda name: (box.varying([name]).count, name))

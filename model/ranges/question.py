@@ -68,6 +68,15 @@ class Question:
         for value in sorted(self.possible_sizes[size].values, key=lambda value: abs(value - default)):
             yield self.at({size: value})
 
+    def distance(self, point: Point) -> int:
+        """The sum of the differences between a set and the defaults."""
+        distance = 0
+        for name, value in point.items():
+            items = items_of(value)
+            defaults = default_items(self.defaults.get(name), len(items))
+            distance += sum(abs(item - default) for item, default in zip(items, defaults, strict=True))
+        return distance
+
     def box(self, lengths: Mapping[str, int]) -> Box:
         """The box in which the tables have these ``lengths``. A table without one is a single number."""
         values: dict[str, range | tuple[range, ...]] = {}

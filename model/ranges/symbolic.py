@@ -42,6 +42,8 @@ class SymbolicSearch:
         self._invalid: Final = self.graph.occurring(LEAVES_RANGE) | self.graph.occurring(WRITES_TWICE)
         self.violating: Final[dict[str, Sets]] = {}
         """For each property that can be violated, the sets at which it is. `violations` fills it in."""
+        self.violating_claims: Final[dict[tuple[str, str], Sets]] = {}
+        """The same for each liveness property and its arguments, such as ("starts", "a = app1")."""
         self.undecided: Final[dict[str, Sets]] = {}
         """For each liveness property, the sets at which it may fail only because a run stops at an invalid step."""
 
@@ -103,6 +105,8 @@ class SymbolicSearch:
         for name in dict.fromkeys(claim.property.name for claim in program.live):
             self._budget.tell(f"checking {name} in {len(graph.reached):,} states of many sets at once")
             claims = (claim for claim in program.live if claim.property.name == name)
-            sets = self._diagrams.circuit.some(map(fairness.violating, claims))
+            by_claim = {(name, claim.shown): fairness.violating(claim) for claim in claims}
+            self.violating_claims.update(by_claim)
+            sets = self._diagrams.circuit.some(by_claim.values())
             self.undecided[name] = sets & self._invalid
             yield name, sets & ~self._invalid

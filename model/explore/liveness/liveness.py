@@ -93,6 +93,9 @@ class Liveness:
         self._core: Core | None = None
         self._representatives: Final = representatives(machine, search.program.live)
         self._findings: Final[dict[int, _Finding | OutOfBudget]] = {}
+        self.violated: Final[set[tuple[str, str]]] = set()
+        self.never_triggered: Final[set[tuple[str, str]]] = set()
+        """The claims that `verdict` has found so, each as its property and arguments: ("starts", "a = app1")."""
         # Bit i: the instance meets a fairness demand of property i.
         asks = np.zeros(max(1, len(instances)), np.uint64)
         for number, demanded in enumerate(self._demanded):
@@ -124,12 +127,16 @@ class Liveness:
                 raise finding
             triggered |= finding.triggered
             at_once &= finding.at_once
+            if p.kind is PropertyKind.LEADS_TO and not finding.triggered:
+                self.never_triggered.add((p.name, claim.shown))
             if not finding.suspect:
                 continue
             unjudged = self._with_invalid_steps(self._number(claim))
             found = self._violation(self._core, claim, unjudged)
             if found is None and unjudged is not None:
                 is_undecided = is_undecided or self._violation(self._core, claim, None) is not None
+            if found is not None:
+                self.violated.add((p.name, claim.shown))
             if found is not None and found.doubt is not None:
                 doubts.append((found.stem, found.doubt))
             if found is not None and (worst is None or found.size < worst.size):

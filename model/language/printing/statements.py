@@ -46,6 +46,11 @@ def behaviour(machine: Machine, wording: Wording) -> Iterator[Part]:
     for action in machine.actions:
         head = f"action {action.name}({_typed(action.parameters)})"
         yield Part("action", action.name, head, tuple(_body(action, wording)), doc_summary(action.doc), action.at)
+    yield from claims(machine, wording)
+
+
+def claims(machine: Machine, wording: Wording) -> Iterator[Part]:
+    """Yield the properties, and the conditions on the first and the last states."""
     for claim in (*machine.initial_constraints, *machine.terminals, *machine.properties, *machine.auxiliaries):
         if not claim.is_generated:
             kind = "auxiliary" if claim.is_auxiliary else claim.kind.value

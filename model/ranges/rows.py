@@ -1,0 +1,78 @@
+"""One row for each set of a `Census`, or for a uniform sample of them."""
+
+from __future__ import annotations
+
+import functools
+import random
+import warnings
+from collections.abc import Callable, Mapping, Set
+from typing import Any, Final, Generic
+
+from model.deadline import Deadline
+from model.parameters.points import Point
+from model.ranges.box import Box
+from model.ranges.census import Census
+from model.ranges.chart import Chart, FactT
+from model.ranges.question import Question
+
+MAX_ROWS: Final = 100_000
+"""Enough for any plot, and they take a few seconds."""
+
+
+def rows_of(
+    census: Census[FactT, Any], columns: Callable[[Set[FactT]], dict[str, object]], time_limit: float | None
+) -> list[dict[str, object]]:
+    """The parameters of each accepted set, and the ``columns`` for its facts. It warns if that is not every set."""
+    census.budget.deadline = Deadline(time_limit)
+    sample = _Sample(census.survey.accepted)
+    if ended_by := census.take(sample):
+        warnings.warn(f"these rows are not all sets, and no uniform sample: {ended_by}", stacklevel=3)
+    elif sample.seen > MAX_ROWS:
+        warnings.warn(f"these {MAX_ROWS:,} rows are a uniform sample of {sample.seen:,} sets", stacklevel=3)
+    columns_once = functools.cache(columns)
+    in_order = sorted(sample.kept, key=lambda row: [_as_tuple(value) for value in row[0].values()])
+    return [{**point, **columns_once(facts)} for point, facts in in_order]
+
+
+class _Sample(Generic[FactT]):
+    """A reservoir: at any time, it has ``kept`` a uniform sample of the accepted sets that it has ``seen``."""
+
+    def __init__(self, accepted: FactT) -> None:
+        self._accepted: Final = accepted
+        self._random: Final = random.Random(0)
+        self.kept: list[tuple[Point, frozenset[FactT]]] = []
+        self.seen = 0
+
+    def begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
+        pass
+
+    def add_rejected(self, count: int) -> None:
+        pass
+
+    def add_set(self, point: Point, facts: Set[FactT]) -> None:
+        if self._accepted in facts and self._make_room(1):
+            self.kept.append((point, frozenset(facts)))
+
+    def add_chart(self, chart: Chart[FactT]) -> None:
+        if places := self._make_room(chart.count(self._accepted)):
+            members = chart.members(chart.facts[self._accepted], places)
+            self.kept += zip(map(chart.box.point, members), chart.facts_of(members), strict=True)
+
+    def _make_room(self, count: int) -> list[int]:
+        """Choose among ``count`` further sets, drop as many earlier ones as that displaces, and return their places."""
+        earlier = self.seen
+        self.seen += count
+        if self.seen <= MAX_ROWS:
+            return list(range(count))
+        # Floyd's algorithm. Unlike `random.sample`, it takes more than 2**63 candidates.
+        chosen: set[int] = set()
+        for last in range(self.seen - MAX_ROWS, self.seen):
+            drawn = self._random.randint(0, last)
+            chosen.add(last if drawn in chosen else drawn)
+        places = sorted(place - earlier for place in chosen if place >= earlier)
+        self.kept = self._random.sample(self.kept, MAX_ROWS - len(places))
+        return places
+
+
+def _as_tuple(value: object) -> tuple[object, ...]:
+    return value if isinstance(value, tuple) else (value,)
