@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from model.covered import Covered, in_sets
 from model.drawn import Draws, UndeclaredViolation, listed_briefly
+from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.main_properties import why_unprovable
 from model.trace import in_steps
@@ -205,13 +206,14 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
         yield from _remarks_on_stuck_sets(verdict, in_python)
         yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
         if verdict.assumption and verdict.outcome is Outcome.HOLDS:
-            yield _advice_on_rule(verdict, in_python)
+            yield advice_on_rule(verdict.scopes[0].machine, in_python)
     elif verdict.outcome is Outcome.HOLDS:
         yield from _remarks_on_sizes(verdict, in_python)
 
 
-def _advice_on_rule(verdict: Verdict, in_python: bool) -> str:
-    if any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
+def advice_on_rule(machine: Machine, in_python: bool) -> str:
+    """How to test an assumption beyond the ranges."""
+    if why_unprovable(machine):
         further = "draws=100" if in_python else "--draws 100"
     else:
         further = "prove with any_values=True" if in_python else "`prove --any`"

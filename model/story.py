@@ -124,12 +124,12 @@ class Story:
         blocks = []
         for sort in self.constants:
             rows = [map(escaped, (names, *values)) for names, values in sort.rows]
-            blocks.append(_table([escaped(sort.sort), *map(code, sort.columns)], rows))
+            blocks.append(markdown_table([escaped(sort.sort), *map(code, sort.columns)], rows))
             blocks += [f"And {sort.left_out} more."] if sort.left_out else []
         blocks += [f"With {code(self.parameters_text)}."] if self.parameters else []
         steps = [_cells(row) for row in self.rows]
         steps += [["", "", "**These steps repeat for ever:**"], *map(_cells, self.loop)] if self.loop else []
-        blocks += [_table(["Step", "Action", "What happens, and why"], steps)] if steps else []
+        blocks += [markdown_table(["Step", "Action", "What happens, and why"], steps)] if steps else []
         for reason in self.ending:
             if reason.depth == 0:
                 blocks.append(escaped(reason.text))
@@ -186,7 +186,7 @@ def _cells(row: Row) -> list[str]:
     return [row.numbers, code(row.title), "<br>".join(filter(None, lines))]
 
 
-def _table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
+def markdown_table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
     """A bar ends a cell even in a code span, unless it follows a backslash."""
     lines = ([cell.replace("|", "\\|") for cell in row] for row in (head, ["---"] * len(head), *rows))
     return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)

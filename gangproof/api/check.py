@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import pkgutil
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -15,7 +16,7 @@ from gangproof.api.options.arguments import StrPath, bytes_of, fields_of, path_o
 from gangproof.api.specs import Condition, Spec, machine, refuse_parameters, takes_parameters, with_assumption
 from gangproof.api.verification.exploring import Exploration, explained
 from gangproof.api.verification.outputs import Outputs, saving_to
-from gangproof.api.verification.searches import OneSetOptions, refuse_conflicts, search_for
+from gangproof.api.verification.searches import OneSetOptions, Ranges, refuse_conflicts, search_for
 from gangproof.api.verification.selection import holding_own_properties
 from gangproof.errors import UsageError
 from gangproof.reproduction.result import Manifests
@@ -35,6 +36,17 @@ class Checked(Verdict):
     """What the option ``manifests`` wrote and found."""
     commands: Mapping[str, str] = field(default_factory=dict, compare=False)
     """For each property with a trace, the command or the call in Python that shows that run again."""
+    find_rows: Callable[[float | None], list[dict[str, object]]] | None = field(default=None, compare=False)
+
+    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+        """With ranges, one row for each set that the spec accepts, for ``pandas.DataFrame``. This searches them again.
+
+        A row has the parameters with a range, and each property's verdict. Above 100,000 sets, the rows are a seeded
+        uniform sample, and a warning says so.
+        """
+        if self.find_rows is None:
+            raise UsageError("`rows` needs a check with a range, as in quota=gangproof.Between(1, 6)")
+        return self.find_rows(time_limit)
 
     def markdown(self, name: str | None = None) -> str:
         """Return the trace of the property ``name``, or the first counterexample, as a comment that is fit to post."""
@@ -145,7 +157,13 @@ def check(
 
     folder = outputs.write(search.machine, verdict, time_limit)
     written = saving.path if saving and saving.written is not None else None
-    return Checked(**fields_of(verdict), checkpoint=written, manifests=folder, commands=_commands(spec, verdict))
+    return Checked(
+        **fields_of(verdict),
+        checkpoint=written,
+        manifests=folder,
+        commands=_commands(spec, verdict),
+        find_rows=functools.partial(search.rows, exploration) if isinstance(search, Ranges) else None,
+    )
 
 
 def _commands(spec: Spec, verdict: Verdict) -> dict[str, str]:

@@ -2,25 +2,24 @@
 
 from __future__ import annotations
 
-import functools
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 from gangproof._progress import shows_progress, states
 from gangproof.api.options.arguments import StrPath, bytes_of, check_limits, selection_of
-from gangproof.api.specs import Spec, check_properties, source_files
-from gangproof.api.verification.selection import restricted_difference
-from gangproof.api.verification.sides import machines_by_scope, machines_of, names_of, sides_of
+from gangproof.api.specs import Condition, Spec, check_properties, source_files
+from gangproof.api.verification.diff_searches import DiffOptions, diff_search_for
+from gangproof.api.verification.sides import (
+    has_parameter,
+    names_of,
+    sides_of,
+    with_parameter,
+)
 from gangproof.files import check_file, write_text
-from model.difference import Difference, difference
-from model.difference.comparing import is_size, why_to_end
+from model.difference import Difference
 from model.difference.observing import RefinementMapping
-from model.difference.scopes import difference_in_scopes
 from model.explore import Progress
-from model.language.terms.components import DEFAULT_SCOPE
-from model.verdict import Outcome
 from specs._support.subjects import subject_of
 
 
@@ -34,6 +33,7 @@ def diff(
     new_parameters: Mapping[str, object] | None = None,
     only: str | Sequence[str] | None = None,
     scopes: bool = False,
+    assume: Condition | None = None,
     refines: bool = False,
     mapping: RefinementMapping | None = None,
     max_states: int | None = None,
@@ -51,6 +51,8 @@ def diff(
     ``only`` names the properties that count, as in `check`.
     ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
     Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
+    A parameter may be a `Between`. The result then has ``ranges``, which counts the sets in which each property has
+    healed or broken, and ``rows()``. ``assume`` leaves out the sets for which it is false, as in `check`.
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
     terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
@@ -60,35 +62,30 @@ def diff(
     if new is None and (old_parameters or new_parameters):
         new = old
     sides = sides_of([(old, None)] if new is None else [(old, old_parameters), (new, new_parameters)], parameters)
-    if only is not None and any("only" in side.accepts for side in sides):  # a keyword that is both goes to the spec
-        sides = sides_of([(side.spec, side.given) for side in sides], {"only": only})
-        only = None
-    machines = machines_of(sides)
-    by_scope = [(DEFAULT_SCOPE, *machines), *machines_by_scope(sides, machines)] if scopes else []
-    selected = selection_of(only)
-    check_properties(machines[1], selected, machines[0], *(built for _, *pair in by_scope for built in pair))
-    if html is not None:
-        check_file(Path(html), [file for built in machines for file in source_files(built)])
-    compare = functools.partial(difference_in_scopes, by_scope) if scopes else functools.partial(difference, *machines)
-    started = time.perf_counter()
-    found = compare(
-        {} if refines and mapping is None else mapping,
+    # A keyword that is also a parameter of a spec goes to that spec.
+    if only is not None and has_parameter(sides, "only"):
+        sides, only = with_parameter(sides, "only", only), None
+    if assume is not None and has_parameter(sides, "assume"):
+        sides, assume = with_parameter(sides, "assume", assume), None
+    options = DiffOptions(
+        names=selection_of(only),
+        mapping={} if refines and mapping is None else mapping,
+        assume=assume,
         max_states=max_states,
         max_memory=bytes_of(max_memory),
         time_limit=time_limit,
         progress=progress,
         stop=stop,
     )
-    if selected:
-        found = restricted_difference(found, selected)
-    has_sizes = scopes or any(is_size(built.parameters.get(name)) for built in machines for name in parameters)
-    if not has_sizes and found.refines is None and found.outcome in (Outcome.HOLDS, Outcome.VACUOUS):
-        from gangproof.api.verification.other_scopes import ScopeSearch  # loads the prover's package
 
-        def must_end() -> bool:
-            return why_to_end(time.perf_counter() - started, time_limit, stop) is not None
+    search = diff_search_for(sides, options, scopes=scopes, given=parameters)
+    machines = search.machines
+    check_properties(machines[1], options.names, machines[0], *search.other_machines)
+    if html is not None:
+        check_file(Path(html), [file for built in machines for file in source_files(built)])
 
-        found = ScopeSearch(sides, found, max_states, bytes_of(max_memory), must_end).result()
+    found = search.run()
+
     found = replace(found, old=replace(found.old, about=subject_of(machines[0])))
     found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
     names = names_of(sides, machines)

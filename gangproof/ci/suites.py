@@ -90,7 +90,7 @@ def of_diff(subject: str, found: Difference) -> Suite:
         case = _property(part.machines[each.new is not None], verdict)
         status = _STATUS[each.outcome.value]
         message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new else "")
-        message += f"; in the scope {part.scope.name}" if part.scope and status is not Status.PASSED else ""
+        message += f"; {found.where(part)}" if part.scope and status is not Status.PASSED else ""
         case = case if status is Status.FAILED else replace(case, details="", steps=())
         cases.append(replace(case, status=status, message=message))
     for side in found.comparisons:

@@ -12,7 +12,7 @@ import click
 
 import gangproof
 from gangproof.ci.options import Reports, with_reports
-from gangproof.commands.options import Count, Seconds, only_option
+from gangproof.commands.options import Count, Seconds, assume_option, only_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer
 
 
@@ -25,6 +25,7 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
     "--new", "new_parameters", multiple=True, metavar="NAME=VALUE", help="Set a parameter of NEW only. May be repeated."
 )
 @only_option
+@assume_option
 @click.option("--scopes", is_flag=True, help="Also compare the specs in each scope that either declares.")
 @click.option("--refines", is_flag=True, help="Check that NEW refines OLD. Variables correspond by name.")
 @click.option(
@@ -43,6 +44,12 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
     type=click.Path(dir_okay=False, path_type=Path),
     help="Write a page that steps through each counterexample.",
 )
+@click.option(
+    "--trace-format",
+    "form",
+    type=click.Choice(["markdown"]),
+    help="Print the answer as a comment in Markdown.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
@@ -52,6 +59,7 @@ def command(
     refines: bool,
     mapping: tuple[str, ...],
     traced: tuple[str, ...],
+    form: str | None,
     as_json: bool,
     reports: Reports,
     **limits: Any,
@@ -62,20 +70,26 @@ def command(
     the shortest run that only one side allows. OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION.
     Without OLD, NEW must be a variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
 
+    With ranges, such as size=1..3, it counts the sets of values in which each property has healed or broken, and those
+    that had no fault and lose a run.
+
     Exit status: 0 nothing got worse, 1 a new violation or no refinement, 2 bad input, 3 unknown, 4 a property became
     vacuous or disappeared, or a part of the change never runs.
     """
     from gangproof.api.specs import check_properties
-    from gangproof.render.diff import difference_text
 
     shared = [each for each in words if re.match(r"\w+=", each) and not re.search(r"\.py(:\w+)?$", each)]
     specs = [each for each in words if each not in shared]
     if not 1 <= len(specs) <= 2:
         raise click.UsageError(f"expected OLD and NEW, or one variation, but found {len(specs)} specs")
+    if form and as_json:
+        raise click.UsageError("--trace-format cannot be combined with --json")
     parameters = _pairs(shared, "NAME=VALUE")
     if (only := limits.pop("only")) is not None:
         limits["only"] = ",".join([only, *traced])
-    options = inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "only", "parameters"}
+    if limits["assume"] is None:
+        del limits["assume"]  # a spec may have a parameter of that name
+    options = inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "only", "assume", "parameters"}
     if taken := parameters.keys() & (options | limits.keys()):
         raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
     with Bar() as bar, Interrupts() as interrupts:
@@ -91,10 +105,11 @@ def command(
             **parameters,
         )
     check_properties(found.machines[1], traced, *(part.machines[1] for part in found.scopes))
+    shown = traced[-1] if traced else None
     if as_json:
         print_answer(found)
     else:
-        click.echo(difference_text(found, traced[-1] if traced else None))
+        click.echo(found.markdown(shown).rstrip() if form else found.text(shown))
     if reports:
         from gangproof.ci.suites import of_diff
 

@@ -32,12 +32,11 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     elif found.extent:
         parts.append(found.extent)
     trace = None
-    name = shown or (found.leading_violation.name if found.leading_violation else None)
+    name = shown or found.leading_name
     if name:
         verdict = found[name].new or found.new[name]
         part = found.part_with(verdict)
-        is_new_statement = any(verdict is own for own in part.new.properties)
-        parts += [*_scope(part), "", *trace_text(part.machines[is_new_statement], verdict)]
+        parts += [*_scope(part), "", *told_run(part, verdict)]
         trace = verdict.trace
     violated = [change for change in found.counterexamples if change.name != name]
     if rest := [change.name + " (old statement)" * change.holds_only_as_restated for change in violated]:
@@ -52,13 +51,19 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
         parts += ["", table(["property", "old", "new", "change"], rows)]
     others = len(found.properties) - len(found.notable)
     parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
-    parts += [line for each in found.edits for line in _edit(each)]
+    parts += [line for each in found.edits for line in edit_lines(each)]
     parts += changes_text(found.changes_in_force)
     parts += warnings_text(found.other_warnings)
     for inclusion in found.comparisons:
         parts += _scope(found.part_with(inclusion)) if inclusion.trace is not None else []
         parts += _runs(inclusion, trace)
     return "\n".join(parts)
+
+
+def told_run(part: Difference, verdict: PropertyVerdict, *, is_in_headline: bool = False) -> list[str]:
+    """Return the lines of a run of the new spec, under the statement of the property that it violates."""
+    is_new_statement = any(verdict is own for own in part.new.properties)
+    return trace_text(part.machines[is_new_statement], verdict, is_in_headline=is_in_headline)
 
 
 def _side(side: str, name: str, verdict: Verdict) -> str:
@@ -78,7 +83,7 @@ def _word(verdict: PropertyVerdict | None) -> str:
     return "-" if verdict is None else verdict.outcome.value
 
 
-def _edit(edit: Edited) -> list[str]:
+def edit_lines(edit: Edited) -> list[str]:
     """Shorten a long change, but keep lines of both signs, and in each the place where it begins to differ."""
     shown = list(edit.lines)
     if len(shown) > _MAX_LINES:

@@ -28,14 +28,15 @@ def verdict_markdown(verdict: Verdict, told: PropertyVerdict, command: str) -> s
         blocks.append("\n>\n".join(f"> {escaped(text)}" for text in (f"{opening}: {claim}", *rules)))
     blocks.append(trace_markdown(told.trace))
     blocks += [f"Note on this trace: {escaped(told.note)}."] if told.note else []
-    return "\n\n".join([*blocks, "To repeat it:", _block(command)]) + "\n"
+    return "\n\n".join([*blocks, "To repeat it:", fenced(command)]) + "\n"
 
 
 def trace_markdown(trace: Trace) -> str:
     """Return the story of a run, or else its table."""
-    return _block(trace.explained(WIDTH)) if trace.story is None else trace.story.markdown()
+    return fenced(trace.explained(WIDTH)) if trace.story is None else trace.story.markdown()
 
 
-def _block(text: str) -> str:
+def fenced(text: str) -> str:
+    """Return ``text`` as a block of code."""
     fence = "`" * max(3, 1 + max(map(len, re.findall("`+", text)), default=0))
     return f"{fence}\n{text}\n{fence}"

@@ -69,21 +69,21 @@ def diff_page(found: Difference) -> str:
             if verdict is not None and verdict.outcome is Outcome.VIOLATED and verdict.trace is not None:
                 statement = "the old statement of " if change.holds_only_as_restated else ""
                 title = f"A run of the {side} spec that violates {statement}{change.name}"
-                run = _run_of(found.part_with(verdict), side, title, verdict.trace)
+                run = _run_of(found, found.part_with(verdict), side, title, verdict.trace)
                 runs.append(replace(run, name=change.name, note=verdict.note or ""))
                 break
     for inclusion in found.comparisons:
         if inclusion.trace is not None:
-            run = _run_of(found.part_with(inclusion), inclusion.side, inclusion.summary, inclusion.trace)
+            run = _run_of(found, found.part_with(inclusion), inclusion.side, inclusion.summary, inclusion.trace)
             runs.append(replace(run, note=inclusion.why))
     return _page("diff.html.j2", runs, it=found, title=" → ".join(found.names), reason=found.reason)
 
 
-def _run_of(part: Difference, side: str, title: str, trace: Trace) -> _Run:
+def _run_of(found: Difference, part: Difference, side: str, title: str, trace: Trace) -> _Run:
     from model.difference.views import both_sides
 
     old, new = part.machines
-    title += f", in the scope {part.scope.name}" if part.scope else ""
+    title += f", {found.where(part)}" if part.scope else ""
     return _Run(title, trace, new if side == "new" else old, both_sides=both_sides(part, trace, side))
 
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from gangproof.api.specs import Instance
 from gangproof.api.verification.repeating import check_command
-from gangproof.errors import UserError
+from gangproof.errors import UsageError, UserError
 from model.explore.explorer import unexplored
 from model.language import Machine
 from model.language.printing.describe import describe
@@ -39,8 +39,7 @@ def typical_machine(instance: Instance) -> Machine:
 def check_ranges(instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]) -> Verdict:
     """Check the properties ``names``, or all, for every set of values. ``explore`` checks one machine."""
     fixed = instance.without_ranges
-    if (places := kept_state(instance.written)) and not _is_renewed(instance):
-        why = f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
+    if why := why_not_repeatable(instance):
         return unexplored(typical_machine(instance), why)
     check = RangeCheck(question_of(instance), explore, budget, names)
     verdict = check.run(lambda why: unexplored(typical_machine(instance), why))
@@ -60,6 +59,27 @@ def _shown(verdict: Verdict) -> str | None:
     stuck = any(result.missing_actions for result in verdict.properties)
     leading = verdict.leading_violation
     return leading.name if leading and stuck and not leading.missing_actions else None
+
+
+def rows_of_ranges(
+    instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str], time_limit: float | None
+) -> list[dict[str, object]]:
+    """Search the ranges again, for the verdict of each property at each set."""
+    from model.ranges.census import Census
+    from model.ranges.outcomes import OutcomeSurvey, columns
+    from model.ranges.rows import rows_of
+
+    if why := why_not_repeatable(instance):
+        raise UsageError(why)
+    question = question_of(instance)
+    return rows_of(Census(question, OutcomeSurvey(question, explore, budget, names), budget), columns, time_limit)
+
+
+def why_not_repeatable(instance: Instance) -> str | None:
+    """The reason if the machine of a set may depend on the sets that were built before."""
+    if (places := kept_state(instance.written)) and not _is_renewed(instance):
+        return f"the spec may keep a value from an earlier call in `{places[0].name}`, and cannot be loaded again"
+    return None
 
 
 def question_of(instance: Instance) -> Question:

@@ -17,6 +17,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine
 from gangproof.api.verification.exploring import Exploration
@@ -33,6 +34,9 @@ from model.merging import merged
 from model.verdict import Outcome, Verdict
 from specs._support.assuming import is_excluded, nearest_included
 from specs._support.subjects import remark_on_code, subject_of, untested_limits
+
+if TYPE_CHECKING:
+    from model.parameters.budget import Budget
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -206,20 +210,32 @@ class Ranges(Search):
 
     def run(self, exploration: Exploration) -> Verdict:
         from gangproof.api.verification.ranges import check_ranges
-        from model.parameters.budget import Budget
 
-        budget = Budget(
-            Deadline(exploration.time_limit, exploration.stop),
-            exploration.tell,
-            max_memory=exploration.max_memory,
-            max_states=exploration.max_states,
-            threads=exploration.threads,
-        )
-        verdict = check_ranges(self._instance, replace(exploration, coverage=False).explore, budget, exploration.names)
+        explore = replace(exploration, coverage=False).explore
+        verdict = check_ranges(self._instance, explore, _budget_of(exploration), exploration.names)
         if verdict.coverage.complete:  # the defaults may have a property that no set of the ranges has
             first, *others = (part.machine for part in verdict.scopes)
             check_properties(first, exploration.names, *others)
         return _described(verdict, self.machine, exploration.names, self._instance.assumption)
+
+    def rows(self, exploration: Exploration, time_limit: float | None) -> list[dict[str, object]]:
+        """Return the verdicts at each set."""
+        from gangproof.api.verification.ranges import rows_of_ranges
+
+        quiet = replace(exploration, coverage=False, stop_at_first=False, progress=None, tell=lambda _: None, stop=None)
+        return rows_of_ranges(self._instance, quiet.explore, _budget_of(quiet), exploration.names, time_limit)
+
+
+def _budget_of(exploration: Exploration) -> Budget:
+    from model.parameters.budget import Budget
+
+    return Budget(
+        Deadline(exploration.time_limit, exploration.stop),
+        exploration.tell,
+        max_memory=exploration.max_memory,
+        max_states=exploration.max_states,
+        threads=exploration.threads,
+    )
 
 
 def _described(verdict: Verdict, built: Machine, names: Sequence[str], assumption: str) -> Verdict:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import shlex
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from gangproof.api.options.arguments import value_text
@@ -17,7 +18,7 @@ from model.language.variations.variation import UNNAMED
 from specs._support.loading import SpecLoadError
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Side:
     """A spec, the parameters that it ``accepts``, and the values that the user has ``given`` to it."""
 
@@ -27,8 +28,22 @@ class Side:
     instance: Instance | None
     """None if the parameters of ``spec`` are fixed."""
 
+    @functools.cached_property
+    def with_values(self) -> Instance | None:
+        """``instance`` with the ``given`` values and ranges."""
+        return self.instance.given(keywords=self.given) if self.instance else None
+
+    @property
+    def ranges(self) -> Collection[str]:
+        """The parameters that are given a range."""
+        return self.with_values.ranges if self.with_values else ()
+
     def build(self, scope: Scope | None = None) -> Machine:
-        """Build the machine. The given values override those of ``scope``."""
+        """Build the machine. The given values override those of ``scope``. A parameter with a range has its default."""
+        if self.with_values and self.ranges:
+            from gangproof.api.verification.ranges import typical_machine
+
+            return typical_machine(self.with_values)
         of_scope = {name: value for name, value in scope.parameters.items() if name in self.accepts} if scope else {}
         values = {**of_scope, **self.given}
         return self.instance.given(keywords=values).build() if self.instance else machine(self.spec, **values)
@@ -54,6 +69,16 @@ def sides_of(specs: list[tuple[Spec, Mapping[str, object] | None]], shared: Mapp
                 cause += f". A machine's sizes are fixed. {how_to_pass(last)}"
             raise UsageError(cause)
     return sides
+
+
+def has_parameter(sides: list[Side], name: str) -> bool:
+    """Return whether either spec has this parameter."""
+    return any(name in side.accepts for side in sides)
+
+
+def with_parameter(sides: list[Side], name: str, value: object) -> list[Side]:
+    """Give ``value`` to each spec that has the parameter ``name``."""
+    return sides_of([(side.spec, side.given) for side in sides], {name: value})
 
 
 def machines_of(sides: list[Side], scope: Scope | None = None) -> tuple[Machine, Machine]:

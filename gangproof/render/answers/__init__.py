@@ -42,6 +42,7 @@ WRITERS: Final = {
     "gangproof.api.comparison.worst_case.WorstCase": ("compare_worst_case", "compare:WORST_CASE"),
     "gangproof.linting.Linted": ("lint", "lint:LINT"),
     "gangproof.sweeps.run.Sweep": ("sweep", "sweep:SWEEP"),
+    "model.difference.over_ranges.result.DifferenceInRanges": ("diff", "diff:diff_answer"),
     "model.difference.result.Difference": ("diff", "diff:diff_answer"),
     "model.explain.listing.Listing": ("show", "diff:show_answer"),
     "gangproof.whatif.results.WhatIf": ("what-if", "gangproof.whatif.answer:WHAT_IF"),

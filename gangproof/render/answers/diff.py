@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Literal, TypedDict
+from typing import TYPE_CHECKING, Literal, NotRequired, TypedDict, cast
 
-from model.json_types import EvidenceJson, OutcomeJson, SpecJson, StepJson
+from model.json_types import EvidenceJson, OutcomeJson, RangesJson, SpecJson, StepJson
 
 if TYPE_CHECKING:
     from model.difference import Difference, Inclusion, PropertyChange
+    from model.difference.over_ranges.changes import Changes
     from model.explain.listing import Listing
     from model.verdict import Verdict
 
@@ -91,15 +92,53 @@ class ScopeDifferenceJson(DifferenceJson):
     doc: str
 
 
+class PropertyCountsJson(TypedDict):
+    """Numbers of sets. A property has healed where only the old spec violates it, and still counts those where both do.
+
+    Of the healed, hollow are those in which its trigger no longer occurs. In only_as_restated, the new spec violates
+    just the old statement. added and removed count the violations of a property that only one spec has. rejected and
+    admitted count those in the sets that only the old or only the new spec accepts.
+    """
+
+    healed: int
+    broke: int
+    still: int
+    unknown: int
+    hollow: int
+    only_as_restated: int
+    added: int
+    removed: int
+    rejected: int
+    admitted: int
+
+
+class ChangesJson(RangesJson):
+    """What a change does in the ranges. The sets that both specs accept are searched, and faulty is about the new spec.
+
+    only_old and only_new count the sets that one spec accepts. sound counts the searched sets in which the old spec
+    has no fault. Of those, only the old spec allows some run in loses_run, and only the new one in gains_run. In
+    loses_action, that action can no longer fire.
+    """
+
+    changes: dict[str, PropertyCountsJson]
+    only_old: int
+    only_new: int
+    sound: int
+    loses_run: int
+    gains_run: int
+    loses_action: dict[str, int]
+
+
 class DiffAnswer(DifferenceJson):
     """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null.
 
     The verdict is holds if nothing got worse, even if properties are still_violated. With --scopes, scopes has the
-    answer of each, and the other keys are merged.
+    answer of each, and the other keys are merged. With ranges, it has those sets that were compared one by one.
     """
 
     scopes: list[ScopeDifferenceJson]
     broken_scopes: list[BrokenScopeJson]
+    ranges: NotRequired[ChangesJson | None]
 
 
 def diff_answer(result: Difference) -> DiffAnswer:
@@ -110,7 +149,22 @@ def diff_answer(result: Difference) -> DiffAnswer:
     broken: list[BrokenScopeJson] = [
         {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
     ]
-    return {**_difference(result), "scopes": scopes, "broken_scopes": broken}
+    changes: Changes | None = getattr(result, "ranges", None)
+    ranges = None if changes is None else _changes(changes)
+    return {**_difference(result), "scopes": scopes, "broken_scopes": broken, "ranges": ranges}
+
+
+def _changes(changes: Changes) -> ChangesJson:
+    return {
+        **changes.covered.to_json(),
+        "changes": cast("dict[str, PropertyCountsJson]", changes.changes),
+        "only_old": changes.only_old,
+        "only_new": changes.only_new,
+        "sound": changes.sound,
+        "loses_run": changes.loses_run,
+        "gains_run": changes.gains_run,
+        "loses_action": changes.loses_action,
+    }
 
 
 def _difference(result: Difference) -> DifferenceJson:

@@ -1,0 +1,129 @@
+"""``diff`` with ranges: puts both sides to `model.difference.over_ranges`, and gives each set a command."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from gangproof.api.options.arguments import value_text
+from gangproof.api.specs import Condition
+from gangproof.api.verification.ranges import question_of, why_not_repeatable
+from gangproof.api.verification.repeating import python_text
+from gangproof.api.verification.sides import Side, as_given
+from gangproof.api.verification.spec_functions import base_of
+from gangproof.errors import UsageError, UserError
+from model.difference import Difference
+from model.difference.over_ranges.judging import difference_in_ranges
+from model.difference.over_ranges.pair import Pair, other_than_defaults, values_of
+from model.difference.over_ranges.plain import Compare
+from model.difference.scopes import uncompared
+from model.language import Machine
+from model.parameters.assumption import Assumption
+from model.parameters.budget import Budget
+from model.parameters.points import Point
+from model.ranges.excluded import budget_for_excluded
+from model.ranges.question import Question
+from model.verdict import Outcome
+from specs._support.assuming import Restriction
+from specs._support.forwarding import may_derive_defaults
+
+
+def diff_ranges(
+    sides: Sequence[Side],
+    typical: tuple[Machine, Machine],
+    compare: Compare,
+    budget: Budget,
+    names: Sequence[str],
+    assume: Condition | None,
+) -> Difference:
+    """Judge the change at every set. ``compare`` is the plain diff, for the properties ``names`` or for all."""
+    for side in sides:
+        if side.with_values and (why := why_not_repeatable(side.with_values)):
+            return uncompared(*typical, why, is_refinement=False)
+    new = _question(sides[-1])
+    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=functools.partial(_base, new.build))
+    for name in old.ranges.keys() & new.ranges.keys():
+        if old.ranges[name] != new.ranges[name]:
+            raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
+    judge = functools.partial(difference_in_ranges, compare=compare, names=names, typical=typical)
+    if assume is None:
+        found = judge(Pair(old, new), budget=budget)
+    else:
+        assumption = Assumption.of(assume)
+        found = judge(_assuming(Pair(old, new), sides, assumption), budget=budget)
+        if found.outcome is Outcome.HOLDS and found.ranges.covered.rejected:
+            others = _assuming(Pair(old, new), sides, assumption.negated())
+            with contextlib.suppress(UserError):  # a spec rejects all of them too, or it fails at one
+                found = found.with_excluded(judge(others, budget=budget_for_excluded(budget)))
+    return replace(found, command_at=functools.partial(_command, sides, names))
+
+
+def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
+    """One spec gives the assumption its values, so that both leave out the same sets. That is the new one if it can."""
+    with_parameters = [side for side in reversed(sides) if side.with_values]
+    side = next((side for side in with_parameters if set(side.accepts) >= set(assumption.names)), with_parameters[0])
+    assert side.with_values is not None
+    restriction = Restriction(assumption, side.with_values)
+    question = pair.new if side is sides[-1] else pair.old
+
+    def restrict(build: Callable[[], Machine], point: Point) -> Machine:
+        return restriction.build(lambda **_: build(), values_of(question, point))
+
+    return replace(pair, assumption=assumption.text, restrict=restrict)
+
+
+def _question(side: Side) -> Question:
+    if side.with_values is None:
+        return Question(side.build, given={}, ranges={}, defaults={}, tuples=())
+    return question_of(side.with_values)
+
+
+def _base(build: Callable[..., Machine], /, **values: Any) -> Machine:
+    base = base_of(build(**values))
+    assert base is not None, "`machines_of` has found one"
+    return base
+
+
+def _command(sides: Sequence[Side], names: Sequence[str], point: Point) -> str:
+    """The plain `diff` at ``point``. Specs that were given as functions get a call in Python."""
+    values = [_values_at(side, point) for side in sides]
+    shared = {name: value for own in values for name, value in own.items() if _is_shared(name, value, sides, values)}
+    own = {
+        side: {name: value for name, value in given.items() if name not in shared}
+        for side, given in zip(("old", "new"), values, strict=False)
+    }
+    # With parameters for one side, a single spec is compared with itself.
+    specs = [side.spec for side in (sides[:1] if any(own.values()) and sides[0].spec == sides[-1].spec else sides)]
+    if all(isinstance(spec, str) for spec in specs):
+        words = [f"{name}={value_text(value)}" for name, value in shared.items()]
+        for side, given in own.items():
+            words += [word for name, value in given.items() for word in (f"--{side}", f"{name}={value_text(value)}")]
+        return shlex.join(
+            ["gangproof", "diff", *map(as_given, specs), *words, *(["--only", ",".join(names)] if names else [])]
+        )
+    arguments = [repr(spec) if isinstance(spec, str) else as_given(spec) for spec in specs]
+    arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
+    for side, given in own.items():
+        if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):
+            arguments.append(f"{side}_parameters={{{items}}}")
+    if names:
+        arguments.append(f"only={list(names)!r}")
+    return f"gangproof.diff({', '.join(arguments)})"
+
+
+def _values_at(side: Side, point: Point) -> dict[str, object]:
+    """The parameters that ``side`` must be given at ``point``."""
+    ranged: Point = {name: point[name] for name in side.ranges}
+    if side.instance and not may_derive_defaults(side.instance.written):
+        ranged = other_than_defaults(ranged, _question(side).defaults)
+    return {**{name: value for name, value in side.given.items() if name not in side.ranges}, **ranged}
+
+
+def _is_shared(name: str, value: object, sides: Sequence[Side], values: Sequence[Mapping[str, object]]) -> bool:
+    """Whether each side that has the parameter ``name`` gets this ``value``."""
+    having = [given for side, given in zip(sides, values, strict=True) if name in side.accepts]
+    return all(name in given and given[name] == value for given in having)

@@ -1,0 +1,67 @@
+"""What a change does, as a comment in Markdown for a maintainer who will not read the specs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from gangproof.render.markdown import fenced, trace_markdown
+from model.difference import Difference
+from model.difference.over_ranges.result import DifferenceInRanges
+from model.story import code, escaped, markdown_table
+from model.verdict import BUILT_IN_CLAIMS
+from specs._support.design_rules import description
+
+_CODE = re.compile(r"(\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\))")
+"""An assignment, a name with an underscore, or a call."""
+
+
+def difference_markdown(found: Difference, shown: str | None = None) -> str:
+    """Return the verdict, the table of properties, and the run of the property ``shown`` or of one that is violated."""
+    old, new = map(code, found.names)
+    blocks = [f"**{found.label}:** from {old} to {new}, {_prose(found.reason)}."]
+    blocks += [_prose(found.extent)] if found.extent else []
+    blocks += _counts(found) if isinstance(found, DifferenceInRanges) else _verdicts(found)
+    if name := shown or found.leading_name:
+        blocks += _run(found, name)
+    blocks += [f"Warning: {escaped(warning)}" for warning in found.other_warnings]
+    return "\n\n".join(blocks) + "\n"
+
+
+def _counts(found: DifferenceInRanges) -> Iterator[str]:
+    headings, rows = found.ranges.table
+    if rows:
+        yield _table(headings, rows)
+    yield from filter(None, (_prose(" ".join(found.remarks)), _prose(" ".join(found.ranges.cost()))))
+
+
+def _verdicts(found: Difference) -> Iterator[str]:
+    if found.notable:
+        yield _table(["property", "change"], [[change.name, change.description] for change in found.notable])
+    yield _prose(" ".join(f"{runs.summary}." for runs in found.comparisons))
+
+
+def _run(found: Difference, name: str) -> Iterator[str]:
+    verdict = found[name].new or found.new[name]
+    if verdict.trace is None:
+        yield f"{code(name)} has no run: {escaped(verdict.how)}."
+        return
+    part = found.part_with(verdict)
+    if isinstance(found, DifferenceInRanges):
+        yield f"{_prose(found.lead_in(name))}:"
+    else:
+        yield f"A run for {code(name)}{f', {_prose(found.where(part))}' if part.scope else ''}:"
+    claim, *_ = description(verdict.doc, verdict.file) or [""]
+    if claim and name not in BUILT_IN_CLAIMS:
+        yield f"> Expected: {escaped(claim)}"
+    yield trace_markdown(verdict.trace)
+    if isinstance(found, DifferenceInRanges):
+        yield from ("To repeat it:", fenced(found.command_of(part)))
+
+
+def _table(headings: list[str], rows: Sequence[Sequence[str]]) -> str:
+    return markdown_table(headings, ([code(name), *rest] for name, *rest in rows))
+
+
+def _prose(text: str) -> str:
+    return "".join(code(piece) if place % 2 else escaped(piece) for place, piece in enumerate(_CODE.split(text)))

@@ -1,0 +1,46 @@
+"""What a change does over ranges of values, as text."""
+
+from __future__ import annotations
+
+from gangproof.render.diff import edit_lines, told_run
+from gangproof.render.text import paragraph, table
+from gangproof.render.verdict import instance_text, warnings_text
+from model.difference.over_ranges.result import DifferenceInRanges
+from model.verdict import changes_text
+
+
+def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
+    """Return the verdict, the counts, the cost, and the run of the property ``shown`` or of one that is violated."""
+    parts = []
+    for side, name, verdict in (("old", found.names[0], found.old), ("new", found.names[1], found.new)):
+        about = f" ({verdict.about})" if verdict.about else ""
+        parts.append(
+            paragraph(f"{side}: {instance_text(name, found.fixed_parameters(verdict))}{about}", indent="     ")
+        )
+    parts += [paragraph(f"{found.label}: {found.reason}.", indent="  "), paragraph(found.extent, indent="  ")]
+    headings, rows = found.ranges.table
+    if rows:
+        parts += ["", table(headings, rows)]
+    if remarks := found.remarks:
+        parts += ["", *(paragraph(remark, indent="  ") for remark in remarks)]
+    if cost := " ".join(found.ranges.cost()):
+        parts += ["", paragraph(cost, indent="  ")]
+    parts += _run_and_edits(found, shown or found.leading_name)
+    parts += changes_text(found.changes_in_force)
+    parts += warnings_text(found.other_warnings)
+    return "\n".join(parts)
+
+
+def _run_and_edits(found: DifferenceInRanges, name: str | None) -> list[str]:
+    """The changed declarations have the values of one set, so they stand beside its run."""
+    if name is None:
+        if example := found.example_of_cost:
+            return [paragraph(f"To see it: {found.command_of(example)}", indent="  ")]
+        return []
+    verdict = found[name].new or found.new[name]
+    part = found.part_with(verdict)
+    parts = ["", paragraph(f"{found.lead_in(name)}.", indent="  "), *told_run(part, verdict, is_in_headline=True)]
+    parts += [line for edit in part.edits for line in edit_lines(edit)]
+    others = [change.name for change in found.counterexamples if change.name != name]
+    parts += ["", "To repeat it:", f"  {found.command_of(part)}"]
+    return [*parts, paragraph(f"--property NAME shows the run of {', '.join(others)}.")] if others else parts

@@ -1,0 +1,158 @@
+"""Takes the census of a change, and merges its plain diffs into one answer."""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence, Set
+from dataclasses import dataclass, field, fields, replace
+
+from gangproof.errors import UsageError
+from model.covered import Covered
+from model.difference.over_ranges.changes import Changes
+from model.difference.over_ranges.facts import FAULT_OF, HINTS, Fact, Kind, columns
+from model.difference.over_ranges.pair import Pair
+from model.difference.over_ranges.plain import Compare, Example, PlainDiffs
+from model.difference.over_ranges.result import NOT_ACCEPTED, DifferenceInRanges
+from model.difference.over_ranges.survey import ChangeSurvey
+from model.difference.result import Difference, PropertyChange
+from model.difference.scopes import merged_difference, uncompared
+from model.language import Machine
+from model.language.terms.components import Scope
+from model.parameters.budget import Budget
+from model.parameters.points import Point
+from model.ranges.between import range_text
+from model.ranges.box import Box
+from model.ranges.census import Census
+from model.ranges.chart import Chart
+from model.ranges.question import Question
+from model.ranges.rows import rows_of
+from model.verdict import Outcome, PropertyVerdict
+from model.wording import format_values
+
+
+def difference_in_ranges(
+    pair: Pair,
+    compare: Compare,
+    budget: Budget,
+    names: Sequence[str],
+    typical: tuple[Machine, Machine],
+) -> DifferenceInRanges:
+    """Judge the change for the properties ``names``, or all. Raises UsageError if no set is accepted by both specs.
+
+    ``compare`` is the plain diff. The ``typical`` machines name the properties if a limit comes before the first set.
+    """
+    plain = PlainDiffs(pair, compare, budget)
+    census = Census(pair.question, ChangeSurvey(pair, plain, budget, names), budget)
+    counts = _Counts(pair.question)
+    ended_by = census.take(counts)
+    if not ended_by and not counts.facts[Fact(Kind.BOTH)]:
+        example = next((f", such as {rejection}" for rejection in plain.rejections.values()), "")
+        who = "the assumption or a spec" if pair.assumption else "one of the specs"
+        raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
+
+    merged = _merged(plain.examples, typical, ended_by)
+    changes = Changes(
+        covered=counts.covered(merged, census.by_value, plain, ended_by),
+        counts=counts.facts,
+        examples=plain.examples,
+        rejections=plain.rejections,
+        defaults=pair.question.defaults,
+        ended_by=ended_by,
+    )
+    values = {item.name: getattr(merged, item.name) for item in fields(merged)}
+    return DifferenceInRanges(**values, ranges=changes, find_rows=functools.partial(rows_of, census, columns))
+
+
+def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], ended_by: str | None) -> Difference:
+    """Merge the plain diffs as those of scopes are, but tell each new violation at the set nearest to the defaults."""
+    one_sided = {*FAULT_OF.keys(), *FAULT_OF.values()}
+    compared = {id(example): example for fact, example in examples.items() if fact.kind not in one_sided}
+    parts = [_as_part(example) for example in sorted(compared.values(), key=lambda example: example.distance)]
+    if ended_by:  # so that no property seems to hold
+        rest = uncompared(*(parts[0].machines if parts else typical), ended_by, is_refinement=False)
+        merged = merged_difference([*parts, replace(rest, scope=Scope("others", "The remaining sets.", {}))])
+    else:
+        merged = merged_difference(parts)
+
+    changes = {change.name: change for change in merged.properties}
+    for kind in (Kind.ADMITTED, Kind.ADDED, Kind.BROKE):  # a later one replaces an earlier one
+        for fact, example in examples.items():
+            if fact.kind is kind and isinstance(fact.subject, str) and fact.subject:
+                change = example.difference[fact.subject]
+                if kind is Kind.ADMITTED:
+                    change = _as_admitted(change)
+                    parts.append(replace(_as_part(example), properties=(change,)))
+                changes[change.name] = change
+    return replace(merged, properties=tuple(changes.values()), scopes=tuple(parts))
+
+
+def _as_part(example: Example) -> Difference:
+    return replace(
+        example.difference, scope=Scope(format_values(example.point), "One set of the ranges.", example.point)
+    )
+
+
+def _as_admitted(change: PropertyChange) -> PropertyChange:
+    """The old spec has avoided the violation by rejecting the set, so the change has brought it in."""
+    assert change.new is not None
+    rejected = PropertyVerdict(change.name, change.new.kind, Outcome.VACUOUS, NOT_ACCEPTED)
+    return replace(change, old=rejected)
+
+
+@dataclass
+class _Counts:
+    """The `Record` of a census that counts the sets with each fact."""
+
+    question: Question
+    facts: Counter[Fact] = field(default_factory=Counter)
+    rejected_by_both: int = 0
+    sets: int | None = None
+    """All of them, if that is known before the end."""
+    lengths: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
+
+    def begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
+        self.sets = box.count if question is self.question else None
+        if lengths is not None:
+            for name in question.tables:
+                self.lengths[name].add(lengths.get(name, 1))
+
+    def add_set(self, point: Point, facts: Set[Fact]) -> None:
+        self.facts.update(fact for fact in facts if fact.kind not in HINTS)
+
+    def add_chart(self, chart: Chart[Fact]) -> None:
+        self.facts.update({fact: chart.count(fact) for fact in chart.facts if fact.kind not in HINTS})
+
+    def add_rejected(self, count: int) -> None:
+        self.rejected_by_both += count
+
+    def covered(
+        self, merged: Difference, by_value: Mapping[str, str | None], plain: PlainDiffs, ended_by: str | None
+    ) -> Covered:
+        """What was covered, in the terms of `check`. A set counts as rejected if either spec rejects it."""
+        searched = self.facts[Fact(Kind.BOTH)]
+        rejected = self.rejected_by_both + self.facts[Fact(Kind.ONLY_OLD)] + self.facts[Fact(Kind.ONLY_NEW)]
+        faulty = Counter[str]()
+        for fact, count in self.facts.items():
+            if fact.kind in (Kind.BROKE, Kind.STILL, Kind.ADDED):
+                faulty[str(fact.subject)] += count
+        return Covered(
+            ranges={name: range_text(asked) for name, asked in self.question.ranges.items()},
+            sets=self.sets if ended_by else searched + rejected,
+            searched=searched,
+            rejected=rejected,
+            rejection=next(map(str, plain.rejections.values()), None) if rejected else None,
+            sizes=dict(_fixed_sizes(merged)),
+            lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
+            by_value={name: why for name, why in by_value.items() if why},
+            assumption=self.question.assumption,
+            faulty={} if ended_by else dict(sorted(faulty.items())),
+        )
+
+
+def _fixed_sizes(merged: Difference) -> Iterator[tuple[str, int]]:
+    sizes = defaultdict(set)
+    for machine in (machine for part in merged.scopes for machine in part.machines):
+        for sort, declared in machine.sorts.items():
+            sizes[sort.__name__].add(declared.size)
+    return ((sort, min(own)) for sort, own in sizes.items() if len(own) == 1)

@@ -1,0 +1,157 @@
+"""The result of `diff` with ranges."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import Any, Final
+
+from model.covered import ExcludedSets, in_sets
+from model.difference.over_ranges.changes import Changes
+from model.difference.over_ranges.facts import Fact, Kind
+from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference, few
+from model.headline import advice_on_rule
+from model.parameters.points import Point
+from model.verdict import Outcome, Verdict
+from model.wording import listed
+
+NOT_ACCEPTED: Final = "the old spec rejects this set"
+
+
+@dataclass(frozen=True, kw_only=True, repr=False)
+class DifferenceInRanges(Difference):
+    """What a change does at every set. A property has broken if it breaks in any, and healed if it now holds in all.
+
+    ``ranges`` has the counts, and ``scopes`` the sets that were compared plainly.
+    """
+
+    _writer = "gangproof.render.diff_ranges:ranges_text"
+
+    ranges: Changes
+    find_rows: Callable[[float | None], list[dict[str, object]]] = field(compare=False)
+    command_at: Callable[[Point], str] = field(default=lambda _: "", compare=False)
+
+    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+        """One row for each set that both specs accept, for ``pandas.DataFrame``. This searches the ranges again.
+
+        A row has the parameters with a range, what became of each property, and the cost. Above 100,000 sets, the rows
+        are a seeded uniform sample, and a warning says so.
+        """
+        return self.find_rows(time_limit)
+
+    def with_excluded(self, others: DifferenceInRanges) -> DifferenceInRanges:
+        """Add the faults of the new spec in the sets that the assumption excludes, which ``others`` is about."""
+        covered = others.ranges.covered
+        violated = (change.name for change in others.counterexamples if not (change.new and change.new.is_known))
+        faulty = {name: covered.faulty.get(name) for name in violated}
+        excluded = ExcludedSets(sets=None if others.ranges.ended_by else covered.searched, faulty=faulty)
+        return replace(self, ranges=replace(self.ranges, covered=replace(self.ranges.covered, excluded=excluded)))
+
+    @property
+    def label(self) -> str:
+        """The first word of the headline. HOLDS would mislead if the change only avoids a fault."""
+        is_avoided = self.ranges.of(Kind.HOLLOW) or self.ranges.count(Kind.REJECTED)
+        return "NO WORSE" if self.outcome is Outcome.HOLDS and is_avoided else super().label
+
+    @property
+    def reason(self) -> str:
+        """What the change heals and breaks, and what makes that mean less."""
+        assumption = self.ranges.covered.assumption
+        finding = f"{self._finding()} (assuming {assumption})" if assumption else self._finding()
+        return ". ".join([finding, *self._reservations()])
+
+    @property
+    def extent(self) -> str:
+        """A sentence on the sets that were compared."""
+        covered = self.ranges.covered
+        count = covered.share_searched
+        accepted = " that are left" if covered.assumption else " that both specs accept"
+        accepted = accepted if covered.rejected else ""
+        sizes = listed([f"{size} {sort}" for sort, size in covered.sizes.items()])
+        return f"This covers {count} of {covered.ranges_text}{accepted}{f', with {sizes}' if sizes else ''}."
+
+    @property
+    def remarks(self) -> list[str]:
+        """The sentences below the table."""
+        covered = self.ranges.covered
+        # `extent` has told the sizes and the rejected sets, so only the shared values and the excluded sets are news.
+        shared = {name: lengths for name, lengths in covered.lengths.items() if max(lengths) == 1}
+        covered = replace(covered, lengths=shared, rejected=(covered.excluded and covered.excluded.sets) or 0)
+        remarks = [*self.ranges.remarks(), *covered.remarks(is_unknown=self.outcome is Outcome.UNKNOWN)]
+        if covered.assumption and self.outcome is Outcome.HOLDS:
+            remarks.append(advice_on_rule(self.machines[1], in_python=False))
+        return remarks
+
+    @property
+    def example_of_cost(self) -> Difference | None:
+        """The one of the ``scopes`` that is nearest to the defaults, among those that had no fault and lose a run."""
+        example = self.ranges.examples.get(Fact(Kind.LOSES_RUN))
+        return next((part for part in self.scopes if example and part.new is example.difference.new), None)
+
+    def fixed_parameters(self, side: Verdict) -> dict[str, Any]:
+        """The parameters of ``old`` or ``new`` that differ from their defaults, and do not follow the ranges."""
+        return {
+            name: value
+            for name, value in side.changed_parameters.items()
+            if name not in self.ranges.covered.ranges
+            and all(part.verdict.parameters.get(name) == value for part in side.scopes)
+        }
+
+    def lead_in(self, name: str) -> str:
+        """The sentence before the run of the property ``name``."""
+        change = self[name]
+        where = self.where(self.part_with(change.new or self.new[name]))
+        if change.old and change.old.how == NOT_ACCEPTED:
+            return f"{name} is violated {where}, which only the old spec rejects"
+        if change.holds_only_as_restated:
+            return f"The old statement of {name} is violated {where}"
+        if change.is_still_violated:
+            return f"{name} is still violated {where}"
+        if change.new and change.new.outcome is Outcome.VIOLATED:
+            return f"{name} {'breaks' if change.change is Change.BROKE else 'is violated'} {where}"
+        return f"{name} is not violated {where}"
+
+    def command_of(self, part: Difference) -> str:
+        """The command or the call in Python that compares one of the ``scopes``."""
+        return self.command_at(part.scope.parameters if part.scope else {})
+
+    def where(self, part: Difference) -> str:
+        """The set of one of the ``scopes``, as in "at quota=2"."""
+        return self.ranges.place(part.scope.parameters) if part.scope else ""
+
+    def _finding(self) -> str:
+        gains = [] if self.ranges.ended_by else list(self._gains())
+        if self.outcome is Outcome.VIOLATED:
+            worse = sorted((change.name for change in self.violations), key=self.is_secondary)
+            broken = [name for name in worse if name not in self.added]
+            losses = [f"breaks {few(broken)}"] if broken else []
+            if added := [name for name in worse if name in self.added]:
+                losses.append(f"violates the new {few(added)}")
+            finding = ", but ".join(" and ".join(words) for words in (gains, losses) if words)
+        elif self.outcome is Outcome.HOLDS:
+            finding = ", and ".join([*gains, "breaks no selected property" if self.new.selected else "breaks nothing"])
+        else:
+            return super()._finding()
+        return "; ".join([f"the change {finding}", *self._unhealed()])
+
+    def _gains(self) -> Iterator[str]:
+        healed = sorted(self.ranges.of(Kind.HEALED), key=self.is_secondary)
+        if wholly := [name for name in healed if name in self.healed]:
+            yield f"heals {few(wholly)}"
+        if partly := [name for name in healed if name in self.still_violated]:
+            yield f"heals {few(partly)} in some sets"
+
+    def _reservations(self) -> Iterator[str]:
+        changes = self.ranges
+        if changes.ended_by and self.outcome is Outcome.VIOLATED:
+            yield f"The counts are incomplete: {changes.ended_by}"
+        for name, count in changes.of(Kind.HOLLOW).items():
+            yield f"In {count:,} of {in_sets(changes.count(Kind.HEALED, name))}, {name} has healed {HOLLOW}"
+        if rejected := changes.only_old:
+            faulty = changes.count(Kind.REJECTED)
+            uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
+            yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
+        if self.has_no_effect:
+            yield NO_EFFECT
+        if self.outcome is Outcome.HOLDS and self.new.caution:
+            yield self.new.caution

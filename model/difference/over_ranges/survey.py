@@ -1,0 +1,82 @@
+"""The two routes to the facts of a change, as the `Survey` that a census asks."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence, Set
+from dataclasses import dataclass
+from typing import Final
+
+from model.difference.over_ranges.facts import HINTS, TOLD, Fact, Kind
+from model.difference.over_ranges.pair import Pair
+from model.difference.over_ranges.plain import PlainDiffs
+from model.difference.over_ranges.symbolic import chart_of
+from model.difference.restating import former
+from model.language.terms.properties import BUILT_IN
+from model.parameters.budget import Budget
+from model.parameters.points import Point
+from model.ranges.box import Box, Numbers
+from model.ranges.chart import Chart
+from model.ranges.opening import Opened, open_or_narrow
+from model.ranges.program import OpenProgram
+from model.ranges.question import Question
+
+
+@dataclass(frozen=True, slots=True)
+class BothOpened:
+    """The `Opening` of a box for both specs."""
+
+    old: Opened
+    new: Opened
+
+    @property
+    def programs(self) -> Sequence[OpenProgram]:
+        """Those of both specs."""
+        return [*self.old.programs, *self.new.programs]
+
+    @property
+    def rejected(self) -> Sequence[Numbers]:
+        """One set of each path on which a spec rejects."""
+        return [*self.old.rejected, *self.new.rejected]
+
+
+class ChangeSurvey:
+    """Asks what the change does to the properties ``names``, or to all."""
+
+    accepted: Final = Fact(Kind.BOTH)
+
+    def __init__(self, pair: Pair, plain: PlainDiffs, budget: Budget, names: Sequence[str]) -> None:
+        self._pair: Final = pair
+        self._plain: Final = plain
+        self._budget: Final = budget
+        self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
+
+    @property
+    def cost_per_set(self) -> float:
+        return self._plain.cost_per_set
+
+    def lengths(self, question: Question) -> Mapping[str, int] | None:
+        return self._pair.lengths(question, self._budget.deadline)
+
+    def facts_at(self, point: Point) -> Set[Fact]:
+        return self._plain.facts_at(point)
+
+    def open(self, box: Box, *, assuming: bool) -> BothOpened:
+        pair = self._pair if assuming else Pair(self._pair.old, self._pair.new)
+        return BothOpened(
+            old=open_or_narrow(pair.build_old, box, self._budget, self._names),
+            new=open_or_narrow(pair.build_new_with_old_statements, box, self._budget, self._names),
+        )
+
+    def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
+        return chart_of(box, opening.old.programs, opening.new.programs, self._budget)
+
+    def is_exact(self, fact: Fact) -> bool:
+        return fact.kind not in HINTS
+
+    def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
+        """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet."""
+        for kind in TOLD:
+            yield from (chart.diagrams.nearest(sets) for fact, sets in chart.facts.items() if fact.kind is kind)
+        for fact, sets in chart.facts.items():
+            if fact not in self._plain.examples and fact.kind is not Kind.VACUOUS:
+                yield chart.diagrams.nearest(sets)

@@ -1,0 +1,261 @@
+"""`diff` with ranges: what a change heals, breaks and costs."""
+
+import enum
+import json
+import shlex
+from collections import Counter
+
+import pytest
+
+import gangproof
+from gangproof import Between, Outcome, cli
+from gangproof.errors import UsageError
+from model.language import Machine, Sort, all_, implies, ite, require, sum_
+from model.ranges import rows
+
+pytestmark = pytest.mark.extended
+
+BOX = {"size": Between(1, 3), "quota": Between(1, 4)}
+SETS = [(first, second, quota) for first in (1, 2, 3) for second in (1, 2, 3) for quota in (1, 2, 3, 4)]
+
+
+class Job(Sort):
+    pass
+
+
+Rule = enum.Enum("Rule", ["right", "strict", "lax", "cautious", "rejecting", "refusing"])
+
+
+def pool(jobs: int = 2, size: int | tuple[int, ...] = 2, quota: int = 3, rule: Rule = Rule.right) -> Machine:
+    """A job is accepted if it fits the quota alone, and starts if it fits beside the others."""
+    if rule is Rule.refusing and quota in (size if isinstance(size, tuple) else (size,)):
+        raise ValueError("a job needs the whole quota")
+    m = Machine("pool")
+    m.sort(Job, jobs)
+    need = m.constant("size", Job, size)
+    phase = m.variable("phase", Job, range(4), init=0)  # new, accepted, running, ended
+    spare = {Rule.right: 0, Rule.lax: -1, Rule.cautious: 0}.get(rule, 1)
+
+    def used():
+        return sum_(ite(phase[k] == 2, need[k], 0) for k in Job)
+
+    @m.action
+    def submit(j: Job):
+        require(phase[j] == 0)
+        phase[j] = ite(need[j] + int(rule is Rule.rejecting) <= quota, 1, 3)
+
+    @m.action
+    def start(j: Job):
+        require(phase[j] == 1, fits=used() + need[j] + spare <= quota)
+        if rule is Rule.cautious:
+            require(used() == 0)
+        phase[j] = 2
+
+    @m.action
+    def finish(j: Job):
+        require(phase[j] == 2)
+        phase[j] = 3
+
+    @m.terminal
+    def ended():
+        return all_(phase[j] == 3 for j in Job)
+
+    @m.always
+    def within_quota():
+        return used() <= quota
+
+    @m.leads_to(fairness=[m.progress(but=[submit])])
+    def starts(j: Job):
+        return phase[j] == 1, phase[j] == 2
+
+    return m
+
+
+def changed(old, new, **options):
+    return gangproof.diff(pool, old_parameters={"rule": old}, new_parameters={"rule": new}, **{**BOX, **options})
+
+
+def counts(found, name):
+    return {kind: count for kind, count in found.ranges.changes[name].items() if count}
+
+
+STUCK = sum(quota in sizes for *sizes, quota in SETS)
+OVERFULL = sum(max(sizes) <= quota == sum(sizes) - 1 for *sizes, quota in SETS)
+
+
+def test_a_right_repair_heals_and_costs_nothing():
+    found = changed("strict", "right")
+    assert (found.outcome, found.label, set(found.healed)) == (Outcome.HOLDS, "HOLDS", {"starts", "deadlock_free"})
+    assert counts(found, "starts") == {"healed": STUCK}
+    assert (found.ranges.sound, found.ranges.loses_run) == (len(SETS) - STUCK, 0)
+
+
+def test_a_repair_that_breaks_another_property_is_told_at_the_nearest_set():
+    found = changed("strict", "lax")
+    assert (found.outcome, found.broke) == (Outcome.VIOLATED, ("within_quota",))
+    assert counts(found, "within_quota") == {"broke": OVERFULL}
+    assert found.part_with(found["within_quota"].new).scope.parameters == {"size": (2, 2), "quota": 3}
+
+
+def test_a_repair_that_turns_the_waiting_jobs_away_is_not_called_a_success():
+    found = changed("strict", "rejecting")
+    assert counts(found, "starts") == {"healed": STUCK, "hollow": STUCK}
+    assert found.label == "NO WORSE"
+    assert "trigger" in found.reason
+    assert "trigger" in changed("strict", "rejecting", size=(1, 3), quota=3).reason
+
+
+def test_sets_that_only_the_new_spec_rejects_have_not_healed():
+    found = changed("strict", "refusing")
+    assert (found.healed, found.ranges.only_old, found.label) == ((), STUCK, "NO WORSE")
+    assert counts(found, "starts") == {"rejected": STUCK}
+    assert found.ranges.covered.searched == len(SETS) - STUCK
+
+
+def test_a_fault_in_a_set_that_only_the_old_spec_rejects_is_a_violation():
+    found = changed("refusing", "strict")
+    assert (found.outcome, found.ranges.only_new) == (Outcome.VIOLATED, STUCK)
+    assert counts(found, "starts") == {"admitted": STUCK}
+    assert found["starts"].new.trace is not None
+    assert "only the old spec rejects" in str(found)
+
+
+def test_a_cost_is_counted_and_leaves_the_verdict():
+    found = changed("right", "cautious")
+    assert found.outcome is Outcome.HOLDS
+    assert found.ranges.loses_run == sum(sum(sizes) <= quota for *sizes, quota in SETS)
+    nothing_starts = sum(min(sizes) == quota for *sizes, quota in SETS)
+    assert changed("right", "rejecting").ranges.loses_action == {"start": nothing_starts, "finish": nothing_starts}
+
+
+def test_a_restatement_counts_although_it_is_the_same_text_at_the_defaults():
+    def fixed_limit(**sizes):
+        new = gangproof.vary(pool, rule="lax", **sizes).remove("within_quota")
+
+        @new.always
+        def within_quota():
+            return new.state.used() <= 3 + (sizes.get("quota", 3) - 3) * 2
+
+        return new
+
+    found = gangproof.diff(fixed_limit, size=Between(1, 3), quota=Between(3, 4))
+    at_four = sum(quota == 4 == sum(sizes) - 1 for *sizes, quota in SETS)
+    assert counts(found, "within_quota")["only_as_restated"] == at_four
+
+
+def test_the_lengths_follow_a_size_with_a_range():
+    found = changed("strict", "right", jobs=Between(1, 2))
+    assert found.ranges.covered.sets == 3 * 4 + len(SETS)
+    assert counts(found, "starts") == {"healed": 3 + STUCK}
+
+
+def test_a_range_may_be_for_one_side():
+    found = gangproof.diff(pool, new_parameters={"quota": Between(1, 8)}, rule="strict")
+    assert counts(found, "starts") == {"broke": 1}
+    with pytest.raises(UsageError, match="another range"):
+        gangproof.diff(pool, old_parameters={"quota": Between(1, 2)}, new_parameters={"quota": Between(1, 8)})
+
+
+def test_only_leaves_out_a_broken_property():
+    found = changed("strict", "lax", only="starts")
+    assert (found.outcome, "within_quota" in found.ranges.changes) == (Outcome.HOLDS, False)
+
+
+@pytest.mark.parametrize("rule", ["sum(size) != quota + 1", lambda size, quota: sum(size) != quota + 1])
+def test_an_assumption_leaves_out_the_same_sets_on_both_sides(rule):
+    found = changed("strict", "lax", assume=rule)
+    excluded = sum(sum(sizes) == quota + 1 for *sizes, quota in SETS)
+    assert (found.outcome, found.ranges.only_old, found.ranges.only_new) == (Outcome.HOLDS, 0, 0)
+    assert found.ranges.covered.searched == len(SETS) - excluded
+    assert gangproof.to_json(found)["ranges"]["excluded"] == {"sets": excluded, "faulty": {"within_quota": OVERFULL}}
+    assert "sum(size) != quota + 1" in found.reason
+
+
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ({"assume": "quota > 9"}, "no set"),
+        ({"assume": "qouta > 1"}, "qouta"),
+        ({"scopes": True}, "scopes"),
+        ({"refines": True}, "refines"),
+    ],
+)
+def test_bad_input_is_refused(options, cause):
+    with pytest.raises(gangproof.errors.UserError, match=cause):
+        changed("strict", "right", **options)
+
+
+@pytest.mark.parametrize("limit", [{"time_limit": 1e-9}, {"max_states": 3}, {"stop": lambda: True}])
+def test_a_limit_gives_unknown_and_heals_nothing(limit):
+    found = changed("strict", "right", **limit)
+    assert (found.outcome, found.healed) == (Outcome.UNKNOWN, ())
+    assert found.ranges.covered.searched < len(SETS)
+    assert "removes no run" not in str(found)
+
+
+def test_an_action_that_no_set_runs_is_vacuous():
+    def with_action(least):
+        def spec(**sizes):
+            new = gangproof.vary(pool, **sizes)
+            s = new.state
+
+            @new.action
+            def withdraw(j: Job):
+                require(s.phase[j] == 0, s.size[j] >= least, sum_(s.size[k] for k in Job) == least + 1)
+                s.phase[j] = 3
+
+            return new
+
+        return spec
+
+    assert gangproof.diff(with_action(3), **BOX).outcome is Outcome.HOLDS
+    assert gangproof.diff(with_action(4), **BOX).outcome is Outcome.VACUOUS
+
+
+def test_only_a_violated_property_can_heal():
+    def spec(least: int = 1) -> Machine:
+        m = pool()
+        s = gangproof.vary(m)
+
+        @s.always
+        def large_jobs_fit():
+            return all_(implies(s.state.phase[j] == least, s.state.used() <= 2) for j in Job)
+
+        return s
+
+    found = gangproof.diff(spec, old_parameters={"least": 4}, new_parameters={"least": 2})
+    assert (found["large_jobs_fit"].old.outcome, found.healed) == (Outcome.VACUOUS, ())
+
+
+def test_rows_have_each_set():
+    table = changed("strict", "lax").rows()
+    assert [(*row["size"], row["quota"]) for row in table] == SETS
+    assert Counter(row["within_quota"] for row in table) == {"broke": OVERFULL, "holds": len(SETS) - OVERFULL}
+    table = gangproof.check(pool, rule="strict", **BOX).rows()
+    assert [row["starts"] == "violated" for row in table] == [quota in sizes for *sizes, quota in SETS]
+
+
+def test_many_rows_are_a_seeded_uniform_sample_across_sizes(monkeypatch):
+    monkeypatch.setattr(rows, "MAX_ROWS", 2_000)
+    found = gangproof.check(pool, rule="lax", jobs=Between(1, 2), size=Between(1, 9), quota=Between(1, 60))
+    with pytest.warns(UserWarning, match="sample of 5,400 sets"):
+        first, second = found.rows(), found.rows()
+    assert first == second
+    assert len({(row["size"], row["quota"]) for row in first}) == 2_000
+    assert 160 < sum(row["jobs"] == 1 for row in first) < 240
+    assert 900 < sum(row["quota"] <= 30 for row in first) < 1_100
+    for row in (row for row in first if row["jobs"] == 2):
+        assert (row["within_quota"] == "violated") == (max(row["size"]) <= row["quota"] == sum(row["size"]) - 1)
+
+
+def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path, capsys):
+    words = ["diff", f"{__file__}:pool", "size=1..3", "quota=1..2", "--old", "rule=strict", "--new", "rule=lax"]
+    page, report = tmp_path / "page.html", tmp_path / "report.xml"
+    assert cli.run([*words, "--html", str(page), "--junit", str(report)]) == 1
+    repeat = capsys.readouterr().out.partition("To repeat it:\n")[2].splitlines()[0]
+    assert "still violated" in page.read_text()
+    assert "within_quota" in report.read_text()
+    assert cli.run([*shlex.split(repeat)[1:], "--json"]) == 1
+    assert json.loads(capsys.readouterr().out)["ranges"] is None
+    assert cli.run([*words, "--trace-format", "markdown"]) == 1
+    assert "| `within_quota` | 0 | 3 | 0 |" in capsys.readouterr().out
