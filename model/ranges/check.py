@@ -12,6 +12,7 @@ A violation soon ends the search. While that is cheap, further searches then dec
 
 from __future__ import annotations
 
+import functools
 import itertools
 import math
 from collections.abc import Callable, Hashable, Mapping, Sequence, Set
@@ -20,13 +21,14 @@ from typing import Final
 
 from gangproof.errors import UsageError
 from model.deadline import OutOfTime
+from model.language.terms.properties import BUILT_IN
 from model.merging import deciding, merged
 from model.parameters.budget import Budget, OutOfRoom, OutOfWork
-from model.parameters.points import Build
+from model.parameters.points import Build, Point
 from model.ranges.box import Box, Numbers, parameter_of
 from model.ranges.cases import cases_of, set_to_try
 from model.ranges.deciding import AFTER_A_FAULT, Decision
-from model.ranges.findings import Findings
+from model.ranges.findings import Findings, Summary
 from model.ranges.lengths import default_lengths, lengths_of
 from model.ranges.opening import Opened, narrowed, open_box
 from model.ranges.plain import PlainChecks
@@ -39,10 +41,10 @@ from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict
 
 _MAX_PLAIN: Final = 4
 """So few sets are checked one by one, because one program and its spot checks would cost more."""
-_FURTHER_WORK: Final = 30.0
+_FURTHER_WORK: Final = 40.0
 """For the remaining properties, if the only violations are known ones, or are in sets where nothing seems to fit."""
-_FURTHER_WORK_IF_SERIOUS: Final = 6.0
-"""Otherwise the user has a fault to mend, and must not wait long."""
+_FURTHER_WORK_IF_SERIOUS: Final = (5.0, 15.0)
+"""Otherwise the user has a fault to mend, and must not wait long: 1.5 times the first search, within these limits."""
 
 
 class RangeCheck:
@@ -204,12 +206,20 @@ class RangeCheck:
             raise
         self._confirm(box, findings.witnesses)
         self._look_past_stuck_sets(program, findings)
-        spot_check(program, box, findings, plain.check)
+        spot_check(program, box, findings, functools.partial(self._plain_summary, program))
         self._tally.add(findings)
         if not findings.is_complete:
             raise OutOfWork
         self._check_cases(program, findings)
         return findings.sets
+
+    def _plain_summary(self, program: OpenProgram, point: Point) -> Summary | None:
+        """A plain check has all properties, and the ``program`` of a further search only some."""
+        summary = self._plain.check(point)
+        if summary is None or self._stopped_at is None:
+            return summary
+        names = {*BUILT_IN, *(claim.name for claim in program.machine.properties)}
+        return replace(summary, violated=summary.violated & names)
 
     def _violations(self) -> list[PropertyVerdict]:
         results = deciding(result for part in self._plain.parts for result in part.verdict.properties)
@@ -269,5 +279,6 @@ class RangeCheck:
         elif serious_at is None:
             end = stopped_at + _FURTHER_WORK
         else:
-            end = max(stopped_at, serious_at) + _FURTHER_WORK_IF_SERIOUS
+            least, most = _FURTHER_WORK_IF_SERIOUS
+            end = max(stopped_at, serious_at) + max(least, min(1.5 * stopped_at, most))
         return end - self._budget.spent

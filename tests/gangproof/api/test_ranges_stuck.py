@@ -92,7 +92,12 @@ def test_further_searches_find_a_rare_fault(stops_at_once):
     assert result.scope_of(result["within_quota"]).scope.parameters == {"size": (6, 6), "quota": 11}
 
 
+def test_further_searches_leave_out_a_violated_property(stops_at_once):
+    result = gangproof.check(batch, size=Between(2, 3), quota=Between(3, 9), slack_at=3)
+    assert (result["within_quota"].outcome, result["a_running_job_ends"].outcome) == (Outcome.VIOLATED, Outcome.HOLDS)
+
+
 def test_an_unfinished_further_search_decides_nothing(stops_at_once, monkeypatch):
-    monkeypatch.setattr(range_check, "_FURTHER_WORK_IF_SERIOUS", 0.0)
+    monkeypatch.setattr(range_check, "_FURTHER_WORK_IF_SERIOUS", (0.0, 0.0))
     result = gangproof.check(batch, size=Between(4, 6), quota=Between(1, 9))
     assert (result["within_quota"].outcome, result.coverage.complete) == (Outcome.UNKNOWN, False)
