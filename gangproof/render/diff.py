@@ -14,7 +14,7 @@ from model.trace import Trace
 from model.verdict import PropertyVerdict, Verdict, changes_text
 
 _MAX_LINES = 12
-"""Of the lines that differ in one declaration. ``--json`` has all."""
+"""Of each sign, in one declaration. ``--json`` has all."""
 _MAX_ROWS = 4
 """Of one such line, once it is wrapped."""
 _CONTEXT = 40
@@ -87,7 +87,7 @@ def edit_lines(edit: Edited) -> list[str]:
     """Shorten a long change, but keep lines of both signs, and in each the place where it begins to differ."""
     shown = list(edit.lines)
     if len(shown) > _MAX_LINES:
-        numbers = ([i for i, line in enumerate(shown) if line.startswith(sign)][: _MAX_LINES // 2] for sign in "-+")
+        numbers = ([i for i, line in enumerate(shown) if line.startswith(sign)][:_MAX_LINES] for sign in "-+")
         shown = [shown[i] for i in sorted(itertools.chain(*numbers))]
     lines = [row for line in shown for row in wrapped(_from_difference(line, edit.lines))[:_MAX_ROWS]]
     is_cut = lines != [row for line in edit.lines for row in wrapped(line)]
