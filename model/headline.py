@@ -254,7 +254,7 @@ def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterat
         yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn. {more} allows more."
     elif draws.ran_out_of == "sets":
         why = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
-        yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because {why} no others."
+        yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because no others were found that {why}."
 
 
 def draws_statistics(draws: Draws) -> str:

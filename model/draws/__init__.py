@@ -7,8 +7,8 @@ invent one.
 - `examples` lists sets that often show a fault, such as the spec's `thresholds`.
   `strategies` has Hypothesis draw others, and `uniform` draws those at the given sizes.
 - `search` builds the spec at a set, and `counterexamples` explores it.
+- `screening` covers many more sets with one compiled `screen`, also where Python computes a table.
 - `small_values` covers every small value, and is the only part that an answer of HOLDS trusts. `sampling` searches
   its box without a build for each set, and `parts` has the smaller boxes to which it falls back.
-- `screening` does the same, with one compiled `screen`, for the tables that Python computes.
 - `faults` decides which stuck runs count, and `shrinking` has Hypothesis simplify a failing set.
 """

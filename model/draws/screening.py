@@ -1,7 +1,7 @@
 """Chooses the sets for a `Screen`: those at the given sizes that differ from the given one only in constant tables.
 
-That is for parameters from which Python computes a table, as in ``[COST[kind] for kind in kinds]``. They cannot be open
-in the box of `small_values`, and building each set would try a hundred times fewer.
+A screen is ready several times sooner than the open box of `small_values`, so it gives the first red answer for a
+scheduling cycle. It is also the only cheap way to vary a table that Python computes from a parameter.
 
 First each parameter changes alone. That shows which of its values change only tables. Pairs and mixtures of those join
 it. A parameter that also changes a body gives false suspects, which the full build drops.
@@ -25,6 +25,8 @@ from model.parameters.declarations import Declarations, Tables, declarations_at
 from model.parameters.points import Point
 from model.verdict import Verdict, traced_violations
 
+_MIN_SETS: Final = 12
+"""Fewer are not worth a program of their own."""
 _MAX_MISSES: Final = 12
 """So many sets in a row that change more than tables end a source of sets."""
 _FIRST_ALONE: Final = 24
@@ -50,19 +52,17 @@ class Batch:
     suspects: Sequence[Suspect] = ()
 
 
-def screened(search: DrawnSearch, opened: Collection[str]) -> Iterator[Batch]:
-    """Yield the results of screens, if a parameter that is not ``opened`` changes only tables."""
+def screened(search: DrawnSearch) -> Iterator[Batch]:
+    """Yield the results of screens, until they find no new sets."""
     space = search.space
     if (base := declarations_at(search.finder.build, space.given)) is None:
         return
 
     alone = {value.name: _with_tables(search, base, uniform.alone(space, value)) for value in space.values}
-    computed = [name for name in alone if name not in opened]
-    singles = {name: list(itertools.islice(alone[name], _FIRST_ALONE)) for name in computed}
-    if not any(singles.values()):
-        return
-    singles |= {name: list(itertools.islice(alone[name], _FIRST_ALONE)) for name in opened}
+    singles = {name: list(itertools.islice(source, _FIRST_ALONE)) for name, source in alone.items()}
     first = list(itertools.chain(*singles.values()))
+    if len(first) < _MIN_SETS:
+        return
     try:
         screen = Screen(search.machine, [tables for _, tables in first])
     except SpecError:
@@ -72,7 +72,7 @@ def screened(search: DrawnSearch, opened: Collection[str]) -> Iterator[Batch]:
     pools = {name: [space.given[name], *(point[name] for point, _ in found)] for name, found in singles.items()}
     mixed = _with_tables(search, base, uniform.mixtures(space, pools, len(pools)))
     pairs = _with_tables(search, base, uniform.mixtures(space, pools, 2)) if len(pools) > 2 else iter(())
-    singly = itertools.chain(first, in_turns(*(alone[name] for name in computed)))
+    singly = itertools.chain(first, in_turns(*alone.values()))
     yield from _Batches(search, screen, base).of(in_turns(singly, mixed, pairs))
 
 
