@@ -112,7 +112,7 @@ class SmallValueSearch:
         if (sampler := self._sampler) is None:
             return
         yield from self._pairs(sampler, end=self._budget.spent + (end - self._budget.spent) / 4)
-        if self.decided is None:
+        if self.decided is None and self.doubt is None:
             part = sampler.parts.widest((end - self._budget.spent) / 2 / sampler.cost_per_set_of_a_pair)
             if part is not None:
                 yield from self._decide(sampler, part, end)
