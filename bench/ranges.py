@@ -18,7 +18,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 import gangproof
-from model.ranges import check, deciding
+from model.ranges import cover, deciding
 from specs._support.loading import Instance
 
 FOLDER = Path(__file__).resolve().parent / "proposals"
@@ -40,7 +40,7 @@ def measure(design: str, engine: str, seconds: float) -> str:
     elif engine == "diagrams":
         setattr(deciding.Decision, "sample", lambda *_, **__: None)  # noqa: B010 - a method cannot be assigned
     elif engine == "plain":
-        vars(check)["_MAX_PLAIN"] = math.inf
+        vars(cover)["_MAX_PLAIN"] = math.inf
     file, *ranges = BOXES[design].split()
     started = time.process_time()
     result = gangproof.check(

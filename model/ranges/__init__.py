@@ -16,6 +16,8 @@ Why a verdict of HOLDS covers every set:
 4. All else comes from plain checks: each violation and its trace, and each sign that an action or a premise is
    exercised (`cases`). So a mistake here cannot give a false VIOLATED.
 
+`cover` divides the ranges for `check`, and for a `census`, which finds facts about every set for `rows` and for `diff`.
+
 There is no certificate. Instead `spot_checks` compares each program with plain builds, and a difference is UNKNOWN.
 What is assumed: the machine depends only on the arguments, `by_size` changes no object, and the function does not
 inspect gangproof's internals. The `lengths` of the tuples are found by trial, and the answer prints them.

@@ -1,11 +1,4 @@
-"""Covers every set of a `Question`.
-
-It tries one program for all sets. If a parameter is in the way, it takes the values of that parameter one after
-another, and tries again for the rest. Each such attempt adds a parameter to ``by_value``, so this ends, at worst in
-single sets.
-
-With ``gangs=2..3 size=1..3``, the first attempt fails because ``gangs`` is a size. For ``gangs=2``, one program then
-covers the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another covers 27.
+"""Checks every set of a `Question`: it searches the program of each box that a `Cover` gives it.
 
 A violation soon ends the search. While that is cheap, further searches then decide the remaining properties.
 """
@@ -24,41 +17,39 @@ from model.deadline import OutOfTime
 from model.language.terms.properties import BUILT_IN
 from model.merging import deciding, merged
 from model.parameters.budget import Budget, OutOfRoom, OutOfWork
-from model.parameters.points import Build, Point
-from model.ranges.box import Box, Numbers, parameter_of
+from model.parameters.points import Point
+from model.ranges.box import Box, Numbers
 from model.ranges.cases import cases_of, set_to_try
+from model.ranges.cover import Cover
 from model.ranges.deciding import AFTER_A_FAULT, Decision
 from model.ranges.findings import Findings, Summary
-from model.ranges.lengths import default_lengths, lengths_of
-from model.ranges.opening import Opened, narrowed, open_box
+from model.ranges.lengths import lengths_of
+from model.ranges.opening import Opened, open_or_narrow
 from model.ranges.plain import PlainChecks
-from model.ranges.program import NeedsValues, OpenProgram
+from model.ranges.program import OpenProgram
 from model.ranges.question import Question
 from model.ranges.spot_checks import Differs, spot_check
 from model.ranges.symbolic import SymbolicSearch
 from model.ranges.tally import AFTER_A_VIOLATION, Tally, open_groups, with_decided
 from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict
 
-_MAX_PLAIN: Final = 4
-"""So few sets are checked one by one, because one program and its spot checks would cost more."""
 _FURTHER_WORK: Final = 40.0
 """For the remaining properties, if the only violations are known ones, or are in sets where nothing seems to fit."""
 _FURTHER_WORK_IF_SERIOUS: Final = (5.0, 15.0)
 """Otherwise the user has a fault to mend, and must not wait long: 1.5 times the first search, within these limits."""
 
 
-class RangeCheck:
+class RangeCheck(Cover[Opened]):
     """Checks the properties ``names``, or all. ``explore`` checks one machine as the plain command does."""
 
     def __init__(
         self, question: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str] = ()
     ) -> None:
+        super().__init__(budget)
         self._question: Final = question
-        self._budget: Final = budget
         self._names = names
         self._plain: Final = PlainChecks(question, explore, budget)
-        self._tally = Tally(question)
-        self._by_value: Final = self._tally.by_value
+        self._tally = Tally(question, by_value=self.by_value)
         self._may_require: Final[list[tuple[Box, Set[Hashable]]]] = []
         """The boxes in which a case has not occurred, and is excused in each set that was built."""
         self._stopped_at: float | None = None
@@ -98,11 +89,11 @@ class RangeCheck:
 
     def _with_further_searches(self) -> Verdict:
         """Search for the properties that the first search has left open, in groups. The cheapest group is first."""
-        first, self._stopped_at = self._tally, self._budget.spent
+        first, self._stopped_at = self._tally, self.budget.spent
         decided: dict[str, PropertyVerdict] = {}
         ended_by: str | None = AFTER_A_VIOLATION
         for names in open_groups(self._verdict(first, ended_by)):
-            self._names, self._tally = names, Tally(self._question, by_value=self._by_value, counted=names)
+            self._names, self._tally = names, Tally(self._question, by_value=self.by_value, counted=names)
             if ended_by := self._search():
                 break
             decided |= {
@@ -113,70 +104,28 @@ class RangeCheck:
             return verdict
         return replace(self._verdict(self._tally, None), properties=verdict.properties)
 
-    def _cover(self, question: Question) -> None:
-        """Cover each value of a size with a box of its own, because the lengths of the tables may follow it."""
-        if sizes := [name for name in question.possible_sizes if name in self._by_value]:
-            for smaller in question.fixing(sizes[0]):
-                self._cover(smaller)
-            return
-        lengths = lengths_of(question, self._budget.deadline)
-        box = question.box(default_lengths(question) if lengths is None else lengths)
-        try:
-            self._require_one_shape(question, box, lengths)
-        except NeedsValues as needs:
-            self._by_value[min(needs.parameters)] = needs.advice
-            self._cover(question)
-        else:
-            self._tally.note(box, lengths, is_whole=question is self._question)
-            self._cover_box(box)
+    def _lengths(self, question: Question) -> Mapping[str, int] | None:
+        return lengths_of(question, self.budget.deadline)
 
-    def _require_one_shape(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
-        """Raise NeedsValues unless the tables have these ``lengths`` at all values of the other parameters."""
-        sizes = question.possible_sizes
-        if not sizes:
-            return
-        if lengths is None or box.count <= _MAX_PLAIN:
-            raise NeedsValues(sizes)
-        self._plain.check(box.point(box.centre))
-        alone = box.varying(sizes)
-        found = self._open(alone, question.without_assumption.build)
-        if not found.programs:
-            raise NeedsValues(sizes)
-        # A comparison may choose a size, as in `3 if is_large > 0 else 2`. The wrong length is then rejected.
-        for numbers in (*found.rejected, *(program.nearest for program in found.programs[1:])):
-            if lengths_of(question.at(alone.point(numbers)), self._budget.deadline) not in (None, lengths):
-                raise NeedsValues(sizes)
+    def _begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
+        self._tally.note(box, lengths, is_whole=question is self._question)
+
+    def _try(self, point: Point) -> Summary | None:
+        return self._plain.check(point)
+
+    def _open(self, box: Box, *, assuming: bool) -> Opened:
+        question = self._question if assuming else self._question.without_assumption
+        with self.budget.limited_to(self._work_left()):
+            return open_or_narrow(question.build, box, self.budget, self._names)
 
     def _cover_box(self, box: Box) -> None:
-        self._budget.deadline.check()
+        self.budget.deadline.check()
         if self._work_left() <= 0:
             raise OutOfWork
-        if box.count == 1:
-            self._tally.add_set(self._plain.check(box.point(box.centre)))
-        elif (number := self._number_to_fix(box)) is not None:
-            for smaller in box.fixing(number):
-                self._cover_box(smaller)
-        else:
-            self._plain.check(box.point(box.centre))  # most drafts are wrong, and this is the fastest way to see it
-            try:
-                found = self._open(box, self._question.build)
-            except NeedsValues as needs:
-                self._by_value[min(needs.parameters)] = needs.advice
-                self._cover_box(box)
-            else:
-                self._cover_at_once(box, found)
+        super()._cover_box(box)
 
-    def _number_to_fix(self, box: Box) -> str | None:
-        is_tiny = box.count <= _MAX_PLAIN
-        return next((number for number in box.open_numbers if is_tiny or parameter_of(number) in self._by_value), None)
-
-    def _open(self, box: Box, build: Build) -> Opened:
-        """Raises NeedsValues for one parameter."""
-        with self._budget.limited_to(self._work_left()):
-            try:
-                return open_box(build, box, self._budget, self._names)
-            except NeedsValues as needs:
-                raise narrowed(needs, build, box, self._budget) from None
+    def _cover_set(self, point: Point) -> None:
+        self._tally.add_set(self._plain.check(point))
 
     def _cover_at_once(self, box: Box, found: Opened) -> None:
         for numbers in found.rejected:
@@ -196,8 +145,8 @@ class RangeCheck:
         if self._stopped_at is not None:
             findings.settled = [violation.name for violation in self._violations()]
         try:
-            with self._budget.limited_to(self._work_left()):
-                decision = Decision(program, box, self._budget, findings)
+            with self.budget.limited_to(self._work_left()):
+                decision = Decision(program, box, self.budget, findings)
                 decision.run()
             decision.move_nearer()
         except (OutOfTime, OutOfRoom, OutOfWork):
@@ -230,7 +179,7 @@ class RangeCheck:
         engine, usual = findings.engine, self._plain.usual
         if not isinstance(engine, SymbolicSearch) or usual is None:
             return
-        with self._budget.trying_within(AFTER_A_FAULT):
+        with self.budget.trying_within(AFTER_A_FAULT):
             for violation in self._violations():
                 if violation.missing_actions and violation.name in findings.witnesses:
                     if better := engine.nearest_violating(violation.name, usual.case_in(program.program)):
@@ -281,4 +230,4 @@ class RangeCheck:
         else:
             least, most = _FURTHER_WORK_IF_SERIOUS
             end = max(stopped_at, serious_at) + max(least, min(1.5 * stopped_at, most))
-        return end - self._budget.spent
+        return end - self.budget.spent

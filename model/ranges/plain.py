@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
+import functools
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Set
 from dataclasses import replace
 from typing import Any, Final
 
-from gangproof.errors import UsageError
-from model.explore.search.initial import NO_INITIAL_STATE
-from model.language import Machine, SpecError
+from model.language import Machine
 from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.parameters.budget import Budget, OutOfRoom
-from model.parameters.building import Failure, machine_at
-from model.parameters.cost import SearchCost
+from model.parameters.budget import Budget
 from model.parameters.points import Point
-from model.parameters.rejections import original_error
-from model.parameters.tuples import items_of
-from model.ranges.box import default_items
 from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
+from model.ranges.one_set import Rejection, T, build_set, charge, require_complete, search_set
 from model.ranges.question import Question
 from model.ranges.stuck import UsualRuns
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict, Verdict
@@ -95,36 +90,26 @@ class PlainChecks:
         if (machine := self._built(point)) is None:
             return None
         limits: dict[str, Any] = {"time_limit": deadline.seconds, "time_spent": deadline.spent}
-        try:
-            verdict = self._explore(machine, **({"stop": None} if is_witness else limits))
-        except SpecError as error:
-            if NO_INITIAL_STATE not in error.message:
-                raise
-            self._reject(point, error)
+        search = functools.partial(self._explore, machine, **({"stop": None} if is_witness else limits))
+        if (verdict := self._unless_rejected(search_set(search, point))) is None:
             return None
-        coverage = verdict.coverage
-        budget.spent += SearchCost(machine).of(coverage.distinct_states, coverage.transitions)
+        charge(machine, verdict, budget)
         part = ScopeVerdict(Scope(format_values(point), "One set of the ranges.", point), verdict, machine)
         self.usual = self.usual or UsualRuns(part, budget)
         self._keep(replace(part, verdict=self.usual.marked(machine, verdict)))
-        if verdict.what_to_run or not coverage.complete:
-            raise OutOfRoom(coverage.budget or verdict.what_to_run)
+        require_complete(verdict)
         violated = (result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED)
         undecided = (result.name for result in verdict.properties if result.how == STOPS_AT_INVALID_STEP)
-        return Summary(coverage.distinct_states, frozenset(violated), frozenset(undecided))
+        return Summary(verdict.coverage.distinct_states, frozenset(violated), frozenset(undecided))
 
     def _built(self, point: Point) -> Machine | None:
-        machine = machine_at(self._question.build, {**self._question.given, **point}, self._budget)
-        if not isinstance(machine, Failure):
-            return machine
-        if machine.is_crash or machine.is_refusal:
-            raise UsageError(f"with {format_values(point)}: {machine.error}")
-        self._reject(point, machine.error)
-        return None
+        return self._unless_rejected(build_set(self._question.build, self._question.given, point, self._budget))
 
-    def _reject(self, point: Point, error: Exception) -> None:
-        reason = str(original_error(error)) or str(error)  # an `assert` may have only its line
-        self.rejection = self.rejection or f"{format_values(point)}: {reason}"
+    def _unless_rejected(self, result: T | Rejection) -> T | None:
+        if isinstance(result, Rejection):
+            self.rejection = self.rejection or str(result)
+            return None
+        return result
 
     def _keep(self, part: ScopeVerdict) -> None:
         verdict = part.verdict
@@ -148,12 +133,7 @@ class PlainChecks:
             self.serious_fault_at = self._budget.spent
 
     def _distance(self, part: ScopeVerdict) -> int:
-        distance = 0
-        for name, value in part.scope.parameters.items():
-            items = items_of(value)  # type: ignore[arg-type]
-            defaults = default_items(self._question.defaults.get(name), len(items))
-            distance += sum(abs(item - default) for item, default in zip(items, defaults, strict=True))
-        return distance
+        return self._question.distance(part.scope.parameters)
 
 
 def _faults(verdict: Verdict) -> list[PropertyVerdict]:
