@@ -12,6 +12,8 @@ from model.story import code, escaped, markdown_table
 from model.verdict import BUILT_IN_CLAIMS
 from specs._support.design_rules import description
 
+_WORD = re.compile(r"(?:\w\([^()]*\)|\S)+")
+"""A call is one word, even with spaces between its arguments."""
 _CODE = re.compile(r"(\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\))")
 """An assignment, a name with an underscore, or a call."""
 
@@ -64,4 +66,8 @@ def _table(headings: list[str], rows: Sequence[Sequence[str]]) -> str:
 
 
 def _prose(text: str) -> str:
-    return "".join(code(piece) if place % 2 else escaped(piece) for place, piece in enumerate(_CODE.split(text)))
+    """Escape ``text``, and set its names and values as code."""
+    words = (_CODE.split(word) for word in _WORD.findall(text))
+    return " ".join(
+        "".join(code(piece) if odd % 2 else escaped(piece) for odd, piece in enumerate(word)) for word in words
+    )

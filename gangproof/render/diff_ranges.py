@@ -6,16 +6,20 @@ from gangproof.render.diff import edit_lines, told_run
 from gangproof.render.text import paragraph, table
 from gangproof.render.verdict import instance_text, warnings_text
 from model.difference.over_ranges.result import DifferenceInRanges
+from model.difference.result import Difference, few
 from model.verdict import changes_text
+
+_MAX_EDIT_LINES = 7
+"""Enough for two guards. With more, the counts would scroll out of sight."""
 
 
 def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
     """Return the verdict, the counts, the cost, and the run of the property ``shown`` or of one that is violated."""
     parts = []
-    for side, name, verdict in (("old", found.names[0], found.old), ("new", found.names[1], found.new)):
+    for side, spec, verdict in (("old", found.names[0], found.old), ("new", found.names[1], found.new)):
         about = f" ({verdict.about})" if verdict.about else ""
         parts.append(
-            paragraph(f"{side}: {instance_text(name, found.fixed_parameters(verdict))}{about}", indent="     ")
+            paragraph(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}{about}", indent="     ")
         )
     parts += [paragraph(f"{found.label}: {found.reason}.", indent="  "), paragraph(found.extent, indent="  ")]
     headings, rows = found.ranges.table
@@ -25,22 +29,27 @@ def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
         parts += ["", *(paragraph(remark, indent="  ") for remark in remarks)]
     if cost := " ".join(found.ranges.cost()):
         parts += ["", paragraph(cost, indent="  ")]
-    parts += _run_and_edits(found, shown or found.leading_name)
+    if name := shown or found.leading_name:
+        parts += _run(found, name)
+    elif example := found.example_of_cost:
+        parts += [*_edits(example), "", "To see that lost run:", f"  {found.command_of(example)}"]
     parts += changes_text(found.changes_in_force)
     parts += warnings_text(found.other_warnings)
     return "\n".join(parts)
 
 
-def _run_and_edits(found: DifferenceInRanges, name: str | None) -> list[str]:
-    """The changed declarations have the values of one set, so they stand beside its run."""
-    if name is None:
-        if example := found.example_of_cost:
-            return [paragraph(f"To see it: {found.command_of(example)}", indent="  ")]
-        return []
+def _run(found: DifferenceInRanges, name: str) -> list[str]:
     verdict = found[name].new or found.new[name]
     part = found.part_with(verdict)
     parts = ["", paragraph(f"{found.lead_in(name)}.", indent="  "), *told_run(part, verdict, is_in_headline=True)]
-    parts += [line for edit in part.edits for line in edit_lines(edit)]
+    parts += [*_edits(part), "", "To repeat it:", f"  {found.command_of(part)}"]
     others = [change.name for change in found.counterexamples if change.name != name]
-    parts += ["", "To repeat it:", f"  {found.command_of(part)}"]
     return [*parts, paragraph(f"--property NAME shows the run of {', '.join(others)}.")] if others else parts
+
+
+def _edits(part: Difference) -> list[str]:
+    """The changed declarations, which have the values of one set. The plain diff of that set has the long ones."""
+    lines = [line for edit in part.edits for line in edit_lines(edit)]
+    if len(lines) <= _MAX_EDIT_LINES:
+        return lines
+    return ["", paragraph(f"Changed: {few([f'{edit.kind} {edit.name}' for edit in part.edits])}.", indent="  ")]

@@ -28,7 +28,7 @@ from model.ranges.chart import Chart
 from model.ranges.question import Question
 from model.ranges.rows import rows_of
 from model.verdict import Outcome, PropertyVerdict
-from model.wording import format_values
+from model.wording import format_values, typed
 
 
 def difference_in_ranges(
@@ -145,6 +145,7 @@ class _Counts:
             sizes=dict(_fixed_sizes(merged)),
             lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
             by_value={name: why for name, why in by_value.items() if why},
+            defaults_outside={name: typed(value) for name, value in self.question.defaults_outside.items()},
             assumption=self.question.assumption,
             faulty={} if ended_by else dict(sorted(faulty.items())),
         )

@@ -9,8 +9,8 @@ from typing import Any, Final
 from model.covered import ExcludedSets, in_sets
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import Fact, Kind
-from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference, few
-from model.headline import advice_on_rule
+from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference
+from model.headline import advice_on_rule, listed_briefly
 from model.parameters.points import Point
 from model.verdict import Outcome, Verdict
 from model.wording import listed
@@ -124,9 +124,9 @@ class DifferenceInRanges(Difference):
         if self.outcome is Outcome.VIOLATED:
             worse = sorted((change.name for change in self.violations), key=self.is_secondary)
             broken = [name for name in worse if name not in self.added]
-            losses = [f"breaks {few(broken)}"] if broken else []
+            losses = [f"breaks {listed_briefly(broken)}"] if broken else []
             if added := [name for name in worse if name in self.added]:
-                losses.append(f"violates the new {few(added)}")
+                losses.append(f"violates the new {listed_briefly(added)}")
             finding = ", but ".join(" and ".join(words) for words in (gains, losses) if words)
         elif self.outcome is Outcome.HOLDS:
             finding = ", and ".join([*gains, "breaks no selected property" if self.new.selected else "breaks nothing"])
@@ -137,9 +137,9 @@ class DifferenceInRanges(Difference):
     def _gains(self) -> Iterator[str]:
         healed = sorted(self.ranges.of(Kind.HEALED), key=self.is_secondary)
         if wholly := [name for name in healed if name in self.healed]:
-            yield f"heals {few(wholly)}"
+            yield f"heals {listed_briefly(wholly)}"
         if partly := [name for name in healed if name in self.still_violated]:
-            yield f"heals {few(partly)} in some sets"
+            yield f"heals {listed_briefly(partly)} in some sets"
 
     def _reservations(self) -> Iterator[str]:
         changes = self.ranges
@@ -151,6 +151,8 @@ class DifferenceInRanges(Difference):
             faulty = changes.count(Kind.REJECTED)
             uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
             yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
+        if self.outcome is Outcome.HOLDS and changes.covered.but_not:
+            yield changes.covered.but_not.removeprefix(". ")
         if self.has_no_effect:
             yield NO_EFFECT
         if self.outcome is Outcome.HOLDS and self.new.caution:
