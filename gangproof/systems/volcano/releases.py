@@ -69,12 +69,14 @@ def _reclaiming_beyond_capability(now: Prediction) -> Iterator[Application]:
     queues = {queue.name: queue for queue in cluster.queues}
     lenders = {pod.queue for pod in cluster.running if pod.queue in queues and queues[pod.queue].reclaimable}
     for app in now.pending():
-        used, deserved = cluster.queue_usage(app.queue), queues[app.queue].deserved
-        requests = (group.min_resource.without_pods() for group in app.task_groups)
-        is_owed = any(used.amount(key) + n <= deserved.amount(key) for own in requests for key, n in own.items() if n)
+        queue, used = queues[app.queue], cluster.queue_usage(app.queue)
+        asks = [(key, n) for group in app.task_groups for key, n in group.min_resource.without_pods().items() if n]
+        shares = (queue.deserved, queue.guaranteed)  # a queue deserves at least its guarantee
+        is_owed = any(used.amount(key) + n <= share.amount(key) for key, n in asks for share in shares)
         reason = Reason.of(now.placement.pending[app.name])
-        is_capped = reason.code is ReasonCode.QUOTA and reason.details.get("refused_by") != "enqueue"
-        if is_capped and is_owed and lenders - {app.queue}:
+        after = used + app.placeholder_ask  # the reason is about one pod, and a later one may pass the capability
+        is_capped = reason.code is ReasonCode.QUOTA or any(after.amount(key) > n for key, n in queue.maximum.items())
+        if is_capped and is_owed and reason.details.get("refused_by") != "enqueue" and lenders - {app.queue}:
             yield app
 
 

@@ -325,3 +325,15 @@ def test_a_release_that_reclaims_beyond_a_capability_may_evict(tag, verdict, loa
     with_memory = make("v1", "Node", "m", status={"allocatable": {"cpu": 4, "memory": "4Gi", "pods": 9}})
     cluster = load(f"volcanosh/vc-scheduler:{tag}", with_memory, conf, job, north, *others)
     assert verify(cluster)[Question.BELOW_MINIMUM].verdict is verdict
+
+
+@pytest.mark.parametrize("share", [{"deserved": {"memory": "1Gi"}}, {"guarantee": {"resource": {"memory": "1Gi"}}}])
+def test_a_later_pod_of_a_gang_may_reclaim_beyond_the_capability(share, load):
+    _, job, north, *others = borrowed()
+    north["spec"] = {"capability": {"cpu": 3}, **share}
+    job["spec"]["tasks"][0]["replicas"] = job["spec"]["minAvailable"] = 2
+    job["spec"]["tasks"][0]["template"]["spec"]["containers"][0]["resources"]["requests"] = {"cpu": 2, "memory": "1Mi"}
+    conf = volcano_conf(HIERARCHY.replace("enqueue, ", "").replace(", enableHierarchy: true", ""))
+    with_memory = make("v1", "Node", "m", status={"allocatable": {"cpu": 1, "memory": "4Gi", "pods": 9}})
+    cluster = load("volcanosh/vc-scheduler:v1.14.4", with_memory, conf, job, north, *others)
+    assert "release evicts" in {caveat.subject for caveat in gangproof.schedule(cluster).caveats}
