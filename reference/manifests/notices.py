@@ -37,7 +37,7 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """A skipped object, and the message about it. One that ``is_in_use`` holds a quota or a node."""
+    """A skipped object, and the message about it. One that ``is_in_use`` holds a quota or a node, or may get one."""
 
     kind: str
     field: Field

@@ -224,12 +224,13 @@ class ClusterBuilder:
                 raise
             runs = any(pod.is_bound for pod in pods)
             is_finished = isinstance(source, Object) and source.has_condition("Finished")
+            waits = not is_finished and (not pods or any(pod.is_waiting for pod in pods))
             is_admitted = bool(_field(source).peek("status", "admission")) and not is_finished
-            text = self.notices.skipped(_field(source), f"gang {name}", error, is_in_use=runs or is_admitted)
+            text = self.notices.skipped(_field(source), f"gang {name}", error, is_in_use=runs or waits or is_admitted)
             if runs and any(pod.is_waiting for pod in pods):
                 partly = f"{name} has both bound and waiting pods, and its minimum cannot be read"
                 self.notices.caveats[Caveat("unreadable object", partly, name, effects=Effect.SPLITS_GANG)] = None
-            if name not in self._entries and not is_finished and (not pods or any(pod.is_waiting for pod in pods)):
+            if name not in self._entries and waits:
                 gang = Application(name, "", (), namespace=source.namespace)
                 hold = Reason(text, ReasonCode.UNSUPPORTED)
                 status = GangStatus(gang, GangState.WAITING, pod_count(pods), hold=hold)

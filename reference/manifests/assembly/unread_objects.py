@@ -1,7 +1,7 @@
 """Doubts the waiting gangs that a skipped object of a live cluster can affect, and no others.
 
-The real cluster still has the object. An admitted Workload keeps its quota, a bound pod its room, and a ResourceQuota
-its limits. We know only the few plain fields that say where: its queue, its node or its namespace.
+The real cluster still has the object. An admitted Workload keeps its quota, a waiting one may get it first, a bound pod
+keeps its room, and a ResourceQuota its limits. We know only a few plain fields: its queue, node or namespace.
 """
 
 from __future__ import annotations
@@ -54,6 +54,9 @@ def _top_queues(unread: Unread, cluster: Cluster) -> set[str]:
     """Return the children of the root under which the object names a queue. Only queues under one share a quota."""
     paths = (*_QUEUE_FIELDS, ("metadata", "name")) if unread.kind in _QUEUE_KINDS else _QUEUE_FIELDS
     stated = [name for path in paths if isinstance(name := unread.field.peek(*path), str)]
+    if kueue := cluster.settings.kueue:  # a Workload that waits names only its LocalQueue
+        local = f"{unread.field.peek('metadata', 'namespace')}/{unread.field.peek('spec', 'queueName')}"
+        stated += [queue for name, queue in kueue.local_queues if name == local]
     names = {form for name in stated for form in (segment(name), name.rpartition(".")[2])}
     return {_top_queue(queue.name) for queue in cluster.queues if queue.name.rpartition(".")[2] in names}
 

@@ -90,7 +90,7 @@ class PodSetReader:
             group = request.get("podSetGroupName") if request else None
             topology = self._topology(request, flavor) if request else ()
             part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
-            inner, composite = self._sliced(part, request, flavor, admitted=name if held is not None else "")
+            inner, composite = self._sliced(part, request, flavor, name)
             parts += inner
             specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
             if composite:
@@ -161,18 +161,18 @@ class PodSetReader:
         return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
 
     def _sliced(
-        self, part: Part, request: Field | None, flavor: Flavor, *, admitted: str
+        self, part: Part, request: Field | None, flavor: Flavor, gang: str
     ) -> tuple[list[Part], CompositeGroup | None]:
-        """``admitted`` names the gang if it has quota, which it keeps even if its slices leave pods over."""
+        """Kueue admits a gang even if its slices leave pods over, and charges its quota for all."""
         level = request.get("podSetSliceRequiredTopology") if request else None
         if request is None or level is None:
             return [part], None
         size = request.need("podSetSliceSize", "the pods of a slice").integer(1, 2**31 - 1)
-        if part.size % size and admitted:
+        if part.size % size and size < part.size:
             text = f"Kueue places only whole slices of {size} pods, so {part.size % size} of {part.size} may stay gated"
             effects = Effect.BLOCKS | Effect.SPLITS_GANG
             if not part.pods or any(pod.is_waiting for pod in part.pods):
-                self.builder.notices.caveat(request, Caveat("podSetSliceSize", text, admitted, effects=effects))
+                self.builder.notices.caveat(request, Caveat("podSetSliceSize", text, gang, effects=effects))
             return [part], None
         if part.size % size:
             raise request.need("podSetSliceSize", "a size").error(f"a divisor of the count ({part.size})")

@@ -108,8 +108,8 @@ BAD: list[tuple[str, str, str]] = [
     (QUEUES + KW + "spec: {queueName: lq, podSets: [{" + POD + "}, {" + POD + "}]}\n", "document 4: spec.podSets[1]",
      "found the pod set 'main' a second time"),
     (QUEUES + KW + "spec: {queueName: lq, podSets: [{count: 3, topologyRequest: {podSetSliceRequiredTopology: r, "
-     "podSetSliceSize: 2}, " + POD + "}]}\n", "spec.podSets[0].topologyRequest.podSetSliceSize",
-     "found 2, expected a divisor of the count (3)"),
+     "podSetSliceSize: 4}, " + POD + "}]}\n", "spec.podSets[0].topologyRequest.podSetSliceSize",
+     "found 4, expected a divisor of the count (3)"),
     (CQ + "spec: {cohortName: c}\n---\n" + CO + "spec: {parentName: c}\n", "11:20: document 3: spec.parentName",
      "form a cycle"),
     (CQ + "spec: {resourceGroups: [{coveredResources: [cpu], flavors: [{name: f, resources: [{name: memory}]}]}]}\n",

@@ -90,13 +90,23 @@ def scheduled(tmp_path):
     [
         ([*UNDER_KUEUE, workload({"minCount": 9})], {"a/a", "a/w"}),
         ([*UNDER_KUEUE, workload({"minCount": 9}, conditions=FINISHED)], set()),
+        ([*UNDER_KUEUE, workload({"minCount": 9}, admission=None)], {"a/a", "a/w"}),
         ([*IN_COHORT, stored(KUEUE, "ClusterQueue", "x", spec={"cohortName": "c", "resourceGroups": 1})], {"a/a"}),
         ([*IN_COHORT, stored(KUEUE, "Cohort", "c", spec={"resourceGroups": 1})], {"a/a"}),
         ([*UNDER_VOLCANO, *volcano_gang(minMember="many")], {"a/a"}),
         ([*PLAIN, stored("v1", "Pod", "p", spec=pod_spec("lots", nodeName="n1"))], {"a/a"}),
         ([*PLAIN, in_namespace(stored("v1", "ResourceQuota", "r", spec={"hard": {"cpu": "lots"}}), "a")], {"a/a"}),
     ],
-    ids=["Workload", "finished Workload", "ClusterQueue", "Cohort", "PodGroup", "Pod", "ResourceQuota"],
+    ids=[
+        "Workload",
+        "finished Workload",
+        "waiting Workload",
+        "ClusterQueue",
+        "Cohort",
+        "PodGroup",
+        "Pod",
+        "ResourceQuota",
+    ],
 )
 def test_only_the_gangs_that_it_can_affect_are_doubted(scheduled, objects, doubted):
     result = scheduled(*objects)
@@ -105,9 +115,14 @@ def test_only_the_gangs_that_it_can_affect_are_doubted(scheduled, objects, doubt
     assert "b/b" in result.placement.admitted
 
 
-def test_a_workload_whose_slices_leave_a_pod_over_keeps_its_quota(scheduled):
+@pytest.mark.parametrize("status", [{}, {"admission": None}], ids=["admitted", "waiting"])
+def test_a_workload_whose_slices_leave_a_pod_over_has_its_quota(scheduled, status):
     slices = {"topologyRequest": {"podSetSliceRequiredTopology": HOST, "podSetSliceSize": 2}}
-    result = scheduled(*UNDER_KUEUE, workload(slices))
+    first = workload(slices, **status)
+    first["spec"]["priority"] = 9
+    topology = stored(KUEUE, "Topology", "t", spec={"levels": [{"nodeLabel": HOST}]})
+    flavor = stored(KUEUE, "ResourceFlavor", "f", spec={"nodeLabels": {HOST: "n1"}, "topologyName": "t"})
+    result = scheduled(topology, flavor, *kueue_team("a"), first)
     assert "a/a" in result.placement.pending
     assert "a/w" in result.doubts
 
