@@ -5,6 +5,7 @@ A column ``model`` may as well name a neural network, so it counts only if some 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final
@@ -15,7 +16,7 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces.values import is_unknown
 
-_COLUMNS: Final = ("gpu_model", "gpu-model", "gpu_type", "model")
+_COLUMNS: Final = ("gpu[ _-]?model", "gpu[ _-]?type", "model")
 _LABELS: Final = (MODEL_LABEL, "nvidia.com/gpu.product")
 
 
@@ -43,7 +44,7 @@ class ModelColumn:
 
 def model_column(file: str, text: str, head: tables.Header, cluster: Cluster) -> ModelColumn | None:
     """Return the column that names models of the nodes, if the table has one."""
-    for name in filter(head.columns.__contains__, _COLUMNS):
+    for name in (column for pattern in _COLUMNS for column in head.columns if re.fullmatch(pattern, column.lower())):
         cells = {row[name] for _, row in tables.records(file, text, head, [name]) if not isinstance(row, int)}
         asked = frozenset(model for cell in cells for model in _models_in(cell))
         for label in _LABELS:

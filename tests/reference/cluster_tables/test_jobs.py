@@ -79,7 +79,7 @@ def test_a_mapped_column_of_nodes_is_never_ignored():
         gangproof.schedule([{"name": "a", "gpus": 1, "host": "login1"}], nodes=NAMED, columns={"nodes": "host"})
 
 
-@pytest.mark.parametrize("column", ["gpu_model", "model"])
+@pytest.mark.parametrize("column", ["gpu_model", "model", "GPU Model"])
 @pytest.mark.parametrize(
     ("cells", "hosts"),
     [
