@@ -99,7 +99,7 @@ def _picture_of_moves(report: ComparisonReport, result: PolicyResult) -> Iterato
     plan = report.plans.get(result.name)
     if plan and (placement := plan.placement):
         gangs: tuple[str, ...] = (plan.gang,)
-    elif placement := stranding.plan.placement:
+    elif placement := (stranding.requeues or stranding.plan).placement:
         gangs = stranding.plan.gangs
         yield "The picture shows the room that exists if pods could be put on any node."
     else:

@@ -92,11 +92,18 @@ def read_jobs(
             raise InputError("the fields nodes and state need a table with those columns", "", file)
         return CurrentJobs(trace_of(text))
     sheet, about_totals = _without_totals(whole, cluster, other_columns)
-    activity = _Activity() if all_wait else _activity_of(sheet, table, columns)
+    activity = _all_waiting(sheet, table, columns) if all_wait else _activity_of(sheet, table, columns)
     sheet = sheet.without(activity.lines_left_out, activity.columns)
     trace = trace_of(text if sheet == whole and sheet.is_csv else sheet.as_csv())
     running = _whereabouts(file, trace, activity.hosts_by_line)
     return CurrentJobs(replace(trace, warnings=(*about_totals, *activity.warnings, *trace.warnings)), running)
+
+
+def _all_waiting(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> _Activity:
+    """A row that names nodes is a part of their figures of use, so it would count twice. In a log, all rows do."""
+    column = nodes_column(sheet, columns, table) if table.states_use else ""
+    lines = {line for line, cell in sheet.column(column).items() if not is_blank(cell)} if column else set()
+    return _Activity(lines_left_out=lines) if len(lines) < len(sheet.rows) else _Activity()
 
 
 def _activity_of(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> _Activity:

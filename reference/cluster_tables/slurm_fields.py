@@ -16,7 +16,8 @@ SCONTROL: Final = "scontrol -a -d show nodes"
 """Like that of squeue, its option -a shows hidden partitions too."""
 SQUEUE: Final = (
     "squeue -a -O 'JobArrayID:|,Partition:|,State:|,Reason:|,PriorityLong:|,NumNodes:|,NumTasks:|,tres-alloc:|,"
-    "tres-per-node:|,tres-per-job:|,tres-per-task:|,OverSubscribe:|,Reservation:|,ReqNodes:|,NodeList:|,Feature:'"
+    "tres-per-node:|,tres-per-job:|,tres-per-task:|,OverSubscribe:|,Reservation:|,ReqNodes:|,BatchFlag:|,"
+    "Requeue:|,NodeList:|,Feature:'"
 )
 """A field with a suffix and no width is never cut. A feature may contain a bar, so it comes last.
 

@@ -84,7 +84,8 @@ class Requests:
         return TaskGroup("workers", 1, asked, rules, neighbours=on_distinct_nodes(name) if hosts[1:] else ALONE)
 
     def _rules_if_moved(self, row: Row, hosts: Sequence[str]) -> Constraints:
-        if row.get("REQ_NODES"):
+        refuses_requeue = "0" in (row.get("BATCH_FLAG"), row.get("REQUEUE"))  # salloc, srun or --no-requeue
+        if row.get("REQ_NODES") or refuses_requeue:
             return _on_hosts(hosts)
         self._refuse_shares(row)
         # Slurm adds the type of its GPUs to the TRES of a running job. Only the other columns show what it asked for.

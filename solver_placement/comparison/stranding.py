@@ -45,6 +45,8 @@ class Stranding:
     plan: MovePlan
     later_gangs: tuple[str, ...] = ()
     """The gangs that the policy starts after the turn of the first, if they leave too little. They do not count."""
+    requeues: MovePlan | None = None
+    """Under Slurm, a plan for the same gangs that avoids large jobs, and so may have more moves."""
 
 
 class StrandingSearch:
@@ -80,7 +82,7 @@ class StrandingSearch:
             resource = scarce_resource(waiting, repacking.placement)
         turn = turns[gangs[0]]
         gangs = [gang for gang in gangs if self._adds_up(gang, turn)]
-        plan = self._plan(turn, gangs, resource, allowance)
+        plan = plan_moves(repacking, self._idle, turn, gangs, resource, allowance)
         # If a gang fits alone, only a plan shows that the running pods are in its way, and not the new ones.
         gangs = [gang for gang in gangs if gang in plan.gangs or self._lacks_room_alone(gang)]
         if not gangs:
@@ -95,6 +97,7 @@ class StrandingSearch:
             self._idle.shortage(first, resource, turn.started),
             plan,
             later_gangs=tuple(repacking.started[turn.started :]),
+            requeues=self._requeues(plan, turn, resource, allowance.deadline) if self._moves_whole_jobs else None,
         )
 
     def deficit(self, gang: str) -> Deficit | None:
@@ -106,17 +109,10 @@ class StrandingSearch:
             return None  # what other pending gangs hold would count as idle
         return self._idle.deficit(repacking.gangs[gang], self._losses.packing.resource)
 
-    def _plan(self, turn: Turn, gangs: Sequence[str], resource: str, allowance: Allowance) -> MovePlan:
-        plan_for = partial(plan_moves, self._repacking, self._idle, turn, resource=resource)
-        first = plan_for(gangs, allowance=allowance)
-        if not self._moves_whole_jobs:
-            return first
-        return stopping_less(
-            first,
-            self._repacking.cluster,
-            resource,
-            lambda jobs: plan_for(first.gangs, allowance=Allowance(allowance.deadline), kept_jobs=jobs),
-        )
+    def _requeues(self, first: MovePlan, turn: Turn, resource: str, deadline: float) -> MovePlan:
+        plan = partial(plan_moves, self._repacking, self._idle, turn, first.gangs, resource)
+        cluster = self._repacking.cluster
+        return stopping_less(first, cluster, resource, lambda jobs: plan(Allowance(deadline), kept_jobs=jobs))
 
     def _turns(self, allowance: Allowance) -> Iterator[tuple[str, Turn]]:
         """Yield each gang that lacks only nodes, with the last moment at which enough is idle for it."""

@@ -77,7 +77,8 @@ def _read(loaded: Loaded, table: NodeTable, file: str, text: str, columns: Mappi
             with suppress(InputError):  # if this fails too, the first error says more
                 jobs = read_jobs(file, text, loaded.cluster, table, columns, all_wait=True)
                 read = _job_table(loaded, table, jobs, file)
-                outcome = "only the ended jobs take part" if is_sacct(text) else "every row waits"
+                rows = "every row waits" + " that the figures of use do not cover" * table.states_use
+                outcome = "only the ended jobs take part" if is_sacct(text) else rows
                 cause = error.cause.partition("; use the output")[0]
                 note = f"{outcome}, because the table does not show what runs on these nodes now: {cause}"
                 return replace(read, warnings=(InputWarning(note, file, error.line), *read.warnings))

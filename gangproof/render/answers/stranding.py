@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from gangproof.api.comparison.pod_replay import PodReplay
-from gangproof.moves.results import AdvisedPlan
+from gangproof.moves.results import AdvisedPlan, PlanHarm
 from gangproof.render.answers.place import MOVE
 from gangproof.render.answers.views import At, View, each
 from solver_placement.comparison.compare import PolicyResult
@@ -29,9 +29,13 @@ def stranded(compared: Compared, result: PolicyResult) -> Stranded | None:
     """Return None if the running pods strand no gang."""
     if result.stranding is None:
         return None
-    jobs = tuple(moves_by_job(compared.cluster, result.stranding.plan.moves)) if compared.is_of_slurm else ()
     replay = compared.replays.get(result.name, PodReplay())
-    return Stranded(result.stranding, replay, compared.plans.get(result.name), jobs)
+    if (plan := result.stranding.requeues) and plan.moves:
+        jobs = tuple(moves_by_job(compared.cluster, plan.moves))
+        obstacle, harm = "Slurm cannot evict, and requeues whole jobs", PlanHarm(interrupts=jobs)
+        advice = AdvisedPlan(gang=plan.gangs[0], obstacle=obstacle, harm=harm, placement=plan.placement)
+        return Stranded(result.stranding, replay, advice, jobs)
+    return Stranded(result.stranding, replay, compared.plans.get(result.name))
 
 
 def _moves_cannot_help(found: Stranded) -> bool:
@@ -57,7 +61,7 @@ STRANDED = View(
     moves_cannot_help. later_gangs do not count, because they start after the turn of the first gang.
     The policy starts the gangs in relocated, but the moves make room only if those take other nodes.
     The search does not move fixed_pods, because of their volumes, rules or nodes. To act, use advised_plan.
-    Under Slurm, the moves stop all pods of jobs_to_requeue, and are chosen to stop little.""",
+    Under Slurm, it has only moves, which stop all pods of jobs_to_requeue, and are chosen to stop little.""",
     "stranding.resource stranding.idle stranding.gangs stranding.later_gangs stranding.plan.value replay",
     "jobs_to_requeue",
     gangs_after_moves="stranding.plan.gangs",

@@ -91,7 +91,7 @@ def _pods_to_move(moves: Iterable[Move]) -> Rows:
 def solvers_moves(report: ComparisonReport, result: PolicyResult) -> Rows:
     """Return the moves that make room for a stranded gang, or else for those that the optimum would add."""
     of_optimum = report.comparison.moves if result is report.comparison.policies[0] else None
-    plan = result.stranding.plan if result.stranding else of_optimum
+    plan = (result.stranding.requeues or result.stranding.plan) if result.stranding else of_optimum
     moves = plan.moves if plan else ()
     if not report.is_of_slurm:
         return _pods_to_move(moves)

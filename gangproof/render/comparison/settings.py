@@ -57,7 +57,8 @@ def _other_schedulers(subject: Subject) -> list[str]:
     if stranding is None:
         return []
     own = {pod.name for pod in own_foreign_pods(cluster)}
-    moved = {move.pod for move in (*stranding.plan.moves, *(subject.plan.moves if subject.plan else ()))}
+    plan = stranding.requeues or stranding.plan
+    moved = {move.pod for move in (*plan.moves, *(subject.plan.moves if subject.plan else ()))}
     others = (pod for pod in cluster.foreign if pod.name not in own and was_placed(pod))
     # Every cluster has system pods that hold a little CPU and memory.
     is_device = stranding.resource not in (CPU, MEMORY)

@@ -101,8 +101,8 @@ def _moves_text(subject: Subject, stranding: Stranding) -> str:
     if advised and advised.has_room:
         return plan_text(advised)
     if plan.gangs:
-        if subject.compared.is_of_slurm:
-            return requeue_text(subject, plan.moves, plan.gangs)
+        if stranding.requeues:
+            return requeue_text(subject, stranding.requeues.moves, plan.gangs)
         text = f"{counted(len(plan.moves), 'move')} would make room for {subject.names(plan.gangs)}"
         if advised is None:
             return f"{text}. Steps are sought only for a bundled policy."

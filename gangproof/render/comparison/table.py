@@ -65,7 +65,7 @@ def placement_table(report: ComparisonReport) -> Rows:
         phases = best.phases if report.has_several_objectives else result.standing.best or best.phases[:1]
         cluster = report.clusters.get(result.name, report.cluster)
         rows.append(row(name, cluster, best.placement, best.objective.nodes, _optimum_gap(phases, result, admitted)))
-    plan = first.stranding.plan if report.is_of_slurm and first.stranding else report.plans.get(first.name)
+    plan = (first.stranding and first.stranding.requeues) or report.plans.get(first.name)
     if plan and (moved := plan.placement):
         count = len(moves_by_job(report.cluster, moved.moves) if report.is_of_slurm else moved.moves)
         name = f"with {counted(count, 'move')}"

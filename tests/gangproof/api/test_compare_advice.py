@@ -41,6 +41,29 @@ def test_small_jobs_are_requeued_instead_of_a_part_of_a_wide_one(tmp_path):
     result = on_slurm(tmp_path, 6, [(4, [0, 1, 2, 3]), (2, [4]), (2, [4]), (2, [5]), (2, [5])], waiting=1)
     assert requeued(result) in (["102", "103"], ["104", "105"])
     assert "stops 4 GPUs" in words(result)
+    stranded = gp.to_json(result)["policies"][0]["stranded"]
+    assert len(stranded["moves"]) == stranded["fewest_moves"] == 1
+    assert sorted(move["pod"] for move in stranded["advised_plan"]["moves"]) == requeued(result)
+
+
+@pytest.mark.parametrize("column", ["BATCH_FLAG", "REQUEUE"])
+def test_a_job_that_slurm_refuses_to_requeue_stays(tmp_path, column):
+    rows = [
+        f"JOBID|STATE|NODES|TRES_ALLOC|{column}|NODELIST",
+        "1|RUNNING|1|cpu=1,node=1,gres/gpu=1|0|n0",
+        "2|RUNNING|1|cpu=1,node=1,gres/gpu=4|1|n1",
+        "3|PENDING|1|cpu=1,node=1,gres/gpu=8|1|",
+    ]
+    (tmp_path / "squeue.txt").write_text("\n".join(rows) + "\n")
+    nodes = [{"name": name, "gpus": 8, "cpus": 64} for name in ("n0", "n1")]
+    assert requeued(gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=nodes)) == ["2"]
+
+
+def test_rows_that_overfill_a_node_do_not_count_again_beside_its_use():
+    jobs = [{"name": name, "gpus": 8, "nodes": host} for name, host in (("a", "n1"), ("b", "n1"), ("c", ""))]
+    nodes = [{"name": "n1", "gpus": 8, "used_gpus": 8}, {"name": "n2", "gpus": 8, "used_gpus": 0}]
+    placement = gp.schedule(jobs, "first-fit", nodes=nodes).placement
+    assert (list(placement.admitted), list(placement.pending)) == (["c"], [])
 
 
 def test_a_wide_job_that_must_move_counts_in_full(tmp_path):
