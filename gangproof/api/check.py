@@ -162,7 +162,7 @@ def check(
         checkpoint=written,
         manifests=folder,
         commands=_commands(spec, verdict),
-        find_rows=functools.partial(search.rows, exploration) if isinstance(search, Ranges) else None,
+        find_rows=functools.partial(search.rows, exploration, verdict) if isinstance(search, Ranges) else None,
     )
 
 

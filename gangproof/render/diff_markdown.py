@@ -58,7 +58,7 @@ def _run(found: Difference, name: str) -> Iterator[str]:
         yield f"> Expected: {escaped(claim)}"
     yield trace_markdown(verdict.trace)
     if isinstance(found, DifferenceInRanges):
-        yield from ("To repeat it:", fenced(found.command_of(part)))
+        yield from ("To repeat it:", fenced(found.command_of(part, name)))
 
 
 def _table(headings: list[str], rows: Sequence[Sequence[str]]) -> str:

@@ -42,7 +42,7 @@ def _run(found: DifferenceInRanges, name: str) -> list[str]:
     verdict = found[name].new or found.new[name]
     part = found.part_with(verdict)
     parts = ["", paragraph(f"{found.lead_in(name)}.", indent="  "), *told_run(part, verdict, is_in_headline=True)]
-    parts += [*_edits(part), "", "To repeat it:", f"  {found.command_of(part)}"]
+    parts += [*_edits(part), "", "To repeat it:", f"  {found.command_of(part, name)}"]
     others = [change.name for change in found.counterexamples if change.name != name]
     return [*parts, paragraph(f"--property NAME shows the run of {', '.join(others)}.")] if others else parts
 

@@ -5,11 +5,14 @@ from __future__ import annotations
 import functools
 import random
 import warnings
-from collections.abc import Callable, Mapping, Set
-from typing import Any, Final, Generic
+from collections.abc import Callable, Iterable, Mapping, Set
+from typing import Any, Final, Generic, NamedTuple
 
+from gangproof.errors import UsageError
 from model.deadline import Deadline
-from model.parameters.points import Point
+from model.language import Machine
+from model.language.printing.describe import describe
+from model.parameters.points import Build, Point, built
 from model.ranges.box import Box
 from model.ranges.census import Census
 from model.ranges.chart import Chart, FactT
@@ -19,10 +22,24 @@ MAX_ROWS: Final = 100_000
 """Enough for any plot, and they take a few seconds."""
 
 
+class Checked(NamedTuple):
+    """The ``machine`` that ``build`` gave for these ``values`` when the result was computed."""
+
+    build: Build
+    values: Point
+    machine: Machine
+
+
 def rows_of(
-    census: Census[FactT, Any], columns: Callable[[Set[FactT]], dict[str, object]], time_limit: float | None
+    census: Census[FactT, Any],
+    columns: Callable[[Set[FactT]], dict[str, object]],
+    checked: Iterable[Checked],
+    time_limit: float | None,
 ) -> list[dict[str, object]]:
     """The parameters of each accepted set, and the ``columns`` for its facts. It warns if that is not every set."""
+    for build, values, machine in checked:  # a cell may have been edited, and the rows would be of another spec
+        if (again := built(build, values)) is None or describe(again) != describe(machine):
+            raise UsageError("the spec has changed since this result was computed; compute it again, then call rows()")
     census.budget.deadline = Deadline(time_limit)
     sample = _Sample(census.survey.accepted)
     if ended_by := census.take(sample):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import inspect
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
@@ -24,7 +25,7 @@ from model.difference.scopes import uncompared
 from model.language import Machine
 from model.parameters.assumption import Assumption
 from model.parameters.budget import Budget
-from model.parameters.points import Point
+from model.parameters.points import Point, built
 from model.ranges.excluded import budget_for_excluded
 from model.ranges.question import Question
 from model.verdict import Outcome
@@ -45,7 +46,8 @@ def diff_ranges(
         if side.with_values and (why := why_not_repeatable(side.with_values)):
             return uncompared(*typical, why, is_refinement=False)
     new = _question(sides[-1])
-    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=functools.partial(_base, new.build))
+    base = replace(new, build=functools.partial(_base, new.build, typical[0]))
+    old = _question(sides[0]) if len(sides) == 2 else base
     for name in old.ranges.keys() & new.ranges.keys():
         if old.ranges[name] != new.ranges[name]:
             raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
@@ -69,9 +71,15 @@ def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair
     assert side.with_values is not None
     restriction = Restriction(assumption, side.with_values)
     question = pair.new if side is sides[-1] else pair.old
+    derives_defaults = may_derive_defaults(side.with_values.written)
 
     def restrict(build: Callable[[], Machine], point: Point) -> Machine:
-        return restriction.build(lambda **_: build(), values_of(question, point))
+        values = values_of(question, point)
+        # Only that spec's machine shows a default that it derives. The other spec may have another.
+        if derives_defaults and (machine := built(question.build, values)) is not None:
+            restriction.build(lambda **_: machine, values)
+            return build()
+        return restriction.build(lambda **_: build(), values)
 
     return replace(pair, assumption=assumption.text, restrict=restrict)
 
@@ -82,14 +90,30 @@ def _question(side: Side) -> Question:
     return question_of(side.with_values)
 
 
-def _base(build: Callable[..., Machine], /, **values: Any) -> Machine:
-    base = base_of(build(**values))
+def _base(build: Callable[..., Machine], typical: Machine, /, **values: Any) -> Machine:
+    """The base of a variation. Where that is rejected, only a call of the base itself tells which of them rejects."""
+    try:
+        base = base_of(build(**values))
+    except ValueError:
+        if typical.sized_by is None or base_of(typical):
+            raise
+        accepted = inspect.signature(typical.sized_by).parameters
+        return typical.sized_by(**{name: value for name, value in values.items() if name in accepted})
     assert base is not None, "`machines_of` has found one"
     return base
 
 
-def _command(sides: Sequence[Side], names: Sequence[str], point: Point) -> str:
-    """The plain `diff` at ``point``. Specs that were given as functions get a call in Python."""
+def _command(
+    sides: Sequence[Side], names: Sequence[str], point: Point, *, shown: str | None, is_new_alone: bool = False
+) -> str:
+    """The plain `diff` at ``point``, or `check` if the old spec rejects that. It has the run of the property ``shown``.
+
+    Specs that were given as functions get a call in Python.
+    """
+    verb = "check" if is_new_alone else "diff"
+    arguments = [_argument(side, place) for place, side in enumerate(sides, 2 - len(sides))]
+    if is_new_alone:
+        sides, arguments = sides[-1:], arguments[-1:]
     values = [_values_at(side, point) for side in sides]
     shared = {name: value for own in values for name, value in own.items() if _is_shared(name, value, sides, values)}
     own = {
@@ -97,22 +121,33 @@ def _command(sides: Sequence[Side], names: Sequence[str], point: Point) -> str:
         for side, given in zip(("old", "new"), values, strict=False)
     }
     # With parameters for one side, a single spec is compared with itself.
-    specs = [side.spec for side in (sides[:1] if any(own.values()) and sides[0].spec == sides[-1].spec else sides)]
-    if all(isinstance(spec, str) for spec in specs):
-        words = [f"{name}={value_text(value)}" for name, value in shared.items()]
+    if any(own.values()) and sides[0].spec == sides[-1].spec:
+        sides, arguments = sides[:1], arguments[:1]
+    if all(isinstance(side.spec, str) for side in sides):
+        words = [as_given(side.spec) for side in sides]
+        words += [f"{name}={value_text(value)}" for name, value in shared.items()]
         for side, given in own.items():
             words += [word for name, value in given.items() for word in (f"--{side}", f"{name}={value_text(value)}")]
-        return shlex.join(
-            ["gangproof", "diff", *map(as_given, specs), *words, *(["--only", ",".join(names)] if names else [])]
-        )
-    arguments = [repr(spec) if isinstance(spec, str) else as_given(spec) for spec in specs]
+        words += ["--only", ",".join(names)] if names else []
+        words += ["--property", shown] if shown else []
+        return shlex.join(["gangproof", verb, *words])
     arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
     for side, given in own.items():
         if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):
             arguments.append(f"{side}_parameters={{{items}}}")
     if names:
         arguments.append(f"only={list(names)!r}")
-    return f"gangproof.diff({', '.join(arguments)})"
+    call = f"gangproof.{verb}({', '.join(arguments)})"
+    if shown is None:
+        return call
+    return f"{call}[{shown!r}]" if is_new_alone else f"print({call}.text({shown!r}))"
+
+
+def _argument(side: Side, place: int) -> str:
+    """A machine may have the name of the function that built it, but that function would take the new values."""
+    if side.instance is None:
+        return f"result.machines[{place}]"
+    return repr(side.spec) if isinstance(side.spec, str) else as_given(side.spec)
 
 
 def _values_at(side: Side, point: Point) -> dict[str, object]:

@@ -62,17 +62,25 @@ def _shown(verdict: Verdict) -> str | None:
 
 
 def rows_of_ranges(
-    instance: Instance, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str], time_limit: float | None
+    instance: Instance,
+    verdict: Verdict,
+    explore: Callable[..., Verdict],
+    budget: Budget,
+    time_limit: float | None,
+    *,
+    names: Sequence[str],
 ) -> list[dict[str, object]]:
-    """Search the ranges again, for the verdict of each property at each set."""
+    """Search the ranges of ``verdict`` again, for the verdict of each property at each set."""
     from model.ranges.census import Census
     from model.ranges.outcomes import OutcomeSurvey, columns
-    from model.ranges.rows import rows_of
+    from model.ranges.rows import Checked, rows_of
 
     if why := why_not_repeatable(instance):
         raise UsageError(why)
     question = question_of(instance)
-    return rows_of(Census(question, OutcomeSurvey(question, explore, budget, names), budget), columns, time_limit)
+    census = Census(question, OutcomeSurvey(question, explore, budget, names), budget)
+    checked = (Checked(question.build, {**question.given, **p.scope.parameters}, p.machine) for p in verdict.scopes)
+    return rows_of(census, columns, checked, time_limit)
 
 
 def why_not_repeatable(instance: Instance) -> str | None:

@@ -218,12 +218,12 @@ class Ranges(Search):
             check_properties(first, exploration.names, *others)
         return _described(verdict, self.machine, exploration.names, self._instance.assumption)
 
-    def rows(self, exploration: Exploration, time_limit: float | None) -> list[dict[str, object]]:
+    def rows(self, exploration: Exploration, verdict: Verdict, time_limit: float | None) -> list[dict[str, object]]:
         """Return the verdicts at each set."""
         from gangproof.api.verification.ranges import rows_of_ranges
 
         quiet = replace(exploration, coverage=False, stop_at_first=False, progress=None, tell=lambda _: None, stop=None)
-        return rows_of_ranges(self._instance, quiet.explore, _budget_of(quiet), exploration.names, time_limit)
+        return rows_of_ranges(self._instance, verdict, quiet.explore, _budget_of(quiet), time_limit, names=quiet.names)
 
 
 def _budget_of(exploration: Exploration) -> Budget:

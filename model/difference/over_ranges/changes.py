@@ -117,13 +117,15 @@ class Changes:
     def cost(self) -> Iterator[str]:
         """Yield the sentences on what the change does to the sets that had no fault."""
         sound, gains = self.sound, self.gains_run
-        if not sound:
+        turned_away = self.only_old - self.count(Kind.REJECTED)
+        if not (sound or turned_away):
             if not self.ended_by:
                 yield "The old spec has a fault in every set, so there is no cost to count."
             return
         sets = f"{in_sets(sound)} {'so far ' if self.ended_by else ''}that had no fault"
-        if self.loses_run or self.ended_by:
-            yield f"Of the {sets}, {self.loses_run:,} {'loses' if self.loses_run == 1 else 'lose'} a run."
+        if self.loses_run or self.ended_by or turned_away:
+            lose = f"{self.loses_run:,} {'loses' if self.loses_run == 1 else 'lose'} a run"
+            yield f"Of the {sets}{' and that both specs accept' if turned_away else ''}, {lose}."
         else:
             yield f"It removes no run where nothing was wrong, in the {sets}."
         actions = defaultdict(list)
@@ -136,3 +138,5 @@ class Changes:
         example = self.examples.get(Fact(Kind.LOSES_RUN))
         if example and (lost := example.difference.only_old) and lost.trace:
             yield f"One lost run ends with {lost.trace.steps[-1].call}, {self.place(example.point)}."
+        if turned_away:
+            yield f"The new spec rejects {in_sets(turned_away)} that had no fault, and so removes every run there."

@@ -27,7 +27,7 @@ class Kind(enum.Enum):
     REMOVED = "removed"
     UNKNOWN = "unknown"
     HOLLOW = "hollow"
-    """It has healed, but for some arguments only because its trigger no longer occurs."""
+    """It has healed, but for some arguments only because its trigger or its premise no longer occurs."""
     ONLY_AS_RESTATED = "only_as_restated"
     """The new spec violates the old statement, and not its own."""
 
@@ -60,6 +60,7 @@ class Fact(NamedTuple):
 
 FAULT_OF: Final = {Kind.ONLY_OLD: Kind.REJECTED, Kind.ONLY_NEW: Kind.ADMITTED}
 """The kind for a violation in a set that only one spec accepts."""
+ONE_SIDED: Final = frozenset({*FAULT_OF.keys(), *FAULT_OF.values()})
 HINTS: Final = frozenset({Kind.HOLDS, Kind.VACUOUS, Kind.OLD_CASE, Kind.NEW_CASE, Kind.STATEMENT})
 TOLD: Final = (Kind.BROKE, Kind.ADDED, Kind.ADMITTED, Kind.STILL, Kind.LOSES_RUN)
 """An answer shows a run for these, so it needs the set that is nearest to the defaults. The worst come first."""

@@ -10,12 +10,12 @@ from dataclasses import dataclass, field, fields, replace
 from gangproof.errors import UsageError
 from model.covered import Covered
 from model.difference.over_ranges.changes import Changes
-from model.difference.over_ranges.facts import FAULT_OF, HINTS, Fact, Kind, columns
+from model.difference.over_ranges.facts import HINTS, ONE_SIDED, Fact, Kind, columns
 from model.difference.over_ranges.pair import Pair
 from model.difference.over_ranges.plain import Compare, Example, PlainDiffs
 from model.difference.over_ranges.result import NOT_ACCEPTED, DifferenceInRanges
 from model.difference.over_ranges.survey import ChangeSurvey
-from model.difference.result import Difference, PropertyChange
+from model.difference.result import NO_EFFECT, Difference, PropertyChange
 from model.difference.scopes import merged_difference, uncompared
 from model.language import Machine
 from model.language.terms.components import Scope
@@ -26,7 +26,7 @@ from model.ranges.box import Box
 from model.ranges.census import Census
 from model.ranges.chart import Chart
 from model.ranges.question import Question
-from model.ranges.rows import rows_of
+from model.ranges.rows import Checked, rows_of
 from model.verdict import Outcome, PropertyVerdict
 from model.wording import format_values, typed
 
@@ -43,7 +43,8 @@ def difference_in_ranges(
     ``compare`` is the plain diff. The ``typical`` machines name the properties if a limit comes before the first set.
     """
     plain = PlainDiffs(pair, compare, budget)
-    census = Census(pair.question, ChangeSurvey(pair, plain, budget, names), budget)
+    selected = [name for machine in typical for name in machine.with_parts(names)]
+    census = Census(pair.question, ChangeSurvey(pair, plain, budget, selected), budget)
     counts = _Counts(pair.question)
     ended_by = census.take(counts)
     if not ended_by and not counts.facts[Fact(Kind.BOTH)]:
@@ -60,15 +61,26 @@ def difference_in_ranges(
         defaults=pair.question.defaults,
         ended_by=ended_by,
     )
+    if changes.only_old or changes.only_new:
+        merged = replace(merged, has_no_effect=False, warnings=tuple(w for w in merged.warnings if w != NO_EFFECT))
+    checked = [
+        Checked(build, example.point, machine)
+        for example in _compared(plain.examples)
+        for build, machine in zip((pair.build_old, pair.build_new), example.difference.machines, strict=True)
+    ]
     values = {item.name: getattr(merged, item.name) for item in fields(merged)}
-    return DifferenceInRanges(**values, ranges=changes, find_rows=functools.partial(rows_of, census, columns))
+    return DifferenceInRanges(**values, ranges=changes, find_rows=functools.partial(rows_of, census, columns, checked))
+
+
+def _compared(examples: Mapping[Fact, Example]) -> list[Example]:
+    """Those that both specs accept, the nearest first."""
+    compared = {id(example): example for fact, example in examples.items() if fact.kind not in ONE_SIDED}
+    return sorted(compared.values(), key=lambda example: example.distance)
 
 
 def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], ended_by: str | None) -> Difference:
     """Merge the plain diffs as those of scopes are, but tell each new violation at the set nearest to the defaults."""
-    one_sided = {*FAULT_OF.keys(), *FAULT_OF.values()}
-    compared = {id(example): example for fact, example in examples.items() if fact.kind not in one_sided}
-    parts = [_as_part(example) for example in sorted(compared.values(), key=lambda example: example.distance)]
+    parts = [_as_part(example) for example in _compared(examples)]
     if ended_by:  # so that no property seems to hold
         rest = uncompared(*(parts[0].machines if parts else typical), ended_by, is_refinement=False)
         merged = merged_difference([*parts, replace(rest, scope=Scope("others", "The remaining sets.", {}))])

@@ -12,12 +12,13 @@ from model.difference.over_ranges.pair import Pair
 from model.difference.result import SLIP, Difference, PropertyChange
 from model.language import Machine
 from model.language.terms.components import DEFAULT_SCOPE
+from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.points import Point
 from model.ranges.cases import exercised_by
 from model.ranges.one_set import Rejection, build_set, charge, require_complete, search_set
 from model.ranges.outcomes import outcome_of
-from model.verdict import STOPS_AT_INVALID_STEP, Outcome, ScopeVerdict
+from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
 Compare: TypeAlias = Callable[[Machine, Machine, Budget], Difference]
 """The plain diff of an old and a new machine, within the limits of the budget."""
@@ -137,11 +138,17 @@ def _kinds_of(change: PropertyChange) -> Iterator[Kind]:
         yield Kind.ADDED if old is None else Kind.BROKE
     elif old is Outcome.VIOLATED:
         yield Kind.REMOVED if new is None else Kind.HEALED
-        if change.has_lost_a_trigger:
+        if change.has_lost_a_trigger or _lacks_a_case(change.old_statement or change.new):
             yield Kind.HOLLOW
     statements = (change.old_statement, change.new_statement)
     if [result and result.outcome is Outcome.VIOLATED for result in statements] == [True, False]:
         yield Kind.ONLY_AS_RESTATED
+
+
+def _lacks_a_case(result: PropertyVerdict | None) -> bool:
+    if result is None or CHECKS_NOTHING in result.how:
+        return False
+    return result.outcome is Outcome.VACUOUS or result.how.endswith(DOES_NOT_APPLY)
 
 
 def _facts_of_one_spec(only: Kind, found: Difference) -> Iterator[Fact]:

@@ -11,7 +11,6 @@ from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference
 from model.headline import advice_on_rule, listed_briefly
-from model.parameters.points import Point
 from model.verdict import Outcome, Verdict
 from model.wording import listed
 
@@ -29,7 +28,7 @@ class DifferenceInRanges(Difference):
 
     ranges: Changes
     find_rows: Callable[[float | None], list[dict[str, object]]] = field(compare=False)
-    command_at: Callable[[Point], str] = field(default=lambda _: "", compare=False)
+    command_at: Callable[..., str] = field(default=lambda *_, **__: "", compare=False)
 
     def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
         """One row for each set that both specs accept, for ``pandas.DataFrame``. This searches the ranges again.
@@ -111,9 +110,12 @@ class DifferenceInRanges(Difference):
             return f"{name} {'breaks' if change.change is Change.BROKE else 'is violated'} {where}"
         return f"{name} is not violated {where}"
 
-    def command_of(self, part: Difference) -> str:
-        """The command or the call in Python that compares one of the ``scopes``."""
-        return self.command_at(part.scope.parameters if part.scope else {})
+    def command_of(self, part: Difference, name: str | None = None) -> str:
+        """The command or the call in Python for one of the ``scopes``. It shows the run of the property ``name``."""
+        point = part.scope.parameters if part.scope else {}
+        if rejected := [change.name for change in part.properties if change.old and change.old.how == NOT_ACCEPTED]:
+            return self.command_at(point, shown=rejected[0], is_new_alone=True)
+        return self.command_at(point, shown=None if name == part.leading_name else name)
 
     def where(self, part: Difference) -> str:
         """The set of one of the ``scopes``, as in "at quota=2"."""

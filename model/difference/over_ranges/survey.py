@@ -71,7 +71,8 @@ class ChangeSurvey:
         return chart_of(box, opening.old.programs, opening.new.programs, self._budget)
 
     def is_exact(self, fact: Fact) -> bool:
-        return fact.kind not in HINTS
+        # A plain check calls a property trivial without asking for its premise, so HOLLOW may differ too.
+        return fact.kind not in HINTS and fact.kind is not Kind.HOLLOW
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
         """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet."""

@@ -58,6 +58,7 @@ def _of_both(old: Outcomes, new: Outcomes) -> _Facts:
     if not both.satisfiable():
         return
     yield Fact(Kind.BOTH), both
+    yield Fact(Kind.STATEMENT, (old, new)), both  # only a plain diff sees what these two paths declare differently
     for name in old.of | new.of:
         yield from ((Fact(kind, name), sets & both) for kind, sets in _of_property(name, old, new))
     yield from _of_runs(old, new, both)
@@ -88,6 +89,7 @@ def _of_property(name: str, old: Outcomes, new: Outcomes) -> Iterator[tuple[Kind
     yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
     yield Kind.HEALED, healed
     if healed.satisfiable():
+        yield Kind.HOLLOW, healed & new.of[name_after][Outcome.VACUOUS]
         yield from ((Kind.HOLLOW, healed & sets) for sets in _losing_a_trigger(old, name, new, name_after))
 
 

@@ -10,7 +10,7 @@ import pytest
 import gangproof
 from gangproof import Between, Outcome, cli
 from gangproof.errors import UsageError
-from model.language import Machine, Sort, all_, implies, ite, require, sum_
+from model.language import Machine, Sort, after, all_, implies, ite, require, sum_
 from model.ranges import rows
 
 pytestmark = pytest.mark.extended
@@ -259,3 +259,133 @@ def test_the_command_writes_each_format_and_its_advice_repeats_the_run(tmp_path,
     assert json.loads(capsys.readouterr().out)["ranges"] is None
     assert cli.run([*words, "--trace-format", "markdown"]) == 1
     assert "| `within_quota` | 0 | 3 | 0 |" in capsys.readouterr().out
+
+
+Edit = enum.Enum("Edit", ["none", "rejects", "silent"])
+STEPS = {"steps": Between(1, 9), "limit": Between(1, 9)}
+
+
+def counter(steps: int = 2, limit: int = 3, edit: Edit = Edit.none) -> Machine:
+    """Counts up, and then reports. The count must be within the limit by then."""
+    if edit is Edit.rejects and steps >= limit:
+        raise ValueError("too many steps")
+    m = Machine("counter")
+    count = m.scalar("count", range(10), init=0)
+    is_reported = m.scalar("is_reported", bool, init=False)
+
+    @m.action
+    def up():
+        require(count < steps)
+        count.next = count + 1
+
+    @m.action
+    def report():
+        require(count == steps, count <= (limit if edit is Edit.silent else 9))
+        is_reported.next = True
+
+    @m.terminal
+    def ended():
+        return count == steps
+
+    @m.always
+    def within_limit():
+        return implies(is_reported, count <= limit)
+
+    return m
+
+
+def edited(edit, **options):
+    return gangproof.diff(counter, new_parameters={"edit": edit}, **STEPS, **options)
+
+
+def repeated(found, name=None, **names):
+    return eval(found.text(name).partition("To repeat it:\n")[2].splitlines()[0], {"gangproof": gangproof, **names})  # noqa: S307
+
+
+def rejecting(**sizes):
+    new = gangproof.vary(counter, **sizes)
+    if sizes.get("steps", 2) >= sizes.get("limit", 3):
+        raise ValueError("too many steps")
+    return new
+
+
+def test_rejecting_a_set_that_had_no_fault_is_a_cost_also_for_a_variation_alone():
+    for found in (edited("rejects"), gangproof.diff(rejecting, **STEPS)):
+        assert (found.ranges.only_old, counts(found, "within_limit")) == (45, {"rejected": 36})
+        assert "removes no run" not in str(found)
+        assert not found.has_no_effect
+
+
+def test_a_property_whose_premise_no_longer_occurs_is_not_called_a_success():
+    found = edited("silent")
+    assert (found.label, counts(found, "within_limit")) == ("NO WORSE", {"healed": 36, "hollow": 36})
+
+
+def test_a_set_that_the_old_spec_rejects_is_repeated_with_check():
+    found = gangproof.diff(counter, old_parameters={"edit": "rejects"}, **STEPS)
+    assert repeated(found, counter=counter).outcome is Outcome.VIOLATED
+
+
+def test_the_call_that_repeats_a_run_keeps_a_machine():
+    found = gangproof.diff(counter(limit=9), counter, **STEPS)
+    assert repeated(found, counter=counter, result=found).broke == ("within_limit",)
+
+
+def test_the_call_that_repeats_a_run_shows_that_property(capsys):
+    found = changed("strict", "strict", size=Between(1, 2))
+    (other,) = set(found.still_violated) - {found.leading_name}
+    repeated(found, other, pool=pool)
+    assert f"This run violates {other}" in capsys.readouterr().out
+
+
+def test_an_assumption_on_a_derived_default_leaves_out_the_same_sets_on_both_sides():
+    def derived(**sizes):
+        return gangproof.vary(counter, **{"limit": sizes.get("steps", 2) - 1, **sizes})
+
+    found = gangproof.diff(counter, derived, steps=Between(1, 9), assume="limit >= 3")
+    assert (found.ranges.covered.searched, found.ranges.only_old, found.ranges.only_new) == (6, 0, 0)
+
+
+def test_only_includes_the_old_statement_of_a_part():
+    def declared(is_weak):
+        def spec(steps: int = 2, limit: int = 3):
+            new = gangproof.vary(counter, steps=steps, limit=9)
+            count = new.state.count
+
+            @new.step(part_of="within_limit")
+            def stays_below():
+                return after(count) >= count if is_weak else (count + limit != 11) | (count + steps != 9)
+
+            return new
+
+        return spec
+
+    found = gangproof.diff(declared(False), declared(True), only="within_limit", **STEPS)
+    assert found.ranges.ended_by is None
+    assert counts(found, "stays_below") == {"still": 3, "only_as_restated": 3}
+
+
+def test_a_property_that_disappears_in_only_one_set_is_noticed():
+    def spec(steps: int = 2, limit: int = 3, is_new: bool = False):
+        new = gangproof.vary(counter, steps=steps, limit=9)
+        if (steps != 5) if is_new else (limit == 7):
+
+            @new.always
+            def bounded():
+                return new.state.count <= steps
+
+        return new
+
+    found = gangproof.diff(spec, new_parameters={"is_new": True}, steps=Between(1, 8), limit=Between(1, 9))
+    assert (found.outcome, found.disappeared) == (Outcome.VACUOUS, ("bounded",))
+
+
+def test_rows_refuse_a_spec_that_has_been_edited(monkeypatch):
+    def spec(steps: int = 2, limit: int = 3):
+        return counter(steps, limit)
+
+    results = [gangproof.check(spec, **STEPS), gangproof.diff(counter, spec, **STEPS)]
+    monkeypatch.setitem(globals(), "counter", lambda steps, limit, earlier=counter: earlier(steps, limit + 1))
+    for result in results:
+        with pytest.raises(UsageError, match="has changed"):
+            result.rows()

@@ -83,7 +83,11 @@ def compare(old, new, monkeypatch):
         change.name
         for (_, found), row in zip(plain, rows, strict=True)
         for change in found.properties
-        if change.has_lost_a_trigger and row[change.name] == "healed"
+        if row[change.name] == "healed"
+        and (
+            change.has_lost_a_trigger
+            or (change.new.outcome is Outcome.VACUOUS and "checks nothing" not in change.new.how)
+        )
     )
     for share in (1e9, 0):  # the diagrams never give up, or at once
         monkeypatch.setattr(census, "_DIAGRAMS_SHARE", share)
