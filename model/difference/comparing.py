@@ -37,6 +37,7 @@ from model.wording import typed
 MAX_PAIRS = 20_000_000
 """The default limit of the search for a run, which takes about 100 bytes for each pair of states."""
 
+_STATEMENTS = ("property", "terminal")
 _CALL = re.compile(r"\b(\w+)\(")
 
 
@@ -78,7 +79,7 @@ def difference(
             raise Unfinished(f"there are more than {pairs:,} pairs of states")
 
     edits = list(edits_between(old, new)) if mapping is None else []
-    redefined = redefined_properties(old, new) if mapping is None else set()
+    redefined = redefined_properties(old, new) if any(edit.kind in _STATEMENTS for edit in edits) else set()
     # With other parameters, a property is expected to say something else.
     doubtful = redefined if is_same_scope(old, new) else set()
     _ = new.warnings  # of the machine itself, which its copy then shares

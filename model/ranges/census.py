@@ -20,11 +20,14 @@ from model.ranges.box import Box, Numbers
 from model.ranges.chart import Chart, FactT
 from model.ranges.cover import Cover, Opening, OpeningT
 from model.ranges.diagrams import OUT_OF_MEMORY
+from model.ranges.one_set import PlainCosts
 from model.ranges.question import Question
 from model.ranges.spot_checks import Differs
 
 _DIAGRAMS_SHARE: Final = 0.5
 """Of the work for taking the sets one by one. So a failed attempt adds at most half."""
+_COST_PER_STEP: Final = 2e-4
+"""To follow one step with diagrams, and to check it. Measured on YuniKorn's design."""
 _HOPELESS: Final = 3_600.0
 """If the diagrams run out of room, the sets are not taken one by one for longer than this."""
 _MAX_DOUBTFUL: Final = 500
@@ -42,8 +45,8 @@ class Survey(Protocol[FactT, OpeningT]):
         """The fact that a set has a verdict."""
 
     @property
-    def cost_per_set(self) -> float:
-        """The work to decide an accepted set plainly, judging by those so far."""
+    def costs(self) -> PlainCosts:
+        """Those of the accepted sets that were decided plainly so far."""
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         """The length of each table, unless it must be one number. None if no set is known to be accepted."""
@@ -111,6 +114,15 @@ class Census(Cover[OpeningT], Generic[FactT, OpeningT]):
         self.budget.deadline.check()
         return self.survey.facts_at(point)
 
+    def _is_cheaper_plainly(self, box: Box) -> bool:
+        """The diagrams follow at least the steps of the largest set, and do so far slower than the explorer."""
+        if super()._is_cheaper_plainly(box):
+            return True
+        for numbers in (box.centre, box.highest):
+            self._try(box.point(numbers))
+        costs = self.survey.costs
+        return costs.most_steps * _COST_PER_STEP > _DIAGRAMS_SHARE * box.count * costs.work
+
     def _open(self, box: Box, *, assuming: bool) -> OpeningT:
         return self.survey.open(box, assuming=assuming)
 
@@ -147,7 +159,7 @@ class Census(Cover[OpeningT], Generic[FactT, OpeningT]):
 
     def _chart(self, box: Box, found: OpeningT) -> Chart[FactT] | None:
         """None if the sets are better taken one by one."""
-        one_by_one = box.count * (COST_TO_CALL + _accepted_share(box, found) * self.survey.cost_per_set)
+        one_by_one = box.count * (COST_TO_CALL + _accepted_share(box, found) * self.survey.costs.work)
         try:
             with self.budget.trying_within(_DIAGRAMS_SHARE * one_by_one):
                 return self.survey.chart(box, found)

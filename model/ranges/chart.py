@@ -55,26 +55,27 @@ class Chart(Generic[FactT]):
         @functools.cache
         def fork(node: Sets, variable: int) -> tuple[Sets, Sets, int]:
             high, low = _children(node, variable)
+            # `count` also lets the variables up to this one vary, and each of them doubles it.
             return high, low, count(low) >> (variable + 1)
 
         def member(place: int) -> Numbers:
-            node, distances = sets, dict.fromkeys(self.box.ranges, 0)
+            node, offsets = sets, dict.fromkeys(self.box.ranges, 0)
             for number, own in self.diagrams.variables.items():
                 for variable in own:
                     high, low, below = fork(node, variable)
                     is_high = place >= below
                     node, place = (high, place - below) if is_high else (low, place)
-                    distances[number] = 2 * distances[number] + is_high
-            return tuple(values[distances[number]] for number, values in self.box.ranges.items())
+                    offsets[number] = 2 * offsets[number] + is_high
+            return tuple(values[offsets[number]] for number, values in self.box.ranges.items())
 
         return list(map(member, places))
 
     def facts_of(self, members: Sequence[Numbers]) -> list[frozenset[FactT]]:
         """The facts of each of these sets."""
         table = np.array(members, np.int64).reshape(len(members), len(self.box.ranges))
-        distances = dict(zip(self.box.ranges, (table - self.box.lowest).T, strict=True))
+        offsets = dict(zip(self.box.ranges, (table - self.box.lowest).T, strict=True))
         bits = [
-            distances[number] >> shift & 1 == 1
+            offsets[number] >> shift & 1 == 1
             for number, own in self.diagrams.variables.items()
             for shift in reversed(range(len(own)))
         ]

@@ -1,7 +1,10 @@
 """Divides the sets of a `Question` into boxes that can be opened, and single sets.
 
-It tries one box for all sets. If a parameter is in the way, it takes the values of that parameter one after another,
-and tries again for the rest. Each such attempt adds a parameter to ``by_value``, so this ends, at worst in single sets.
+To *open* a box is to build the spec with symbols in place of its numbers, so that one program stands for many sets.
+
+A cover tries one box for all sets. If a parameter is in the way, it takes the values of that parameter one after
+another, and tries again for the rest. Each such attempt adds a parameter to ``by_value``, so this ends, at worst in
+single sets.
 
 With ``gangs=2..3 size=1..3``, the first attempt fails because ``gangs`` is a size. For ``gangs=2``, one box then has
 the 9 sets of ``size[0]`` and ``size[1]``, and for ``gangs=3`` another has 27.
@@ -93,16 +96,16 @@ class Cover(abc.ABC, Generic[OpeningT]):
         sizes = question.possible_sizes
         if not sizes:
             return
-        if lengths is None or box.count <= _MAX_PLAIN:
+        if lengths is None or self._is_cheaper_plainly(box):
             raise NeedsValues(sizes)
         self._try(box.point(box.centre))
-        alone = box.varying(sizes)
-        found = self._open(alone, assuming=False)  # an assumption could exclude all of these
+        only_sizes_vary = box.varying(sizes)
+        found = self._open(only_sizes_vary, assuming=False)  # an assumption could exclude them all
         if not found.programs:
             raise NeedsValues(sizes)
         # A comparison may choose a size, as in `3 if is_large > 0 else 2`. The wrong length is then rejected.
         for numbers in dict.fromkeys([*found.rejected, *(program.nearest for program in found.programs[1:])]):
-            if self._lengths(question.at(alone.point(numbers))) not in (None, lengths):
+            if self._lengths(question.at(only_sizes_vary.point(numbers))) not in (None, lengths):
                 raise NeedsValues(sizes)
 
     def _cover_box(self, box: Box) -> None:
@@ -123,5 +126,9 @@ class Cover(abc.ABC, Generic[OpeningT]):
                 self._cover_at_once(box, found)
 
     def _number_to_fix(self, box: Box) -> str | None:
-        is_tiny = box.count <= _MAX_PLAIN
-        return next((number for number in box.open_numbers if is_tiny or parameter_of(number) in self.by_value), None)
+        if self._is_cheaper_plainly(box):
+            return box.open_numbers[0]
+        return next((number for number in box.open_numbers if parameter_of(number) in self.by_value), None)
+
+    def _is_cheaper_plainly(self, box: Box) -> bool:
+        return box.count <= _MAX_PLAIN

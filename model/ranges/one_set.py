@@ -32,6 +32,21 @@ class Rejection:
         return f"{format_values(self.point)}: {reason}"
 
 
+@dataclass
+class PlainCosts:
+    """The mean ``work`` for one set, and the most steps that one has had."""
+
+    work: float = 0.0
+    most_steps: int = 0
+    sets: int = 0
+
+    def add(self, work: float, steps: int) -> None:
+        """Count one more set."""
+        self.sets += 1
+        self.work += (work - self.work) / self.sets
+        self.most_steps = max(self.most_steps, steps)
+
+
 def build_set(build: Build, given: Point, point: Point, budget: Budget) -> Machine | Rejection:
     """Raises UsageError if the spec fails at ``point`` in another way than by rejecting it."""
     machine = machine_at(build, {**given, **point}, budget)

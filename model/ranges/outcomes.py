@@ -21,7 +21,7 @@ from model.ranges.chart import Chart, inhabited
 from model.ranges.circuit import Sets
 from model.ranges.diagrams import Diagrams
 from model.ranges.lengths import lengths_of
-from model.ranges.one_set import Rejection, build_set, charge, require_complete, search_set
+from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
 from model.ranges.opening import Opened, open_or_narrow
 from model.ranges.program import OpenProgram
 from model.ranges.question import Question
@@ -88,7 +88,7 @@ class OutcomeSurvey:
         self._explore: Final = explore
         self._budget: Final = budget
         self._names: Final = names
-        self.cost_per_set = 0.0
+        self.costs: Final = PlainCosts()
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return lengths_of(question, self._budget.deadline)
@@ -104,7 +104,7 @@ class OutcomeSurvey:
             return set()
         charge(machine, verdict, budget)
         require_complete(verdict)
-        self.cost_per_set = max(self.cost_per_set, budget.spent - before)
+        self.costs.add(budget.spent - before, verdict.coverage.transitions)
         return {ACCEPTED, *(Result(result.name, outcome_of(result)) for result in verdict.properties)}
 
     def open(self, box: Box, *, assuming: bool) -> Opened:

@@ -16,7 +16,7 @@ from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.points import Point
 from model.ranges.cases import exercised_by
-from model.ranges.one_set import Rejection, build_set, charge, require_complete, search_set
+from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
 from model.ranges.outcomes import outcome_of
 from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
@@ -44,40 +44,38 @@ class PlainDiffs:
         self._compare: Final = compare
         self._budget: Final = budget
         self._known: Final[dict[Hashable, frozenset[Fact]]] = {}
-        self._costs: Final[list[float]] = []
+        self.costs: Final = PlainCosts()
         self.examples: Final[dict[Fact, Example]] = {}
         """For each fact so far, the set that is nearest to the defaults."""
         self.rejections: Final[dict[Kind | None, Rejection]] = {}
         """The first for ONLY_OLD, for ONLY_NEW, and for a set that neither spec accepts."""
-
-    @property
-    def cost_per_set(self) -> float:
-        """The mean work for a set that some spec accepts."""
-        return sum(self._costs) / max(1, len(self._costs))
 
     def facts_at(self, point: Point) -> frozenset[Fact]:
         """Compare the specs at ``point``. Raises OutOfRoom if a limit ends that."""
         if (key := tuple(point.items())) in self._known:
             return self._known[key]
         before = self._budget.spent
-        if facts := self._compared(point):
-            self._known[key] = facts
-            self._costs.append(self._budget.spent - before)
+        if (compared := self._compared(point)) is None:
+            return frozenset()
+        found, facts = compared
+        self._keep(point, found, facts)
+        self.costs.add(self._budget.spent - before, found.old.coverage.transitions + found.new.coverage.transitions)
+        self._known[key] = facts
         return facts
 
-    def _compared(self, point: Point) -> frozenset[Fact]:
+    def _compared(self, point: Point) -> tuple[Difference, frozenset[Fact]] | None:
         old = build_set(self._pair.build_old, {}, point, self._budget)
         new = build_set(self._pair.build_new, {}, point, self._budget)
         found = self._difference(old, new, point)
         if isinstance(found, Difference):
-            return self._keep(point, found, frozenset(facts_of(found)))
+            return found, frozenset(facts_of(found))
         alone = {Kind.ONLY_OLD: self._difference(old, old, point), Kind.ONLY_NEW: self._difference(new, new, point)}
         for kind, own in alone.items():
             if isinstance(own, Difference):
                 self.rejections.setdefault(kind, found)
-                return self._keep(point, own, frozenset(_facts_of_one_spec(kind, own)))
+                return own, frozenset(_facts_of_one_spec(kind, own))
         self.rejections.setdefault(None, found)
-        return frozenset()
+        return None
 
     def _difference(self, old: Machine | Rejection, new: Machine | Rejection, point: Point) -> Difference | Rejection:
         if isinstance(old, Rejection):
@@ -86,7 +84,7 @@ class PlainDiffs:
             return new
         return search_set(functools.partial(self._compare, old, new, self._budget), point)
 
-    def _keep(self, point: Point, found: Difference, facts: frozenset[Fact]) -> frozenset[Fact]:
+    def _keep(self, point: Point, found: Difference, facts: frozenset[Fact]) -> None:
         """A diff that a limit has ended is kept too, because it may have a violation."""
         example = Example(point, self._pair.question.distance(point), found)
         for fact in facts:
@@ -98,7 +96,6 @@ class PlainDiffs:
             require_complete(verdict)
         if limit := next(_limits_reached(found), None):
             raise OutOfRoom(limit)
-        return facts
 
 
 def facts_of(found: Difference) -> Iterator[Fact]:

@@ -48,11 +48,8 @@ class ChangeSurvey:
         self._pair: Final = pair
         self._plain: Final = plain
         self._budget: Final = budget
+        self.costs: Final = plain.costs
         self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
-
-    @property
-    def cost_per_set(self) -> float:
-        return self._plain.cost_per_set
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return self._pair.lengths(question, self._budget.deadline)
