@@ -8,6 +8,8 @@ from gangproof.api.options.arguments import fields_of
 from gangproof.api.prove import Proved
 from gangproof.render.proved import proved_text
 from model.language import Machine
+from model.parameters.points import Build, Point
+from model.parameters.shape import Shape
 from model.proof import Proof
 from specs._support.families import SpecFamily
 from specs._support.slices.check import SliceReport
@@ -27,3 +29,8 @@ def any_size_text(family: SpecFamily, report: SliceReport | None, proof: Proof, 
 def _proved(proof: Proof, machine: Machine, **fields: Any) -> Proved:
     fields |= {"defaults": machine.defaults, "about": subject_of(machine)}
     return Proved(**{**fields_of(proof), **fields})
+
+
+def sorts_sized_by(build: Build, parameters: Point, name: str, machine: Machine) -> tuple[str, ...]:
+    """The sorts whose size ``name`` changes."""
+    return Shape(build, parameters, machine, plain=True).free_sizes.get(name, ())
