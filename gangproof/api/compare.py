@@ -97,7 +97,7 @@ def compare(
         _refuse_for_ray(objectives=objectives, plots=plots, compaction=compaction, resource=resource)
         return compare_files(paths_of(source), time_limit, seed, configs or {RAY: None})
     chosen = chosen_policies(policies)
-    named = objectives_of(objectives)
+    asked = objectives_of(objectives)
     if plots is not None:
         make_directory(Path(plots))
 
@@ -106,18 +106,20 @@ def compare(
         setups = Setups(source, loaded, system, gang_seed, shared_gpus)
         lineup = choose_lineup(source, loaded, setups, chosen, options)
         resource = None if resource is None else checked_resource(lineup.snapshot, resource)
-        goals = named or objectives_for(source) or fair_objectives(*(row.cluster for row in lineup.rows))
+        goals = asked or objectives_for(source) or fair_objectives(*(row.cluster for row in lineup.rows))
         goals = with_resource(goals, lineup.snapshot, resource)
-        studies = _choose_studies(lineup, goals, named, time_limit, began=began, regrets=regrets, resource=resource)
+        studies = _choose_studies(lineup, goals, asked, time_limit, began=began, regrets=regrets, resource=resource)
 
         # Run the policies and the solver, and then other settings of the policies that lose.
         deadline = time.monotonic() + time_limit - studies.spent_seconds
         found = compare_rows(lineup.rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
         if witness and studies.defers_witness and studies.witness_limit:  # leave it its part of the time limit
-            deadline = min(deadline, max(deadline - studies.witness_limit, time.monotonic() + studies.spare_seconds))
+            soonest = time.monotonic() + studies.spare_seconds
+            if soonest < deadline:
+                deadline = max(deadline - studies.witness_limit, soonest)
         found = with_settings_tried(lineup.rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
 
-    report = _describe(found, source, lineup, named, compaction)
+    report = _describe(found, source, lineup, asked, compaction)
     if plots is not None:
         from gangproof.plots import write_plots
 

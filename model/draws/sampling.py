@@ -1,4 +1,8 @@
-"""Lets the explorer search an open box batch by batch: at random sets, and at the sets of its pairs of parameters."""
+"""Lets the explorer search an open box batch by batch: at random sets, and at the sets of its pairs of parameters.
+
+A box is *open* once the spec has been built with symbols in place of its numbers. That gives a *program*, which stands
+for many sets, for each outcome of the spec's comparisons. `model.ranges` has the method.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +22,7 @@ from model.ranges.findings import Findings
 from model.ranges.opening import Opened
 
 _PER_BATCH: Final = 0.3
+"""The work for one batch, in the units of `parameters.cost`, which are about seconds."""
 _PER_SET: Final = 4.0
 """If one set costs more, its box is out of reach."""
 

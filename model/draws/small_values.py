@@ -39,7 +39,11 @@ _MAX_STATES: Final = 2_000_000
 
 
 class SmallValueSearch:
-    """Searches ``space`` for violations of the properties ``names``, or of all, within the budget of ``search``."""
+    """Searches ``space`` for violations of the properties ``names``, or of all, within the budget of ``search``.
+
+    Call `open`, `samples`, `decide` and, if the box is still not complete, `fall_back`. Each step that may fail gets
+    only half or a quarter of the work that is left, so that the later ones still have some.
+    """
 
     def __init__(self, search: DrawnSearch, space: Space, names: Sequence[str]) -> None:
         self._search: Final = search

@@ -56,7 +56,11 @@ class _Outcomes:
         return self._chosen.setdefault(comparison, True)
 
     def accepted(self, chosen: dict[Term, bool]) -> Term:
-        """The condition under which it accepts, given the ``chosen`` outcomes. It may be True or False."""
+        """The condition under which it accepts, given the ``chosen`` outcomes. It may be True or False.
+
+        For ``a or b``, the first run takes ``a`` for true, and accepts. With ``a`` false, one run accepts on ``b`` and
+        another does not. That gives ``a | (~a & b)``.
+        """
         self._chosen = dict(chosen)
         found: Term = bool(self._test())
         outcomes = list(self._chosen.items())

@@ -19,7 +19,7 @@ import functools
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, NamedTuple
 
 from model.language import Machine
 from model.language.terms.open_values import summary_name
@@ -31,6 +31,11 @@ _MAX_GROUPS: Final = 64
 """Each group of tuples costs a build or two. This many cover every group of up to six tuples of one length."""
 _MAX_LENGTH: Final = 256
 """A greater number is an amount, and no search could give that many elements a value each."""
+
+
+class _Ties(NamedTuple):
+    sizes: dict[str, tuple[str, ...]]
+    lengths: dict[str, Term]
 
 
 @dataclass(frozen=True)
@@ -72,12 +77,12 @@ class Shape:
     @property
     def sizes(self) -> dict[str, tuple[str, ...]]:
         """The sorts of each size. With ``m.sort(Job, len(queue))``, the size is called ``len(queue)``."""
-        return self.free_sizes | self._ties[0]
+        return self.free_sizes | self._ties.sizes
 
     @property
     def tied(self) -> dict[str, Term]:
         """The length of each tuple without which a size cannot change."""
-        return self._ties[1]
+        return self._ties.lengths
 
     @functools.cached_property
     def derived(self) -> dict[str, str]:
@@ -148,7 +153,8 @@ class Shape:
         return any(built(self.build, other) for other in others)
 
     @functools.cached_property
-    def _ties(self) -> tuple[dict[str, tuple[str, ...]], dict[str, Term]]:
+    def _ties(self) -> _Ties:
+        """Find the sizes that can change only together with some tuples, as ``jobs`` with ``queue=(0, 1)``."""
         tuples = {name: len(value) for name, value in self.point.items() if type(value) is tuple and value}
         numbers = [name for name, value in self.point.items() if type(value) is int]
         sizes = {}
@@ -167,7 +173,7 @@ class Shape:
                 if group and (sorts := resized_sorts(self.machine, other)):
                     sizes[size] = sorts
                     lengths |= group
-        return sizes, lengths
+        return _Ties(sizes, lengths)
 
     def _at_other_size(self, size: str, tuples: Sequence[str]) -> Iterator[tuple[Mapping[str, Term], Machine]]:
         """Yield each group of ``tuples`` with which ``size`` can change, the smallest first, and the machine there."""

@@ -36,19 +36,27 @@ def root_of(file: Path) -> Path | None:
     except (OSError, SyntaxError, ValueError):
         return None  # loading it will report the error
     folders = file.parents
+    # With `from ..helpers import fits`, the package reaches at least two folders up.
     depth = max((node.level for node in nodes if isinstance(node, ast.ImportFrom)), default=0)
     if depth or is_installed(str(file)):
         with_init = itertools.takewhile(lambda folder: (folder / "__init__.py").is_file(), folders)
         depth = max(depth, len(list(with_init)))
-    else:  # it may import its package by name, as in `from lab.helpers import fits`
-        imported = {node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)}
-        imported |= {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
-        modules = [Path(*name.split(".")) for name in imported if name and not _is_in(folders[0], name.split(".")[0])]
-        names = [(folder, module) for folder in folders for module in modules if module.parts[0] == folder.name]
-        depth = next((folders.index(folder) + 1 for folder, module in names if _is_in(folder.parent, module)), 0)
+    else:
+        depth = _depth_of_named_package(file, nodes)
     if not 0 < depth < len(folders) or (holds_gangproof(folders[depth]) and folders[depth - 1].name in PACKAGES):
         return None
     return folders[depth]
+
+
+def _depth_of_named_package(file: Path, nodes: list[ast.AST]) -> int:
+    """With ``from lab.helpers import fits``, this is 2 for lab/specs/mine.py. It is 0 if no import names a folder."""
+    imported = {node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)}
+    imported |= {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}
+    modules = [Path(*name.split(".")) for name in imported if name and not _is_in(file.parent, name.split(".")[0])]
+    for depth, folder in enumerate(file.parents, 1):
+        if any(module.parts[0] == folder.name and _is_in(folder.parent, module) for module in modules):
+            return depth
+    return 0
 
 
 def _is_in(folder: Path, module: Path | str) -> bool:

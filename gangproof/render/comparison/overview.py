@@ -94,7 +94,11 @@ def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) ->
 
 
 def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Change]:
-    """Yield each change once, with its policies. If all have the same effect, that comes once at the end."""
+    """Yield each change once, with its policies. If all have the same effect, that comes once at the end.
+
+    "A. On this input, that starts train." and "B. On this input, that starts train." become "A.", "B." and
+    "On this input, each setting starts train."
+    """
     options: dict[str, dict[str, str]] = {}  # by the text of a change, and by policy
     for result, finding in alike:
         for text, option in finding.changes:

@@ -45,6 +45,7 @@ def _effects(unread: Unread, related: Set[str], gang: Application, cluster: Clus
         if any(node.admits(g.constraints) for node in cluster.nodes if node.name == host for g in gang.task_groups):
             return Effect.BLOCKS
     if unread.is_in_use and any(queue.maximum for queue in cluster.queues.path(gang.queue)):
+        # An object with no known queue may use any quota, and a limit at the root is shared by all.
         if not related or cluster.queues.root.maximum or _top_queue(gang.queue) in related:
             return Effect.BLOCKS_ADMISSION if cluster.settings.kueue else Effect.BLOCKS
     return Effect.NONE
