@@ -102,6 +102,8 @@ class Census(Cover[OpeningT], Generic[FactT, OpeningT]):
             self._cover(self._question)
         except (OutOfTime, OutOfRoom, Differs) as why:
             return str(why)
+        except MemoryError:  # in a question to a finished chart
+            return OUT_OF_MEMORY
         return None
 
     def _lengths(self, question: Question) -> Mapping[str, int] | None:

@@ -70,6 +70,33 @@ class Chart(Generic[FactT]):
 
         return list(map(member, places))
 
+    def nearest(self, sets: Sets) -> Numbers:
+        """The same set as `Diagrams.nearest`, whose sum of all distances does not fit in memory for wide ranges.
+
+        This is a shortest path. The highest bit in which a number differs from the centre tells on which ``side`` of it
+        the number lies, and from then on each bit adds a known amount to the distance.
+        """
+        places = {number: place for place, number in enumerate(self.box.ranges)}
+        variables = self.diagrams.variables.items()
+        bits = [(places[number], 1 << shift) for number, own in variables for shift in reversed(range(len(own)))]
+        centre = [middle - least for middle, least in zip(self.box.centre, self.box.lowest, strict=True)]
+
+        @functools.cache
+        def best(node: Sets, variable: int, side: int) -> tuple[int, Numbers]:
+            if variable == len(bits):
+                return 0, self.box.lowest
+            place, weight = bits[variable]
+            options = []
+            for added, child in zip((weight, 0), _children(node, variable), strict=True):
+                if child.satisfiable():
+                    step = added - (centre[place] & weight)
+                    sign = side or step // weight
+                    distance, rest = best(child, variable + 1, sign if weight > 1 else 0)
+                    options.append((distance + sign * step, (*rest[:place], rest[place] + added, *rest[place + 1 :])))
+            return min(options)
+
+        return best(sets, 0, 0)[1]
+
     def facts_of(self, members: Sequence[Numbers]) -> list[frozenset[FactT]]:
         """The facts of each of these sets."""
         table = np.array(members, np.int64).reshape(len(members), len(self.box.ranges))

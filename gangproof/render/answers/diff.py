@@ -95,9 +95,9 @@ class ScopeDifferenceJson(DifferenceJson):
 class PropertyCountsJson(TypedDict):
     """Numbers of sets. A property has healed where only the old spec violates it, and still counts those where both do.
 
-    Of the healed, hollow are those in which its trigger no longer occurs. In only_as_restated, the new spec violates
-    just the old statement. added and removed count the violations of a property that only one spec has. rejected and
-    admitted count those in the sets that only the old or only the new spec accepts.
+    Of the healed, hollow are those in which its trigger or premise no longer occurs. In only_as_restated, the new spec
+    violates just the old statement. added and removed count the violations of a property that only one spec has.
+    rejected and admitted count those in the sets that only the old or only the new spec accepts.
     """
 
     healed: int

@@ -389,3 +389,25 @@ def test_rows_refuse_a_spec_that_has_been_edited(monkeypatch):
     for result in results:
         with pytest.raises(UsageError, match="has changed"):
             result.rows()
+
+
+def test_the_nearest_set_is_found_among_trillions():
+    def spec(size: tuple[int, ...] = (300, 20, 400, 7), quota: int = 470, spare: int = 0):
+        m = Machine("alone")
+        m.sort(Job, 4)
+        need = m.constant("size", Job, size)
+        is_running = m.variable("is_running", Job, bool, init=False)
+
+        @m.action
+        def run(j: Job):
+            is_running[j] = need[j] <= quota + spare
+
+        @m.always
+        def within_quota():
+            return all_(implies(is_running[j], need[j] <= quota) for j in Job)
+
+        return m
+
+    found = gangproof.diff(spec, new_parameters={"spare": 1}, size=Between(1, 550), quota=Between(1, 550))
+    assert counts(found, "within_quota") == {"broke": 549 * (550**4 - 549**4)}
+    assert found.part_with(found["within_quota"].new).scope.parameters == {"size": (300, 20, 400, 7), "quota": 399}
