@@ -10,7 +10,8 @@ from model.covered import ExcludedSets, in_sets
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference
-from model.headline import advice_on_rule, listed_briefly
+from model.drawn import listed_briefly
+from model.headline import advice_on_rule
 from model.verdict import Outcome, Verdict
 from model.wording import listed
 
