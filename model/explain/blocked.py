@@ -2,7 +2,7 @@
 
     reclaim(job2) is blocked by
       enough: used(stays) + size[job2] = 4 > 3 = total      an *obstacle*: a fact that makes a guard false
-        used(stays) = 3: 3 for size[job1]
+        used(stays) = 3, from size[job1]
       up to that guard:                                     if the guard follows a loop or ``then()``
         for job1: nothing changes
           not may_take: in_leaf(leaf1) = 1 <= 1 = deserved[leaf1]
@@ -76,26 +76,28 @@ def blocked(actions: Iterable[Action], states: Sequence[Reasoner], blamed: Eleme
 
     ``blamed`` are the elements that make the run a violation.
     """
-    semantics, names, sorts = states[0].semantics, {action.name for action in actions}, {sort for sort, _ in blamed}
-
-    def is_about_others(instance: Instance) -> bool:
-        first_arguments = dict(reversed(arguments_of(instance)))
-        return any((sort, value) not in blamed for sort, value in first_arguments.items() if sort in sorts)
-
+    semantics, names = states[0].semantics, {action.name for action in actions}
     found = []
     instances = (instance for instance in semantics.instances if instance.action.name in names)
     for _, calls in itertools.groupby(instances, lambda instance: instance.action):
         tries = []
-        for instance in sorted(calls, key=is_about_others)[:_MAX_INSTANCES]:
+        for instance in sorted(calls, key=lambda call: is_about_others(call, blamed))[:_MAX_INSTANCES]:
             if not any(semantics.is_enabled(instance, state.state) for state in states):
                 tries += [(instance, state) for state in states]
-        tries.sort(key=lambda pair: (is_about_others(pair[0]), len(false_guards(*pair))))
+        tries.sort(key=lambda pair: (is_about_others(pair[0], blamed), len(false_guards(*pair))))
         explained = [
-            stopped(call, state, is_about_others=is_about_others(call)) for call, state in tries[:_MAX_EXPLAINED]
+            stopped(call, state, is_about_others=is_about_others(call, blamed))
+            for call, state in tries[:_MAX_EXPLAINED]
         ]
         if explained:
             found.append(min(explained, key=lambda call: call.distance))
     return sorted(found, key=lambda call: call.distance)
+
+
+def is_about_others(instance: Instance, blamed: Elements) -> bool:
+    """Return whether, for a sort of the ``blamed`` elements, the call's first argument of that sort is not blamed."""
+    sorts, first_arguments = {sort for sort, _ in blamed}, dict(reversed(arguments_of(instance)))
+    return any((sort, value) not in blamed for sort, value in first_arguments.items() if sort in sorts)
 
 
 def stopped(

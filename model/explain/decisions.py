@@ -16,6 +16,7 @@ from model.explain.orders import Order
 from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
 from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Update
 from model.language.machine.passes import Pass
+from model.language.printing.wording import extreme
 from model.language.terms.components import Cell
 from model.language.terms.definitions import stage_of
 from model.language.terms.expressions import Let
@@ -44,23 +45,24 @@ class Part:
 
 def parts_of(start: Reasoner, instance: Instance) -> list[Part]:
     """Return the parts of a step from the state of ``start``, in order."""
-    return _Step(start, instance, lacks_a_write=False).run()
+    return _Step(start, instance, tells_guards=True).run()
 
 
 def omissions_of(start: Reasoner, instance: Instance, until: Stage | None = None) -> list[Part]:
-    """Like `parts_of`, for a step that does nothing, or that a guard in the stage ``until`` blocks.
-
-    It has no guards, but every reason for leaving out a write, even a plain test such as ``protected[v]``.
-    """
+    """Like `parts_of`, but without the guards: for a call that would do nothing, or is blocked in stage ``until``."""
     stages = instance.action.later_stages
     unreached = stages[stages.index(until) :] if until in stages else ()
-    return _Step(start, instance, lacks_a_write=True).run(unreached)
+    return _Step(start, instance, tells_guards=False).run(unreached)
 
 
 class _Step:
-    def __init__(self, start: Reasoner, instance: Instance, *, lacks_a_write: bool) -> None:
+    def __init__(self, start: Reasoner, instance: Instance, *, tells_guards: bool) -> None:
         self._semantics, self._naming, self._start = start.semantics, start.naming, start.state
-        self._instance, self._lacks_a_write = instance, lacks_a_write
+        self._instance, self._tells_guards = instance, tells_guards
+        is_enabled = self._semantics.is_enabled(instance, start.state)
+        self._is_idle = is_enabled and self._semantics.fire(instance, start.state) == start.state
+        self._lacks_a_write = self._is_idle or not tells_guards
+        """Then every reason for leaving out a write is told, even a plain test such as ``protected[v]``."""
         self._parts = [Part("", start.state, start.state)]
         self._orders: dict[str, Order | None] = {}
         self._read_blocks: set[object] = set()
@@ -89,7 +91,7 @@ class _Step:
         return Reasoner(self._semantics, self._naming, state, is_thorough=True, start=start)
 
     def _guards(self, *, follow_writes: bool) -> list[Fact]:
-        if self._lacks_a_write:
+        if not self._tells_guards:
             return []
         reasoner, env = self._reasoner(self._start), self._instance.environment()
         guards = (guard for guard in self._instance.action.guards if bool(stage_of(guard.condition)) == follow_writes)
@@ -122,6 +124,8 @@ class _Step:
             elif not update.is_copy:
                 part.facts += self._write(update, env, reasoner)
                 part.remarks += self._amount(update, env, reasoner)
+                if self._is_idle and not part.title:
+                    part.remarks += self._missed_write(update, env, reasoner)
 
     def _mark_as_read(self, block: Block, current: Pass) -> bool:
         """Return whether it is new. A block is listed in each stage that it spans, but is read only in the first."""
@@ -169,6 +173,26 @@ class _Step:
         cell = Cell(update.variable, tuple(reasoner.value(index, env) for index in update.indices))
         formula = f"{self._semantics.machine.show_cell(cell)} {sign} {self._naming.short(value, env)}"
         return [f"{formula}, which is {reasoner.value(value, env)}"]
+
+    def _missed_write(self, update: Update, env: Environment, reasoner: Reasoner) -> list[str]:
+        """Show a write to one cell that ``when`` or ``ite`` has prevented, with the condition that is false."""
+        is_encoded = update.origin is not None and update.origin.is_construct
+        if is_encoded or update.variable.is_local or any(symbol.uid not in env for symbol in update.binders):
+            return []
+        value, short = update.value, self._naming.short
+        if not reasoner.value(update.condition, env):
+            needed = short(update.condition, env)
+        elif not isinstance(value, Ite) or extreme(value):
+            return []
+        elif reasoner.value(value.condition, env):
+            needed, value = self._naming.negated(value.condition, env), value.otherwise
+        else:
+            needed, value = short(value.condition, env), value.then
+        indices = tuple(reasoner.value(index, env) for index in update.indices)
+        cell, written = self._semantics.machine.show_cell(Cell(update.variable, indices)), short(value, env)
+        if written == cell and not update.adds:
+            return []
+        return [f"it would set {cell} {'+=' if update.adds else '='} {written} only if {needed}"]
 
     def _pick_of(self, update: Update) -> Pick | None:
         """Return the loop for which ``update`` computes the place of each element."""

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.explain.blocked import Blocked, Elements, blocked, blocked_lines
+from model.explain.blocked import Blocked, Elements, blocked, blocked_lines, is_about_others
 from model.explain.decisions import omissions_of
 from model.explain.neglected import assumptions
 from model.explain.notes import Notes, section
@@ -174,7 +174,7 @@ class _Endings:
         calls = self._calls_toward(claim, start, blamed)
         is_stuck = start == self._last
         waiting = blocked_lines(calls, history=self._since) if is_stuck else blocked_lines(calls, when=_THROUGHOUT)
-        idle = self._idle_edits(start)
+        idle = self._idle_call(claim, start, blamed)
         if claim.doc and not claim.parameters and not is_stuck:  # the docstring has named the goal, and better
             lines = [*idle, *waiting] if calls and _is_decided(calls[0]) else idle
             return Ending(evidence, _block("In the loop", lines) if lines else ())
@@ -207,17 +207,25 @@ class _Endings:
         writers = [call for call in calls if any(each.variable.name in read for each in call.instance.action.updates)]
         return owed or decided or writers[:1]
 
-    def _idle_edits(self, start: int) -> list[Reason]:
-        """Tell a step of a variation that is enabled in the loop, but without effect. No run would show it."""
-        run, states = self._run, self._states_from(start)
-        for instance in run.semantics.instances:
-            if not (mark := run.naming.edits.mark(instance.action)):
-                continue
+    def _idle_call(self, claim: Property, start: int, blamed: Elements) -> list[Reason]:
+        """Tell a call that is enabled in the loop, but without effect. No run would show it.
+
+        It is one of a variation, or else one for the ``blamed`` elements that could write a variable of the goal.
+        """
+        run, states, read = self._run, self._states_from(start), _variables_in(claim.condition)
+        edited = [instance for instance in run.semantics.instances if run.naming.edits.mark(instance.action)]
+        writers = [
+            instance
+            for instance in run.semantics.instances
+            if any(update.variable.name in read for update in instance.action.updates)
+            and not is_about_others(instance, blamed)
+        ]
+        for instance in (*edited, *writers):
             enabling = [step for step in states if run.semantics.is_enabled(instance, run.states[step])]
             if enabling and all(run.semantics.fire(instance, run.states[i]) == run.states[i] for i in enabling):
                 parts = omissions_of(run.reasoner(enabling[0]), instance)
                 notes = Notes(run.semantics).of(instance.action, parts, terms_text, has_all_writes=False)
-                call = marked(run.semantics.call(instance), mark)
+                call = marked(run.semantics.call(instance), run.naming.edits.mark(instance.action))
                 return list(_block(f"{call} can happen, but changes nothing", list(notes)))
         return []
 

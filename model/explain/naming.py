@@ -51,6 +51,13 @@ class Naming(HelperWording):
         text = self.text(expr, env)
         return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
 
+    def negated(self, condition: Expr, env: Mapping[int, int]) -> str:
+        """Return the text of the opposite of ``condition``."""
+        if isinstance(condition, Op) and condition.op == "~" and not self.is_named(condition):
+            return self.short(condition.args[0], env)
+        text = self.short(condition, env)
+        return f"not {text}" if self._text(condition, env)[1] == ATOM else f"not ({text})"
+
     def reads_state(self, expr: Expr) -> bool:
         """Return whether ``expr`` depends on more than constants."""
         if id(expr) not in self._reads:

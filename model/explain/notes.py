@@ -137,7 +137,11 @@ def _tests_text(action: Action, tests: list[Fact]) -> str:
 
 
 def _without_repeats(action: Action, parts: list[Part]) -> Iterator[Part]:
-    """State each fact once, and at most a few in each part. A variation's own stay, and constants give way first."""
+    """Drop the facts that an earlier part has stated, and keep only a few of the others in each part.
+
+    The conditions that a variation has added have a much higher limit, because the answer is about them. Of the
+    inherited conditions, those that read no state are dropped first.
+    """
     told: set[object] = set()
     for part in parts:
         new = []

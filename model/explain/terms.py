@@ -2,6 +2,8 @@
 
     used() + size[job2] = 6 > 4 = quota
       used() = 4: 2 for size[job1] as admitted[job1], 2 for size[job1] as bound[job1]
+    free() = 1 < 2 = size[job2]
+      free() = 1: 4 for capacity, minus 3 for size[job1]
 
 The comparison shows its own formula, so its cells only need their values. A helper hides its formula. If that is a sum,
 it gets a line with the summands, through all helpers inside it. That is how one sees a job that is counted twice.
@@ -107,9 +109,10 @@ def _is_sum(reasoner: Reasoner, expr: Expr) -> bool:
 
 
 def _counts_twice(reasoner: Reasoner, expr: Expr, env: Environment) -> bool:
-    """Return whether a name occurs in two parts of a sum. Within one helper, the helper's own line shows that."""
-    parts = {(summand.name, summand.ways[:1]) for summand in _first_summands(reasoner, expr, env) if summand.name}
-    return len({name for name, _ in parts}) < len(parts)
+    """Return whether two parts of a sum both add a name, or both subtract it. A helper's line shows its own twins."""
+    named = [summand for summand in _first_summands(reasoner, expr, env) if summand.name]
+    parts = {(summand.name, summand.amount > 0, summand.ways[:1]) for summand in named}
+    return len({(name, is_added) for name, is_added, _ in parts}) < len(parts)
 
 
 def _sum_text(reasoner: Reasoner, expr: Expr, env: Environment) -> str:
@@ -118,11 +121,15 @@ def _sum_text(reasoner: Reasoner, expr: Expr, env: Environment) -> str:
     for summand in summands:
         twins = [other for other in summands if other.name == summand.name]
         way = next((way for way in summand.ways if any(way not in twin.ways for twin in twins)), "")
-        text = f"{summand.amount} for {summand.name}" if summand.name else str(summand.amount)
+        amount = f"minus {-summand.amount}" if summand.amount < 0 else str(summand.amount)
+        text = f"{amount} for {summand.name}" if summand.name else amount
         texts.append(f"{text} as {way}" if way else text)
     if not texts or not reasoner.naming.helper_name(expr):
         return _listed(texts)
-    return f"{reasoner.naming.short(expr, env)} = {reasoner.value(expr, env)}: {_listed(texts)}"
+    total = f"{reasoner.naming.short(expr, env)} = {reasoner.value(expr, env)}"
+    if len(summands) == 1 and summands[0].name and summands[0].amount > 0:
+        return f"{total}, from {summands[0].name}"
+    return f"{total}: {_listed(texts)}"
 
 
 def _first_summands(reasoner: Reasoner, expr: Expr, env: Environment) -> list[_Summand]:

@@ -21,7 +21,8 @@ from types import FunctionType
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
-from model.language.printing.statements import printed_write, wording_of_listing
+from model.language.printing.statements import printed_write, wordings_of_listing
+from model.language.printing.wording import Wording
 from model.language.python.errors import SpecError, definition, where
 from model.language.terms.amendments import is_rerun, redirected_helpers
 from model.language.terms.definitions import as_written, expressions_of, stage_of
@@ -227,8 +228,10 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
         raise SpecError(f"a write is selected by its variable's name or its text, not by {text!r}", where())
     if sum(each.variable.name == text for each in action.updates) == 1:
         return text
-    lines = _printed_writes(machine, action, is_as_released=False)
-    found = _matching(lines, text) or _matching(_printed_writes(machine, action, is_as_released=True), text)
+    for wording in wordings_of_listing(machine, action):
+        lines = _printed_writes(action, wording)
+        if found := _matching(lines, text):
+            break
     if len(found) != 1:
         count = len(found) or sum(each.variable.name == text for each in action.updates)
         listed = "; ".join(dict.fromkeys(lines.values()))
@@ -237,8 +240,7 @@ def write_selector(machine: Machine, action: Action, text: str) -> str | Place:
     return Place.of(text, writes[found[0]], writes)
 
 
-def _printed_writes(machine: Machine, action: Action, *, is_as_released: bool) -> dict[int, str]:
-    wording = wording_of_listing(machine, action, is_as_released=is_as_released)
+def _printed_writes(action: Action, wording: Wording) -> dict[int, str]:
     writes = enumerate(action.updates)
     return {number: printed_write(write, wording) for number, write in writes if not write.variable.is_generated}
 

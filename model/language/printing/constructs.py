@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import copy
 import enum
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from model.language.data.base import Handle
 from model.language.machine.traps import static_attribute
@@ -15,18 +15,21 @@ from model.language.terms.expressions import Expr
 from model.language.terms.variables import Table, VariableBase
 
 
-def construct_text(node: ast.AST, site: Site | None, show: Callable[[Expr], str] | None = None) -> str:
+def construct_text(
+    node: ast.AST, site: Site | None, show: Callable[[Expr], str] | None = None, texts: Mapping[str, str] | None = None
+) -> str:
     """Return the source ``node`` with declared names and values in place of Python's names.
 
-    ``show`` prints the expressions that such names hold. Without it, they keep their names.
+    ``show`` prints the expressions that such names hold. Without it, they keep their names. ``texts`` has the text
+    of some other names.
     """
     if site is None:
         return ast.unparse(node)
-    return ast.unparse(_Resolver(node, site, show).visit(copy.deepcopy(node)))
+    return ast.unparse(_Resolver(node, site, show, texts or {}).visit(copy.deepcopy(node)))
 
 
 class _Resolver(ast.NodeTransformer):
-    def __init__(self, root: ast.AST, site: Site, show: Callable[[Expr], str] | None) -> None:
+    def __init__(self, root: ast.AST, site: Site, show: Callable[[Expr], str] | None, texts: Mapping[str, str]) -> None:
         inside = list(ast.walk(root))
         rebound = {each.arg for each in inside if isinstance(each, ast.arg)}
         rebound |= {each.id for each in inside if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Store)}
@@ -34,11 +37,14 @@ class _Resolver(ast.NodeTransformer):
         self._globals = site.call.globals
         self._hidden = rebound | site.names.keys()
         self._show = show
+        self._texts = {name: text for name, text in texts.items() if name not in rebound}
 
     def visit(self, node: ast.AST) -> ast.AST:
         if isinstance(node, ast.Constant) and (node.value is None or isinstance(node.value, bool)):
             return ast.Name(str(node.value).lower())
         text = self._text(self._value(node))
+        if text is None and isinstance(node, ast.Name):
+            text = self._texts.get(node.id)
         return self.generic_visit(node) if text is None else ast.Name(text)
 
     def _value(self, node: ast.AST) -> object:

@@ -5,7 +5,7 @@ import pytest
 import gangproof
 from gangproof.cli import run as command
 from gangproof.render.diff import difference_text
-from model.language import Machine, Sort, all_, in_order, ite, local, require, sum_
+from model.language import Machine, Sort, after, all_, in_order, ite, local, require, sum_, when
 
 
 class Job(Sort):
@@ -251,3 +251,78 @@ def wide(limit: int = 7, lines: int = 1) -> Machine:
 def test_diff_cuts_no_line_before_it_differs(lines):
     text = flat(difference_text(gangproof.diff(wide(7, lines), wide(9, lines))))
     assert all(f"counter_13 < {limit} " in text for limit in (7, 9))
+
+
+def retrying(uses_when: bool = True) -> Machine:
+    """A request that is marked as seen is not sent again."""
+    m = Machine("retrying")
+    seen, sent = m.scalar("seen", bool, init=True), m.scalar("sent", range(2), init=0)
+
+    @m.action
+    def retry():
+        if uses_when:
+            with when(~seen):
+                sent.next = 1
+        else:
+            sent.next = ite(seen, 0, 1)
+
+    @m.eventually(fairness=[m.progress()])
+    def is_sent():
+        return sent == 1
+
+    @m.step
+    def each_step_sends():
+        return after(sent == 1)
+
+    return m
+
+
+@pytest.mark.parametrize("uses_when", [True, False])
+@pytest.mark.parametrize("name", ["is_sent", "each_step_sends"])
+def test_a_step_without_effect_shows_the_false_condition_and_the_write_behind_it(name, uses_when):
+    text = told(retrying, name, uses_when=uses_when)
+    assert "it would set sent = 1 only if not seen" in text
+    assert "given seen is true" in text or not uses_when
+
+
+class Queue(Sort):
+    """A queue of jobs."""
+
+
+def queued(least: int = 1) -> Machine:
+    m = Machine("queued")
+    m.sort(Job, 2)
+    m.sort(Queue, 2)
+    home, size = m.mapping("queue", Job, Queue, [0, 1]), m.constant("size", Job, [2, 1])
+    runs = m.variable("runs", Job, bool, init=True)
+
+    def used(q, counts):
+        return sum_(ite(counts(k) & (home[k] == q), size[k], 0) for k in Job)
+
+    def spare():
+        return 2 - sum_(ite(runs[k], size[k], 0) for k in Job)
+
+    @m.action(must_fire=False)
+    def evict(j: Job):
+        require(keeps=used(home[j], lambda k: runs[k]) - size[j] >= least, has_room=spare() >= size[j])
+        runs[j] = False
+
+    return m
+
+
+def test_a_sum_of_one_term_and_a_difference_read_plainly():
+    text = flat(gangproof.run(queued).why_not("evict", "job1").reasons)
+    assert "= 2, from size[job1]" in text
+    assert "spare() = -1: 2, minus 2 for size[job1], minus 1 for size[job2]" in text
+    assert "-2 for" not in text
+
+
+def test_an_expanded_helper_shows_its_argument_and_either_text_selects_the_guard(capsys):
+    spec = f"{__file__}:queued"
+    command(["diff", spec, spec, "--old", "least=2"])
+    guard = "sum(ite(runs[k] and (queue[k] == queue[j]), size[k], 0) for k in Job) - size[j] >= 1"
+    assert f"+ require keeps: {guard}" in flat(capsys.readouterr().out)
+    for text in (guard, guard.replace("queue[j]", "q")):
+        new = gangproof.vary(queued)
+        new.drop_guard("evict", text)
+        assert "keeps" not in str(gangproof.run(new).why_not("evict", "job1"))

@@ -51,6 +51,13 @@ SUM = re.compile(r"(?P<name>.+?) = (?P<total>-?\d+): (?P<summands>-?\d+ for .+)"
 SUMMAND = re.compile(r"(?:^|, )(-?\d+)(?: for (.+?))??(?=, -?\d+ for |, -?\d+$|$)")
 ORDER = re.compile(r"(\w+) goes before (\w+) by (\w+) \((\S+) against (\S+)\)")
 TRUTH = {"false": "0", "true": "1"}
+
+
+def as_signed_list(text):
+    """Give the forms ``= 2, from x`` and ``minus 2 for x`` the shape that SUM reads."""
+    return re.sub(r" = (\d+), from ", r" = \1: \1 for ", text).replace(" minus ", " -")
+
+
 MIDWAY = ", midway through the step"
 
 
@@ -168,7 +175,7 @@ def test_each_number_is_that_of_its_pass(seed):
         elif skip := re.fullmatch(r"skips job(\d): size\[job\1\] = (\d) > 4 = largest", text):
             skipped.add(int(skip[1]) - 1)
             assert size[int(skip[1]) - 1] == int(skip[2])
-        elif total := SUM.fullmatch(text):
+        elif total := SUM.fullmatch(as_signed_list(text)):
             summands = [(int(amount), name) for amount, name in SUMMAND.findall(total["summands"])]
             assert sum(amount for amount, _ in summands) == int(total["total"])
             assert current.get(total["name"], int(total["total"])) == int(total["total"])
@@ -223,7 +230,7 @@ def checked_comparisons(machine, **limits):
                 if None not in keys:
                     assert keys == [Fraction(TRUTH.get(value, value)) for value in order.group(4, 5)], line.text
                     count += 1
-            if (total := SUM.fullmatch(line.text)) and not line.text.endswith(("and more", "...")):
+            if (total := SUM.fullmatch(as_signed_list(line.text))) and not line.text.endswith(("and more", "...")):
                 assert sum(int(amount) for amount, _ in SUMMAND.findall(total["summands"])) == int(total["total"])
             found = COMPARISON.fullmatch(re.sub(r", since step \d+$", "", line.text).rpartition(": ")[2])
             if found is None or line.text.startswith(("afterwards", "now ")) or line.text.endswith(MIDWAY):
