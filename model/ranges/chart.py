@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 
 from model.ranges.box import Box, Numbers
 from model.ranges.circuit import Sets
-from model.ranges.diagrams import Diagrams
+from model.ranges.diagrams import Diagrams, children
 
 FactT = TypeVar("FactT", bound=Hashable)
 
@@ -49,12 +49,12 @@ class Chart(Generic[FactT]):
         @functools.cache
         def count(node: Sets) -> int:
             """Over all variables. Unlike the library, it remembers the counts of inner nodes."""
-            children = node.cofactors()
-            return sum(map(count, children)) // 2 if children else node.valid() << variables
+            cofactors = node.cofactors()
+            return sum(map(count, cofactors)) // 2 if cofactors else node.valid() << variables
 
         @functools.cache
         def fork(node: Sets, variable: int) -> tuple[Sets, Sets, int]:
-            high, low = _children(node, variable)
+            high, low = children(node, variable)
             # `count` also lets the variables up to this one vary, and each of them doubles it.
             return high, low, count(low) >> (variable + 1)
 
@@ -69,33 +69,6 @@ class Chart(Generic[FactT]):
             return tuple(values[offsets[number]] for number, values in self.box.ranges.items())
 
         return list(map(member, places))
-
-    def nearest(self, sets: Sets) -> Numbers:
-        """The same set as `Diagrams.nearest`, whose sum of all distances does not fit in memory for wide ranges.
-
-        This is a shortest path. The highest bit in which a number differs from the centre tells on which ``side`` of it
-        the number lies, and from then on each bit adds a known amount to the distance.
-        """
-        places = {number: place for place, number in enumerate(self.box.ranges)}
-        variables = self.diagrams.variables.items()
-        bits = [(places[number], 1 << shift) for number, own in variables for shift in reversed(range(len(own)))]
-        centre = [middle - least for middle, least in zip(self.box.centre, self.box.lowest, strict=True)]
-
-        @functools.cache
-        def best(node: Sets, variable: int, side: int) -> tuple[int, Numbers]:
-            if variable == len(bits):
-                return 0, self.box.lowest
-            place, weight = bits[variable]
-            options = []
-            for added, child in zip((weight, 0), _children(node, variable), strict=True):
-                if child.satisfiable():
-                    step = added - (centre[place] & weight)
-                    sign = side or step // weight
-                    distance, rest = best(child, variable + 1, sign if weight > 1 else 0)
-                    options.append((distance + sign * step, (*rest[:place], rest[place] + added, *rest[place + 1 :])))
-            return min(options)
-
-        return best(sets, 0, 0)[1]
 
     def facts_of(self, members: Sequence[Numbers]) -> list[frozenset[FactT]]:
         """The facts of each of these sets."""
@@ -120,19 +93,13 @@ def inhabited(facts: Mapping[FactT, Sets]) -> dict[FactT, Sets]:
     return {fact: sets for fact, sets in facts.items() if sets.satisfiable()}
 
 
-def _children(node: Sets, variable: int) -> tuple[Sets, Sets]:
-    """What is left of ``node`` if ``variable`` is 1, and if it is 0. No earlier variable may occur in it."""
-    children = node.cofactors() if node.node_var() == variable else None
-    return children or (node, node)
-
-
 def _rows_in(sets: Sets, bits: Sequence[NDArray[np.bool_]], count: int) -> list[int]:
     """Lead all rows down the diagram together. ``bits`` has the value of each variable in each row."""
     rows_at = {sets: np.arange(count)}
     for variable, is_high in enumerate(bits):
         arriving = defaultdict(list)
         for node, rows in rows_at.items():
-            for child, taken in zip(_children(node, variable), (is_high[rows], ~is_high[rows]), strict=True):
+            for child, taken in zip(children(node, variable), (is_high[rows], ~is_high[rows]), strict=True):
                 if child.satisfiable() and taken.any():
                     arriving[child].append(rows[taken])
         rows_at = {node: np.concatenate(parts) for node, parts in arriving.items()}

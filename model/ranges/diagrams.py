@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import bisect
 import copy
+import functools
 import os
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -132,14 +133,33 @@ class Diagrams:
         return self.circuit.every(self._within(number, range(value, value + 1)) for number, value in pairs)
 
     def nearest(self, sets: Sets) -> Numbers:
-        """The one of ``sets`` with the least `Box.distance`. There must be one."""
-        graph, distance = self._opened.program.graph, self._distance()
+        """The one of ``sets`` with the least `Box.distance`. There must be one.
 
-        def up_to(most: int) -> Sets:
-            return sets & self.circuit.where(graph.less(distance, graph.const(most + 1)))
+        This is a shortest path. The highest bit in which a number differs from the centre tells on which ``side`` of it
+        the number lies, and from then on each bit adds a known amount to the distance.
+        """
+        places = {number: place for place, number in enumerate(self._box.ranges)}
+        bits = [
+            (places[name], 1 << shift) for name, own in self.variables.items() for shift in reversed(range(len(own)))
+        ]
+        lowest = self._opened.box.lowest
+        centre = [middle - least for middle, least in zip(self._box.centre, lowest, strict=True)]
 
-        least = bisect.bisect_left(range(distance.high), True, key=lambda most: up_to(most).satisfiable())
-        return self.first(up_to(least))
+        @functools.cache
+        def best(node: Sets, variable: int, side: int) -> tuple[int, Numbers]:
+            if variable == len(bits):
+                return 0, lowest
+            place, weight = bits[variable]
+            options = []
+            for added, child in zip((weight, 0), children(node, variable), strict=True):
+                if child.satisfiable():
+                    step = added - (centre[place] & weight)
+                    sign = side or step // weight
+                    distance, rest = best(child, variable + 1, sign if weight > 1 else 0)
+                    options.append((distance + sign * step, (*rest[:place], rest[place] + added, *rest[place + 1 :])))
+            return min(options)
+
+        return best(sets, 0, 0)[1]
 
     def first(self, sets: Sets) -> Numbers:
         """The one of ``sets`` whose first numbers are least. It is far cheaper to find than the `nearest`."""
@@ -156,17 +176,15 @@ class Diagrams:
 
         return bisect.bisect_left(range(len(values)), True, key=is_reached)
 
-    def _distance(self) -> Node:
-        graph = self._opened.program.graph
-        distance = graph.const(0)
-        for cell, middle in zip(self._opened.cells.values(), self._box.centre, strict=True):
-            above = graph.sub(self._opened.grounder.read(cell), graph.const(middle))
-            distance = graph.add(distance, graph.greatest(above, graph.sub(graph.const(0), above)))
-        return distance
-
     def _within(self, number: str, values: range) -> Sets:
         least = self._opened.box.ranges[number].start
         return self.circuit.within(self._opened.cells[number], values[0] - least, values[-1] - least)
+
+
+def children(node: Sets, variable: int) -> tuple[Sets, Sets]:
+    """What is left of ``node`` if ``variable`` is 1, and if it is 0. No earlier variable may occur in it."""
+    cofactors = node.cofactors() if node.node_var() == variable else None
+    return cofactors or (node, node)
 
 
 def _in_order(opened: OpenProgram) -> list[str]:

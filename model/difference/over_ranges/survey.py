@@ -74,7 +74,7 @@ class ChangeSurvey:
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
         """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet."""
         for kind in TOLD:
-            yield from (chart.nearest(sets) for fact, sets in chart.facts.items() if fact.kind is kind)
+            yield from (chart.diagrams.nearest(sets) for fact, sets in chart.facts.items() if fact.kind is kind)
         for fact, sets in chart.facts.items():
             if fact not in self._plain.examples and fact.kind is not Kind.VACUOUS:
-                yield chart.nearest(sets)
+                yield chart.diagrams.nearest(sets)
