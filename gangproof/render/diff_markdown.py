@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from gangproof.render.diff import edit_lines
 from gangproof.render.markdown import fenced, trace_markdown
 from model.difference import Difference
 from model.difference.over_ranges.result import DifferenceInRanges
@@ -26,6 +27,9 @@ def difference_markdown(found: Difference, shown: str | None = None) -> str:
     blocks += _counts(found) if isinstance(found, DifferenceInRanges) else _verdicts(found)
     if name := shown or found.leading_name:
         blocks += _run(found, name)
+    shown_edits = (found.part_with(found[name].new or found.new[name]) if name else found).edits
+    if lines := [line for edit in shown_edits for line in edit_lines(edit)][1:]:
+        blocks += ["The change:", fenced("\n".join(lines))]
     blocks += [f"Warning: {escaped(warning)}" for warning in found.other_warnings]
     return "\n\n".join(blocks) + "\n"
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final, NamedTuple
 
-from gangproof.errors import UnknownKeyError
+from gangproof.errors import UnknownKeyError, UsageError
 from model.language import Machine
 from model.language.terms.components import Scope
 from model.main_properties import main_properties
@@ -405,6 +405,10 @@ class Difference(Displayed):
     def where(self, part: Difference) -> str:
         """Name one of the ``scopes``, as in "in the scope tight". Without scopes, this is empty."""
         return f"in the scope {part.scope.name}" if part.scope else ""
+
+    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+        """With ranges, one row for each set."""
+        raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
 
     def markdown(self, name: str | None = None) -> str:
         """Return the answer as a comment that is fit to post. It has the run of the property ``name``, or the first."""

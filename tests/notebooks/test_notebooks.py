@@ -23,7 +23,7 @@ PROMISED = {
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "ray_idle_workers": [
-        r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*enabled at times: create\(",
+        r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*possible, not forced: .*create\(",
         r"\*\*`scaling_stops` is violated\*\*.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
         "violated at 18, holds at 6.*3 +3 +VIOLATED.*3 +4 +HOLDS",
         r"healed: scaling_stops, every_group_is_created.*require spare\(\) > 0.*keep_needed: HOLDS",

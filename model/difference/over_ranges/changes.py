@@ -24,8 +24,8 @@ OF_PROPERTIES: Final = (
     Kind.ONLY_AS_RESTATED,
     Kind.ADDED,
     Kind.REMOVED,
-    Kind.REJECTED,
-    Kind.ADMITTED,
+    Kind.FAULT_IN_DROPPED_SET,
+    Kind.FAULT_IN_ADDED_SET,
 )
 _HEADINGS: Final = {Kind.HEALED: "healed", Kind.BROKE: "broke", Kind.STILL: "still violated", Kind.UNKNOWN: "unknown"}
 
@@ -110,14 +110,14 @@ class Changes:
         if rejection := self.rejections.get(Kind.ONLY_OLD):
             yield f"For example, only the new spec rejects {str(rejection).removesuffix('.')}."
         if count := self.only_new:
-            faults = [f"{name} in {violating:,}" for name, violating in self.of(Kind.ADMITTED).items()]
+            faults = [f"{name} in {violating:,}" for name, violating in self.of(Kind.FAULT_IN_ADDED_SET).items()]
             finding = f"Among them, it violates {listed(faults)}." if faults else "None of them has a fault."
             yield f"The new spec also accepts {in_sets(count)} that the old one rejects. {finding}"
 
     def cost(self) -> Iterator[str]:
         """Yield the sentences on what the change does to the sets that had no fault."""
         sound, gains = self.sound, self.gains_run
-        turned_away = self.only_old - self.count(Kind.REJECTED)
+        turned_away = self.only_old - self.count(Kind.FAULT_IN_DROPPED_SET)
         if not (sound or turned_away):
             if not self.ended_by:
                 yield "The old spec has a fault in every set, so there is no cost to count."

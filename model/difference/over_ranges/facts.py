@@ -16,8 +16,8 @@ class Kind(enum.Enum):
     ONLY_NEW = "only_new"
 
     # The one spec that accepts the set violates this property, or any if the fact has no subject.
-    REJECTED = "rejected"
-    ADMITTED = "admitted"
+    FAULT_IN_DROPPED_SET = "rejected"
+    FAULT_IN_ADDED_SET = "admitted"
 
     # What became of a property. ADDED and REMOVED mean that it is violated in the one spec that has it.
     HEALED = "healed"
@@ -58,11 +58,11 @@ class Fact(NamedTuple):
     subject: Hashable = ""
 
 
-FAULT_OF: Final = {Kind.ONLY_OLD: Kind.REJECTED, Kind.ONLY_NEW: Kind.ADMITTED}
+FAULT_OF: Final = {Kind.ONLY_OLD: Kind.FAULT_IN_DROPPED_SET, Kind.ONLY_NEW: Kind.FAULT_IN_ADDED_SET}
 """The kind for a violation in a set that only one spec accepts."""
 ONE_SIDED: Final = frozenset({*FAULT_OF.keys(), *FAULT_OF.values()})
 HINTS: Final = frozenset({Kind.HOLDS, Kind.VACUOUS, Kind.OLD_CASE, Kind.NEW_CASE, Kind.STATEMENT})
-TOLD: Final = (Kind.BROKE, Kind.ADDED, Kind.ADMITTED, Kind.STILL, Kind.LOSES_RUN)
+TOLD: Final = (Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.STILL, Kind.LOSES_RUN)
 """An answer shows a run for these, so it needs the set that is nearest to the defaults. The worst come first."""
 
 _WORDS: Final = {
@@ -83,7 +83,8 @@ def columns(facts: Set[Fact]) -> dict[str, object]:
     words = {str(fact.subject): word for kind, word in _WORDS.items() for fact in facts if fact.kind is kind}
     return {
         **dict(sorted(words.items())),
-        "had_fault": Fact(Kind.SOUND) not in facts,
+        "old_had_fault": Fact(Kind.SOUND) not in facts,
         "loses_run": Fact(Kind.LOSES_RUN) in facts,
+        "gains_run": Fact(Kind.GAINS_RUN) in facts,
         "lost_actions": tuple(sorted(str(fact.subject) for fact in facts if fact.kind is Kind.LOSES_ACTION)),
     }

@@ -88,11 +88,11 @@ def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], 
         merged = merged_difference(parts)
 
     changes = {change.name: change for change in merged.properties}
-    for kind in (Kind.ADMITTED, Kind.ADDED, Kind.BROKE):  # a later one replaces an earlier one
+    for kind in (Kind.FAULT_IN_ADDED_SET, Kind.ADDED, Kind.BROKE):  # a later one replaces an earlier one
         for fact, example in examples.items():
             if fact.kind is kind and isinstance(fact.subject, str) and fact.subject:
                 change = example.difference[fact.subject]
-                if kind is Kind.ADMITTED:
+                if kind is Kind.FAULT_IN_ADDED_SET:
                     change = _as_admitted(change)
                     parts.append(replace(_as_part(example), properties=(change,)))
                 changes[change.name] = change

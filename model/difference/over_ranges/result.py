@@ -50,7 +50,7 @@ class DifferenceInRanges(Difference):
     @property
     def label(self) -> str:
         """The first word of the headline. HOLDS would mislead if the change only avoids a fault."""
-        is_avoided = self.ranges.of(Kind.HOLLOW) or self.ranges.count(Kind.REJECTED)
+        is_avoided = self.ranges.of(Kind.HOLLOW) or self.ranges.count(Kind.FAULT_IN_DROPPED_SET)
         return "NO WORSE" if self.outcome is Outcome.HOLDS and is_avoided else super().label
 
     @property
@@ -151,7 +151,7 @@ class DifferenceInRanges(Difference):
         for name, count in changes.of(Kind.HOLLOW).items():
             yield f"In {count:,} of {in_sets(changes.count(Kind.HEALED, name))}, {name} has healed {HOLLOW}"
         if rejected := changes.only_old:
-            faulty = changes.count(Kind.REJECTED)
+            faulty = changes.count(Kind.FAULT_IN_DROPPED_SET)
             uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
             yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
         if self.outcome is Outcome.HOLDS and changes.covered.but_not:

@@ -59,6 +59,7 @@ COMMANDS = [
     ("Sweep", "sweep", "sweep slip.py jobs=1,2 --workers 1"),
     ("Difference", "diff", "diff toy.py slip.py"),
     ("Difference", "diff", "diff gang gang"),
+    ("DifferenceInRanges", "diff", "diff gang --new quota=3..4"),
     ("Listing", "show", "show slip.py"),
     ("Refinement", "check_slice", "slice yunikorn apps=1"),
     ("MutantReport", "mutants", "mutants gang --workers 1"),

@@ -60,7 +60,8 @@ def accepts(spec, point):
 def row_of(point, found):
     """What the manual says of a row, from the plain diff alone."""
     had_fault = any(change.old.outcome is Outcome.VIOLATED for change in found.properties)
-    row = {**point, "had_fault": had_fault, "loses_run": not had_fault and found.only_old.trace is not None}
+    row = {**point, "old_had_fault": had_fault, "loses_run": not had_fault and found.only_old.trace is not None}
+    row["gains_run"] = not had_fault and found.only_new.trace is not None
     row["lost_actions"] = () if had_fault else tuple(sorted(found.old.coverage.fired - found.new.coverage.fired))
     for change in found.properties:
         outcomes = (change.old.outcome, change.new.outcome)
