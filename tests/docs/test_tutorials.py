@@ -62,7 +62,8 @@ def test_lines_fit_a_terminal(steps: dict[str, list[Command | File]], page: str)
 
 
 def review_of(steps: dict[str, list[Command | File]]) -> str:
-    *_, review = (step.text for step in steps["docs/tutorials/review-a-design.md"] if isinstance(step, File))
+    files = (step for step in steps["docs/tutorials/review-a-design.md"] if isinstance(step, File))
+    *_, review = (file.text for file in files if file.name == "review.py")
     return review
 
 
@@ -79,7 +80,9 @@ def test_the_cells_of_the_review_support_its_text(steps: dict[str, list[Command 
     cells = run_review(review_of(steps) + second_flaw, tmp_path)
     comment = (tmp_path / "comment.md").read_text(encoding="utf-8")
     assert all(part in comment for part in ("deadlock_free", "| Step |", "is blocked by", "gangproof.check(proposal"))
-    assert "every property, for all 486 sets" in steady(str(cells["after"]))
+    change = cells["change"]
+    assert (change.label, change.ranges.covered.searched) == ("HOLDS", 486)
+    assert "quota_never_exceeded" in change.healed
     assert "VIOLATED: quota_never_exceeded" in str(cells["flawed"])
 
 
