@@ -149,6 +149,7 @@ class Diagrams:
         def best(node: Sets, variable: int, side: int) -> tuple[int, Numbers]:
             if variable == len(bits):
                 return 0, lowest
+            self.count_step()
             place, weight = bits[variable]
             options = []
             for added, child in zip((weight, 0), children(node, variable), strict=True):

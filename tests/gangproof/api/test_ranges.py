@@ -640,14 +640,26 @@ def test_the_nearest_of_very_many_sets_is_found():
     assert sorted(result.scope_of(result["within_limit"]).scope.parameters["gpus"]) == [4] * 24 + [5] * 8
 
 
-def test_a_stop_ends_a_long_sum_and_keeps_the_fault(monkeypatch):
-    started, sums = [], []
-    nearest, add = Diagrams.nearest, Circuit._sum
+def test_a_stop_ends_a_long_sum(monkeypatch):
+    sums, add = [], Circuit._sum
     monkeypatch.setattr(deciding.Decision, "sample", lambda *_, **__: None)
-    monkeypatch.setattr(Diagrams, "nearest", lambda *arguments: started.append(True) or nearest(*arguments))
-    monkeypatch.setattr(Circuit, "_sum", lambda *given, **named: sums.extend(started) or add(*given, **named))
+    monkeypatch.setattr(Circuit, "_sum", lambda *given, **named: sums.append(True) or add(*given, **named))
     result = gangproof.check(rack, gpus=Between(1, 5), stop=lambda: bool(sums))
-    assert (result.outcome, len(sums)) == (Outcome.VIOLATED, 1)
+    assert (result.outcome, len(sums)) == (Outcome.UNKNOWN, 1)
+
+
+def test_a_stop_ends_the_search_for_the_nearest_set_and_keeps_the_fault(monkeypatch):
+    started, found, nearest = [], [], Diagrams.nearest
+
+    def watched(*arguments):
+        started.append(True)
+        found.append(nearest(*arguments))
+        return found[-1]
+
+    monkeypatch.setattr(deciding.Decision, "sample", lambda *_, **__: None)
+    monkeypatch.setattr(Diagrams, "nearest", watched)
+    result = gangproof.check(rack, gpus=Between(1, 5), stop=lambda: bool(started))
+    assert (result.outcome, started, found) == (Outcome.VIOLATED, [True], [])
 
 
 @pytest.mark.parametrize(
