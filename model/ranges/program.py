@@ -51,6 +51,8 @@ class OpenProgram:
         self.box: Final = box
         self.region: Final = region
         self.nearest: Final = nearest
+        self.excused: Final = {claim.name for claim in machine.properties if not claim.must_apply}
+        """The properties that need no case in any set. `by_size` may excuse others in some."""
         _check_is_closed(machine, box)
         for variable in machine.variables:
             _widen(variable, box)

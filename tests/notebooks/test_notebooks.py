@@ -39,7 +39,7 @@ PROMISED = {
         "What is lost: largest_first.{1,9}Nothing by packing or by order",
     ],
     "volcano_eviction_loop": [
-        "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*breaks nothing",
+        "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",
         "1221 +1221.*1304 +0.*1119 +4586.*121 +2806",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],

@@ -27,7 +27,11 @@ class Kind(enum.Enum):
     REMOVED = "removed"
     UNKNOWN = "unknown"
     HOLLOW = "hollow"
-    """It has healed, but for some arguments only because its trigger or its premise no longer occurs."""
+    """It has healed, but for some arguments only because its trigger or its premise no longer occurs.
+
+    This is never said of `finitely_often`, where ending the event is a right repair, nor of a premise that the spec
+    excuses.
+    """
     ONLY_AS_RESTATED = "only_as_restated"
     """The new spec violates the old statement, and not its own."""
 

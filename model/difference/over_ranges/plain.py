@@ -10,9 +10,8 @@ from typing import Final, TypeAlias
 from model.difference.over_ranges.facts import FAULT_OF, Fact, Kind
 from model.difference.over_ranges.pair import Pair
 from model.difference.result import SLIP, Difference, PropertyChange
-from model.language import Machine
+from model.language import Machine, PropertyKind
 from model.language.terms.components import DEFAULT_SCOPE
-from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.points import Point
 from model.ranges.cases import exercised_by
@@ -143,9 +142,9 @@ def _kinds_of(change: PropertyChange) -> Iterator[Kind]:
 
 
 def _lacks_a_case(result: PropertyVerdict | None) -> bool:
-    if result is None or CHECKS_NOTHING in result.how:
+    if result is None or result.kind == PropertyKind.FINITELY_OFTEN.value:
         return False
-    return result.outcome is Outcome.VACUOUS or result.how.endswith(DOES_NOT_APPLY)
+    return result.outcome is Outcome.VACUOUS and CHECKS_NOTHING not in result.how
 
 
 def _facts_of_one_spec(only: Kind, found: Difference) -> Iterator[Fact]:

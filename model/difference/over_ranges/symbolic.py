@@ -88,8 +88,10 @@ def _of_property(name: str, old: Outcomes, new: Outcomes) -> Iterator[tuple[Kind
     yield Kind.STILL, was[Outcome.VIOLATED] & now[Outcome.VIOLATED]
     yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
     yield Kind.HEALED, healed
-    if healed.satisfiable():
-        yield Kind.HOLLOW, healed & new.of[name_after][Outcome.VACUOUS]
+    kinds = {claim.name: claim.kind for claim in new.opened.machine.properties}
+    if healed.satisfiable() and kinds.get(name_after) is not PropertyKind.FINITELY_OFTEN:
+        if name_after not in new.opened.excused:
+            yield Kind.HOLLOW, healed & new.of[name_after][Outcome.VACUOUS]
         yield from ((Kind.HOLLOW, healed & sets) for sets in _losing_a_trigger(old, name, new, name_after))
 
 

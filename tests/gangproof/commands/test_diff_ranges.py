@@ -227,6 +227,38 @@ def test_only_a_violated_property_can_heal():
     assert (found["large_jobs_fit"].old.outcome, found.healed) == (Outcome.VACUOUS, ())
 
 
+@pytest.mark.parametrize("most", [3, 30])  # plain diffs, and diagrams
+def test_ending_an_event_that_repeated_is_a_right_repair(most):
+    def flapping(is_repaired: bool = False, size: int = 1) -> Machine:
+        m = Machine("flapping")
+        runs = m.scalar("runs", bool, init=False)
+        m.sort(Job, 1)
+        need = m.constant("size", Job, size)
+
+        @m.action
+        def start(j: Job):
+            require(~runs)
+            runs.next = True
+
+        @m.action
+        def evict(j: Job):
+            require(runs, need[j] != 2 if is_repaired else True)
+            runs.next = False
+
+        @m.terminal
+        def settled():
+            return runs
+
+        @m.finitely_often(fairness=[])
+        def evictions_stop():
+            return evict
+
+        return m
+
+    found = gangproof.diff(flapping, new_parameters={"is_repaired": True}, size=Between(1, most))
+    assert counts(found, "evictions_stop") == {"healed": 1, "still": most - 1}
+
+
 def test_rows_have_each_set():
     table = changed("strict", "lax").rows()
     assert [(*row["size"], row["quota"]) for row in table] == SETS

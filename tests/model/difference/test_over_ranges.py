@@ -85,6 +85,7 @@ def compare(old, new, monkeypatch):
         for (_, found), row in zip(plain, rows, strict=True)
         for change in found.properties
         if row[change.name] == "healed"
+        and change.new.kind != "finitely_often"
         and (
             change.has_lost_a_trigger
             or (change.new.outcome is Outcome.VACUOUS and "checks nothing" not in change.new.how)
