@@ -108,7 +108,7 @@ class RangeCheck(Cover[Opened]):
         return lengths_of(question, self.budget.deadline)
 
     def _begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
-        self._tally.note(box, lengths, is_whole=question is self._question)
+        self._tally.begin(question, box, lengths)
 
     def _try(self, point: Point) -> Summary | None:
         return self._plain.check(point)

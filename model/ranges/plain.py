@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-from collections import defaultdict
 from collections.abc import Callable, Hashable, Set
 from dataclasses import replace
 from typing import Any, Final
@@ -17,6 +16,7 @@ from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.one_set import Rejection, T, build_set, charge, require_complete, search_set
 from model.ranges.question import Question
+from model.ranges.set_counts import SortSizes
 from model.ranges.stuck import UsualRuns
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict, Verdict
 from model.wording import format_values
@@ -34,8 +34,8 @@ class PlainChecks:
         self._kept: Final[dict[Hashable, ScopeVerdict]] = {}
         """Of the sets with equal results, the nearest one. There may be millions."""
         self._recent: Final[dict[Hashable, Summary | None]] = {}
-        self._sizes: Final[defaultdict[str, set[int]]] = defaultdict(set)
         self._first_values: Final[dict[str, object]] = {}
+        self.sizes: Final = SortSizes()
         self.varied: Final[set[str]] = set()
         """The parameters that have had several values. A derived default may follow a range."""
         self.exercised: Final[set[Hashable]] = set()
@@ -55,11 +55,6 @@ class PlainChecks:
     def parts(self) -> list[ScopeVerdict]:
         """The checks that matter, in the order in which their traces are preferred."""
         return sorted(self._kept.values(), key=lambda part: (not _faults(part.verdict), self._distance(part)))
-
-    @property
-    def fixed_sizes(self) -> dict[str, int]:
-        """The sorts that have had one size in all checks."""
-        return {sort: min(sizes) for sort, sizes in self._sizes.items() if len(sizes) == 1}
 
     def check(self, point: Point, *, is_witness: bool = False) -> Summary | None:
         """Check the set ``point``, or return None if the spec rejects it. Raises OutOfRoom if a limit ends the search.
@@ -119,8 +114,7 @@ class PlainChecks:
         )
         key = results, verdict.coverage.fired, verdict.need_not_fire, verdict.never_entered
         self._kept[key] = min(self._kept.get(key, part), part, key=self._distance)
-        for sort, declared in part.machine.sorts.items():
-            self._sizes[sort.__name__].add(declared.size)
+        self.sizes.add(part.machine)
         for name, value in verdict.parameters.items():
             if self._first_values.setdefault(name, value) != value:
                 self.varied.add(name)

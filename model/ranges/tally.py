@@ -2,22 +2,19 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Collection, Hashable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from model.covered import Covered, in_sets
+from model.covered import in_sets
 from model.language import PropertyKind
 from model.language.terms.properties import BUILT_IN, DOES_NOT_APPLY
 from model.merging import without_blocks
-from model.ranges.between import range_text
-from model.ranges.box import Box
 from model.ranges.findings import Findings, Summary
 from model.ranges.plain import PlainChecks
-from model.ranges.question import Question
+from model.ranges.set_counts import SetCounts
 from model.verdict import CHECKS_NOTHING, NOT_REACHED, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
-from model.wording import typed
 
 AFTER_A_VIOLATION: Final = "stopped after a violation"
 _COSTLY_KINDS: Final = {kind.value for kind in PropertyKind if kind.is_liveness or kind is PropertyKind.POSSIBLE}
@@ -25,14 +22,9 @@ _COSTLY_KINDS: Final = {kind.value for kind in PropertyKind if kind.is_liveness 
 
 
 @dataclass
-class Tally:
-    """Each set is counted once, as ``searched`` or as ``rejected``. Spot checks are not counted."""
+class Tally(SetCounts):
+    """Adds to the counts of sets what is known about each property."""
 
-    question: Question
-    sets: int | None = None
-    """All of them, if that is known before the end."""
-    searched: int = 0
-    rejected: int = 0
     counted: Collection[str] | None = None
     """The properties of this search, if a plain check has further ones."""
     faulty: Counter[str] = field(default_factory=Counter)
@@ -45,17 +37,6 @@ class Tally:
     """The goals that some set reaches, although its plain check leaves them out."""
     perhaps_required: set[Hashable] = field(default_factory=set)
     """The cases that no set has, if a violation has ended the search for a set that does not excuse them."""
-    by_value: dict[str, str | None] = field(default_factory=dict)
-    """The parameters that one program does not stand for, with the reason if the user can remove it."""
-    lengths: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
-    """Those that each table of the question has had. It is 1 if all elements had to share a value."""
-
-    def note(self, box: Box, lengths: Mapping[str, int] | None, *, is_whole: bool) -> None:
-        """The search turns to ``box``, whose tables have these ``lengths`` if the spec accepts any."""
-        self.sets = box.count if is_whole else None
-        if lengths is not None:
-            for name in self.question.tables:
-                self.lengths[name].add(lengths.get(name, 1))
 
     def add_set(self, summary: Summary | None) -> None:
         """Count a set that only a plain check covers."""
@@ -75,26 +56,12 @@ class Tally:
 
     def verdict(self, merged: Verdict, plain: PlainChecks, ended_by: str | None) -> Verdict:
         """Turn the ``merged`` verdict of the plain checks into one about all sets."""
-        question = self.question
-        ranges = {name: range_text(asked) for name, asked in question.ranges.items()}
         counted = {name: count for name, count in self.faulty.items() if name not in self.share_unknown}
         if self.counted is not None:
             counted = {name: count for name, count in counted.items() if name in (*self.counted, *BUILT_IN)}
-        covered = Covered(
-            ranges=ranges,
-            sets=self.sets if ended_by else self.searched + self.rejected,
-            searched=self.searched,
-            rejected=self.rejected,
-            rejection=plain.rejection if self.rejected else None,
-            sizes=plain.fixed_sizes,
-            lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
-            by_value={name: why for name, why in self.by_value.items() if why},
-            faulty={} if ended_by else counted,
-            defaults_outside={name: typed(default) for name, default in question.defaults_outside.items()},
-            assumption=question.assumption,
-        )
-        parameters = {**merged.parameters, **ranges}
-        derived = plain.varied - ranges.keys()
+        covered = self.covered(sizes=plain.sizes, rejection=plain.rejection, faulty=counted, is_complete=not ended_by)
+        parameters = {**merged.parameters, **covered.ranges}
+        derived = plain.varied - covered.ranges.keys()
         verdict = replace(
             without_blocks(merged) if ended_by else merged,
             parameters={name: value for name, value in parameters.items() if name not in derived},

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import functools
-from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections import Counter
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, fields, replace
 
 from gangproof.errors import UsageError
-from model.covered import Covered
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import HINTS, ONE_SIDED, Fact, Kind, columns
 from model.difference.over_ranges.pair import Pair
@@ -21,14 +20,12 @@ from model.language import Machine
 from model.language.terms.components import Scope
 from model.parameters.budget import Budget
 from model.parameters.points import Point
-from model.ranges.between import range_text
-from model.ranges.box import Box
 from model.ranges.census import Census
 from model.ranges.chart import Chart
-from model.ranges.question import Question
 from model.ranges.rows import Checked, rows_of
+from model.ranges.set_counts import SetCounts
 from model.verdict import Outcome, PropertyVerdict
-from model.wording import format_values, typed
+from model.wording import format_values
 
 
 def difference_in_ranges(
@@ -45,16 +42,17 @@ def difference_in_ranges(
     plain = PlainDiffs(pair, compare, budget)
     selected = [name for machine in typical for name in machine.with_parts(names)]
     census = Census(pair.question, ChangeSurvey(pair, plain, budget, selected), budget)
-    counts = _Counts(pair.question)
+    counts = _Counts(pair.question, by_value=census.by_value)
     ended_by = census.take(counts)
-    if not ended_by and not counts.facts[Fact(Kind.BOTH)]:
-        example = next((f", such as {rejection}" for rejection in plain.rejections.values()), "")
+    rejection = next(map(str, plain.rejections.values()), None)
+    if not ended_by and not counts.searched:
+        example = f", such as {rejection}" if rejection else ""
         who = "the assumption or a spec" if pair.assumption else "one of the specs"
         raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
 
     merged = _merged(plain.examples, typical, ended_by)
     changes = Changes(
-        covered=counts.covered(merged, census.by_value, plain, ended_by),
+        covered=counts.covered(sizes=plain.sizes, rejection=rejection, faulty=counts.faulty, is_complete=not ended_by),
         counts=counts.facts,
         examples=plain.examples,
         rejections=plain.rejections,
@@ -113,59 +111,30 @@ def _as_admitted(change: PropertyChange) -> PropertyChange:
 
 
 @dataclass
-class _Counts:
-    """The `Record` of a census that counts the sets with each fact."""
+class _Counts(SetCounts):
+    """The `Record` of a census that counts the sets with each fact. A set is rejected if either spec rejects it."""
 
-    question: Question
     facts: Counter[Fact] = field(default_factory=Counter)
-    rejected_by_both: int = 0
-    sets: int | None = None
-    """All of them, if that is known before the end."""
-    lengths: defaultdict[str, set[int]] = field(default_factory=lambda: defaultdict(set))
-
-    def begin(self, question: Question, box: Box, lengths: Mapping[str, int] | None) -> None:
-        self.sets = box.count if question is self.question else None
-        if lengths is not None:
-            for name in question.tables:
-                self.lengths[name].add(lengths.get(name, 1))
 
     def add_set(self, point: Point, facts: Set[Fact]) -> None:
-        self.facts.update(fact for fact in facts if fact.kind not in HINTS)
+        self._add(Counter(fact for fact in facts if fact.kind not in HINTS))
 
     def add_chart(self, chart: Chart[Fact]) -> None:
-        self.facts.update({fact: chart.count(fact) for fact in chart.facts if fact.kind not in HINTS})
+        self._add(Counter({fact: chart.count(fact) for fact in chart.facts if fact.kind not in HINTS}))
 
     def add_rejected(self, count: int) -> None:
-        self.rejected_by_both += count
+        self.rejected += count
 
-    def covered(
-        self, merged: Difference, by_value: Mapping[str, str | None], plain: PlainDiffs, ended_by: str | None
-    ) -> Covered:
-        """What was covered, in the terms of `check`. A set counts as rejected if either spec rejects it."""
-        searched = self.facts[Fact(Kind.BOTH)]
-        rejected = self.rejected_by_both + self.facts[Fact(Kind.ONLY_OLD)] + self.facts[Fact(Kind.ONLY_NEW)]
+    def _add(self, counts: Counter[Fact]) -> None:
+        self.facts.update(counts)
+        self.searched += counts[Fact(Kind.BOTH)]
+        self.rejected += counts[Fact(Kind.ONLY_OLD)] + counts[Fact(Kind.ONLY_NEW)]
+
+    @property
+    def faulty(self) -> dict[str, int]:
+        """For each property, the sets in which the new spec violates it."""
         faulty = Counter[str]()
         for fact, count in self.facts.items():
             if fact.kind in (Kind.BROKE, Kind.STILL, Kind.ADDED):
                 faulty[str(fact.subject)] += count
-        return Covered(
-            ranges={name: range_text(asked) for name, asked in self.question.ranges.items()},
-            sets=self.sets if ended_by else searched + rejected,
-            searched=searched,
-            rejected=rejected,
-            rejection=next(map(str, plain.rejections.values()), None) if rejected else None,
-            sizes=dict(_fixed_sizes(merged)),
-            lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
-            by_value={name: why for name, why in by_value.items() if why},
-            defaults_outside={name: typed(value) for name, value in self.question.defaults_outside.items()},
-            assumption=self.question.assumption,
-            faulty={} if ended_by else dict(sorted(faulty.items())),
-        )
-
-
-def _fixed_sizes(merged: Difference) -> Iterator[tuple[str, int]]:
-    sizes = defaultdict(set)
-    for machine in (machine for part in merged.scopes for machine in part.machines):
-        for sort, declared in machine.sorts.items():
-            sizes[sort.__name__].add(declared.size)
-    return ((sort, min(own)) for sort, own in sizes.items() if len(own) == 1)
+        return dict(sorted(faulty.items()))

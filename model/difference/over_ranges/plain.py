@@ -17,6 +17,7 @@ from model.parameters.points import Point
 from model.ranges.cases import exercised_by
 from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
 from model.ranges.outcomes import outcome_of
+from model.ranges.set_counts import SortSizes
 from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
 Compare: TypeAlias = Callable[[Machine, Machine, Budget], Difference]
@@ -44,6 +45,7 @@ class PlainDiffs:
         self._budget: Final = budget
         self._known: Final[dict[Hashable, frozenset[Fact]]] = {}
         self.costs: Final = PlainCosts()
+        self.sizes: Final = SortSizes()
         self.examples: Final[dict[Fact, Example]] = {}
         """For each fact so far, the set that is nearest to the defaults."""
         self.rejections: Final[dict[Kind | None, Rejection]] = {}
@@ -89,6 +91,9 @@ class PlainDiffs:
         for fact in facts:
             if fact not in self.examples or example.distance < self.examples[fact].distance:
                 self.examples[fact] = example
+        if Fact(Kind.BOTH) in facts:
+            for machine in found.machines:
+                self.sizes.add(machine)
         self._budget.spent += _COST_TO_COMPARE
         for machine, verdict in zip(found.machines, (found.old, found.new), strict=True):
             charge(machine, verdict, self._budget)
