@@ -16,7 +16,7 @@ import itertools
 import random
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import Final, NoReturn
 
 from gangproof.errors import UserError
 from model.language import Machine
@@ -63,7 +63,11 @@ class Restriction:
         self._refuse_table_as_number()
 
     def build(self, build: Build, given: Point) -> Machine:
-        """Call ``build`` with the parameters ``given``, or raise Excluded."""
+        """Call ``build`` with the parameters ``given``, and return its machine if the assumption is true.
+
+        Raises Excluded if it is false, and the spec's own ValueError if the spec rejects the set. If the assumption
+        cannot be evaluated for a set that the spec accepts, that is the user's mistake, and an AssumptionError.
+        """
         # A function with **sizes may compute a default, which only its machine shows.
         machine = build(**given) if self._derives_defaults else None
         try:
@@ -72,15 +76,7 @@ class Restriction:
             message = str(error)
         else:
             return build(**given) if machine is None else machine
-        try:
-            build(**given)
-        except ValueError as error:
-            if not is_crash(error):
-                raise  # the spec rejects this set anyway, as it does a tuple that is too short for the assumption
-        if any(issubclass(type(item), Size | Opaque) for value in given.values() for item in _items(value)):
-            # The stand-ins may be the cause. This passes for a crash of the spec, after which a plain build decides.
-            raise ValueError(message) from AssumptionError(message)
-        raise AssumptionError(message)
+        _raise_failure(build, given, message)  # outside the handler, because a proof reads the context of an error
 
     def require(self, given: Point, machine: Machine | None = None) -> None:
         """Raise Excluded if the assumption is false for the parameters ``given``. ``machine`` has the others."""
@@ -99,8 +95,11 @@ class Restriction:
             raise
         except Exception as error:  # noqa: BLE001 - the user's condition may raise anything
             where = format_values({name: _plain(point[name]) for name in values})
-            tables = f". A table is a tuple here: {', '.join(self._tables)}" if self._tables else ""
-            raise self._error(f"with {where}: {explained(error)}{tables if type(error) is TypeError else ''}") from None
+            cause = f"with {where}: {explained(error)}"
+            if type(error) is TypeError and self._tables:
+                table = self._tables[0]
+                cause += f". A table is a tuple here: {', '.join(self._tables)}. Write max({table}) or {table}[0]"
+            raise self._error(cause) from None
 
     def _evaluate(self, values: Mapping[str, object]) -> None:
         opened = [item for value in values.values() for item in _items(value) if type(item) is Open]
@@ -160,6 +159,20 @@ class Restriction:
 
     def _error(self, cause: str) -> AssumptionError:
         return AssumptionError(f"in the assumption {self.assumption.text}: {cause}")
+
+
+def _raise_failure(build: Build, given: Point, message: str) -> NoReturn:
+    """The assumption has failed with ``message``, instead of being true or false. Decide whose fault that is."""
+    try:
+        build(**given)
+    except ValueError as error:
+        if not is_crash(error):
+            raise  # nobody's: ``size[2] > 0`` need not work for a tuple that the spec rejects as too short
+    if any(issubclass(type(item), Size | Opaque) for value in given.values() for item in _items(value)):
+        # Perhaps ours, since we have passed symbols in place of numbers. This error counts as a crash of the spec,
+        # after which the caller builds the set with numbers.
+        raise ValueError(message) from AssumptionError(message)
+    raise AssumptionError(message)
 
 
 @dataclass(frozen=True, eq=False)

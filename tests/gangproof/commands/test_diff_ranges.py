@@ -443,3 +443,40 @@ def test_the_nearest_set_is_found_among_trillions():
     found = gangproof.diff(spec, new_parameters={"spare": 1}, size=Between(1, 550), quota=Between(1, 550))
     assert counts(found, "within_quota") == {"broke": 549 * (550**4 - 549**4)}
     assert found.part_with(found["within_quota"].new).scope.parameters == {"size": (300, 20, 400, 7), "quota": 399}
+
+
+def test_a_size_with_a_range_is_not_called_fixed():
+    found = changed("right", "right", jobs=Between(2, 3), size=1, quota=Between(4, 9))
+    assert found.ranges.covered.sizes == {}
+    assert changed("strict", "right").ranges.covered.sizes == {"Job": 2}
+
+
+def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
+    def spec(limit: int = 3, is_new: bool = False):
+        m = Machine("counter")
+        count = m.scalar("total" if is_new else "count", range(6), init=0)
+
+        @m.action
+        def up():
+            require(count < (5 if is_new else 4))
+            count.next = count + 1
+
+        @m.terminal
+        def ended():
+            return count >= 4
+
+        @m.always
+        def within_limit():
+            return count <= (limit + 3 if is_new else limit)
+
+        @m.always
+        def below_five():
+            return count < 5
+
+        return m
+
+    found = gangproof.diff(spec, new_parameters={"is_new": True}, limit=Between(2, 9))
+    print(found)
+    assert found["within_limit"].is_lost
+    assert "heals" not in found.reason
+    assert "within_limit" in found.reason
