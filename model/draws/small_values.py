@@ -25,7 +25,7 @@ from model.parameters.tuples import items_of
 from model.ranges.box import Box, parameter_of
 from model.ranges.deciding import Decision
 from model.ranges.findings import Findings, Summary
-from model.ranges.opening import narrowed, open_box
+from model.ranges.opening import open_or_narrow
 from model.ranges.program import NeedsValues
 from model.ranges.spot_checks import Differs, spot_check
 
@@ -35,7 +35,8 @@ _TO_OPEN: Final = 8.0
 """In units of `parameters.cost`. A variation of a large design needs half of this."""
 _PER_SET_OF_DIAGRAMS: Final = 0.1
 """If one set costs the explorer more, it alone has more states than the diagrams can visit within our budget."""
-_MAX_STATES: Final = 2_000_000
+MAX_STATES: Final = 2_000_000
+"""For one search of a box. The budget of the draws has this limit."""
 
 
 class SmallValueSearch:
@@ -50,7 +51,6 @@ class SmallValueSearch:
         self._names: Final = names
         self._space: Final = space
         self._budget: Final = search.budget
-        self._budget.max_states = _MAX_STATES  # only the engines of ranges read it
         self._ranges = {value.name: _small_range(space, value) for value in space.values if _is_small(space, value)}
         """A parameter that Python reads is removed once that is known."""
         self._sampler: Sampler | None = None
@@ -139,9 +139,9 @@ class SmallValueSearch:
         with contextlib.suppress(OutOfWork, OutOfRoom), budget.limited_to(min(work, _TO_OPEN)):
             while (box := self._box(ranges)).count > 1:
                 try:
-                    found = open_box(build, box, budget, self._names)
+                    found = open_or_narrow(build, box, budget, self._names)
                 except NeedsValues as needs:
-                    for name in narrowed(needs, build, box, budget).parameters:
+                    for name in needs.parameters:
                         del ranges[name]
                     continue
                 positions = [value.name for value in self._space.values if value.positions_in]
@@ -224,7 +224,7 @@ class SmallValueSearch:
         names: Collection[str] = (
             machine.with_parts(self._names) if self._names else [p.name for p in machine.properties]
         )
-        found = next(search.finder.visit(machine, point, [*names, *BUILT_IN], _MAX_STATES))
+        found = next(search.finder.visit(machine, point, [*names, *BUILT_IN], MAX_STATES))
         if not found.search.is_complete:
             raise OutOfRoom
         return Summary(found.search.states, frozenset(found.violated), frozenset())

@@ -76,10 +76,10 @@ def open_or_narrow(build: Build, box: Box, budget: Budget, names: Sequence[str] 
     try:
         return open_box(build, box, budget, names)
     except NeedsValues as needs:
-        raise narrowed(needs, build, box, budget) from None
+        raise _narrowed(needs, build, box, budget) from None
 
 
-def narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> NeedsValues:
+def _narrowed(needs: NeedsValues, build: Build, box: Box, budget: Budget) -> NeedsValues:
     """``needs``, for one of its parameters: one that does not open even alone, or else that with the fewest sets."""
     suspects = sorted(needs.parameters, key=lambda name: (box.varying([name]).count, name))
     if len(suspects) > 1:
