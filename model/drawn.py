@@ -2,20 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Final, Literal
+from typing import Any, Literal
 
 from model.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
-from model.wording import format_values, listed
-
-MAX_NAMES: Final = 3
-
-
-def listed_briefly(names: Sequence[str]) -> str:
-    """Some properties, for a headline."""
-    rest = len(names) - MAX_NAMES
-    return listed(names if rest <= 1 else [*names[:MAX_NAMES], f"{rest} more"])
+from model.wording import format_values, listed, listed_briefly
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from model.covered import Covered, in_sets
-from model.drawn import Draws, UndeclaredViolation, listed_briefly
+from model.drawn import Draws, UndeclaredViolation
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
 from model.main_properties import why_unprovable
@@ -21,7 +21,7 @@ from model.verdict import (
     traced_violations,
     with_subject,
 )
-from model.wording import assignment, format_values, listed
+from model.wording import assignment, format_values, listed, listed_briefly
 
 _FEW_SETS = 50
 """Fewer would often miss a fault that one set in twenty has."""

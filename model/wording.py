@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, Final
+
+MAX_NAMES: Final = 3
 
 
 def typed(value: object) -> str:
@@ -27,3 +29,9 @@ def format_values(values: Mapping[str, Any]) -> str:
 def listed(items: Sequence[str]) -> str:
     """Return the items with commas, and "and" before the last."""
     return " and ".join([", ".join(items[:-1]), items[-1]] if len(items) > 1 else items)
+
+
+def listed_briefly(names: Sequence[str]) -> str:
+    """Return the first names, and the number of the others."""
+    rest = len(names) - MAX_NAMES
+    return listed(names if rest <= 1 else [*names[:MAX_NAMES], f"{rest} more"])

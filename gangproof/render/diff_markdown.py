@@ -22,7 +22,7 @@ _CODE = re.compile(r"(\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+
 def difference_markdown(found: Difference, shown: str | None = None) -> str:
     """Return the verdict, the table of properties, and the run of the property ``shown`` or of one that is violated."""
     old, new = map(code, found.names)
-    blocks = [f"**{found.label}:** from {old} to {new}, {_prose(found.reason)}."]
+    blocks = [f"**{found.label}:** from {old} to {new}, {_reason(found)}."]
     blocks += [_prose(found.extent)] if found.extent else []
     blocks += _counts(found) if isinstance(found, DifferenceInRanges) else _verdicts(found)
     if name := shown or found.leading_name:
@@ -32,6 +32,13 @@ def difference_markdown(found: Difference, shown: str | None = None) -> str:
         blocks += ["The change:", fenced("\n".join(lines))]
     blocks += [f"Warning: {escaped(warning)}" for warning in found.other_warnings]
     return "\n\n".join(blocks) + "\n"
+
+
+def _reason(found: Difference) -> str:
+    """The headline, with its assumption as one piece of code."""
+    assumption = found.ranges.covered.assumption if isinstance(found, DifferenceInRanges) else ""
+    before, quoted, after = found.reason.partition(f"(assuming {assumption})")
+    return f"{_prose(before)} (assuming {code(assumption)}){_prose(after)}" if quoted else _prose(before)
 
 
 def _counts(found: DifferenceInRanges) -> Iterator[str]:

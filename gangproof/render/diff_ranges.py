@@ -6,8 +6,9 @@ from gangproof.render.diff import edit_lines, told_run
 from gangproof.render.text import paragraph, table
 from gangproof.render.verdict import instance_text, warnings_text
 from model.difference.over_ranges.result import DifferenceInRanges
-from model.difference.result import Difference, few
+from model.difference.result import Difference
 from model.verdict import changes_text
+from model.wording import listed_briefly
 
 _MAX_EDIT_LINES = 7
 """Enough for two guards. With more, the counts would scroll out of sight."""
@@ -52,4 +53,5 @@ def _edits(part: Difference) -> list[str]:
     lines = [line for edit in part.edits for line in edit_lines(edit)]
     if len(lines) <= _MAX_EDIT_LINES:
         return lines
-    return ["", paragraph(f"Changed: {few([f'{edit.kind} {edit.name}' for edit in part.edits])}.", indent="  ")]
+    changed = listed_briefly([f"{edit.kind} {edit.name}" for edit in part.edits])
+    return ["", paragraph(f"Changed: {changed}.", indent="  ")]

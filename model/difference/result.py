@@ -181,7 +181,7 @@ class BrokenScope:
     def summary(self) -> str:
         """What breaks, and where."""
         return (
-            f"{few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
+            f"{_few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
         )
 
     @property
@@ -353,7 +353,7 @@ class Difference(Displayed):
         if self.never_run and outcome is Outcome.VACUOUS:
             groups["never runs"] = list(self.never_run)
         leads = {what: "the change breaks" if what == Change.BROKE.value else f"{what}:" for what in groups}
-        words = [f"{leads[what]} {few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
+        words = [f"{leads[what]} {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
         if self.refines is outcome:
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
             words.insert(0, f"{self.names[1]} {verb} {self.names[0]}")
@@ -476,9 +476,9 @@ class Difference(Displayed):
 
 
 def _listed(groups: Mapping[str, Sequence[str]]) -> list[str]:
-    return [f"{what}: {few(names)}" for what, names in groups.items() if names]
+    return [f"{what}: {_few(names)}" for what, names in groups.items() if names]
 
 
-def few(names: Sequence[str]) -> str:
+def _few(names: Sequence[str]) -> str:
     """The first names, and the number of the others."""
     return ", ".join(names[:4]) + (f" and {len(names) - 4} more" if len(names) > 4 else "")

@@ -16,7 +16,7 @@ from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.one_set import Rejection, T, build_set, charge, require_complete, search_set
 from model.ranges.question import Question
-from model.ranges.set_counts import SortSizes
+from model.ranges.set_counts import ValuesSeen, sizes_of
 from model.ranges.stuck import UsualRuns
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict, Verdict
 from model.wording import format_values
@@ -34,10 +34,9 @@ class PlainChecks:
         self._kept: Final[dict[Hashable, ScopeVerdict]] = {}
         """Of the sets with equal results, the nearest one. There may be millions."""
         self._recent: Final[dict[Hashable, Summary | None]] = {}
-        self._first_values: Final[dict[str, object]] = {}
-        self.sizes: Final = SortSizes()
-        self.varied: Final[set[str]] = set()
-        """The parameters that have had several values. A derived default may follow a range."""
+        self.sizes: Final = ValuesSeen()
+        self.parameters: Final = ValuesSeen()
+        """A derived default may follow a range."""
         self.exercised: Final[set[Hashable]] = set()
         self.required: Final[set[Hashable]] = set()
         """The cases that some set does not excuse."""
@@ -114,10 +113,8 @@ class PlainChecks:
         )
         key = results, verdict.coverage.fired, verdict.need_not_fire, verdict.never_entered
         self._kept[key] = min(self._kept.get(key, part), part, key=self._distance)
-        self.sizes.add(part.machine)
-        for name, value in verdict.parameters.items():
-            if self._first_values.setdefault(name, value) != value:
-                self.varied.add(name)
+        self.sizes.add(sizes_of(part.machine))
+        self.parameters.add(verdict.parameters)
         self.exercised.update(exercised_by(part))
         self.required.update(required_by(part.machine))
         self.excused_goals.update({("property", goal.name): goal.name for goal in part.machine.omitted_goals})

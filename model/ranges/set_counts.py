@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import Any, Final
 
 from model.covered import Covered
 from model.language import Machine
@@ -14,21 +15,28 @@ from model.ranges.question import Question
 from model.wording import typed
 
 
-class SortSizes:
-    """The sizes that each sort has had in the machines so far."""
+class ValuesSeen:
+    """Tells the sizes or the parameters that all machines so far agree on from those that have ``varied``."""
 
     def __init__(self) -> None:
-        self._sizes: defaultdict[str, set[int]] = defaultdict(set)
+        self._first: Final[dict[str, Any]] = {}
+        self.varied: Final[set[str]] = set()
 
-    def add(self, machine: Machine) -> None:
-        """Note the sizes of ``machine``."""
-        for sort, declared in machine.sorts.items():
-            self._sizes[sort.__name__].add(declared.size)
+    def add(self, values: Mapping[str, Any]) -> None:
+        """Note those of one more machine."""
+        for name, value in values.items():
+            if self._first.setdefault(name, value) != value:
+                self.varied.add(name)
 
     @property
-    def fixed(self) -> dict[str, int]:
-        """The sorts that have had only one size."""
-        return {sort: min(sizes) for sort, sizes in self._sizes.items() if len(sizes) == 1}
+    def fixed(self) -> dict[str, Any]:
+        """Those that have had only one value."""
+        return {name: value for name, value in self._first.items() if name not in self.varied}
+
+
+def sizes_of(machine: Machine) -> dict[str, int]:
+    """The number of elements of each sort."""
+    return {sort.__name__: declared.size for sort, declared in machine.sorts.items()}
 
 
 @dataclass
@@ -53,7 +61,7 @@ class SetCounts:
                 self.lengths[name].add(lengths.get(name, 1))
 
     def covered(
-        self, *, sizes: SortSizes, rejection: str | None, faulty: Mapping[str, int], is_complete: bool
+        self, *, sizes: Mapping[str, int], rejection: str | None, faulty: Mapping[str, int], is_complete: bool
     ) -> Covered:
         """Return the counts for an answer. Those of ``faulty`` sets are told only if the search ``is_complete``."""
         return Covered(
@@ -62,7 +70,7 @@ class SetCounts:
             searched=self.searched,
             rejected=self.rejected,
             rejection=rejection if self.rejected else None,
-            sizes=sizes.fixed,
+            sizes=sizes,
             lengths={name: sorted(lengths) for name, lengths in self.lengths.items()},
             by_value={name: why for name, why in self.by_value.items() if why},
             faulty=faulty if is_complete else {},

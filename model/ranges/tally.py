@@ -59,9 +59,11 @@ class Tally(SetCounts):
         counted = {name: count for name, count in self.faulty.items() if name not in self.share_unknown}
         if self.counted is not None:
             counted = {name: count for name, count in counted.items() if name in (*self.counted, *BUILT_IN)}
-        covered = self.covered(sizes=plain.sizes, rejection=plain.rejection, faulty=counted, is_complete=not ended_by)
+        covered = self.covered(
+            sizes=plain.sizes.fixed, rejection=plain.rejection, faulty=counted, is_complete=not ended_by
+        )
         parameters = {**merged.parameters, **covered.ranges}
-        derived = plain.varied - covered.ranges.keys()
+        derived = plain.parameters.varied - covered.ranges.keys()
         verdict = replace(
             without_blocks(merged) if ended_by else merged,
             parameters={name: value for name, value in parameters.items() if name not in derived},

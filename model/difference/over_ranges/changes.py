@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -40,6 +40,8 @@ class Changes:
     examples: Mapping[Fact, Example] = field(repr=False, compare=False)
     rejections: Mapping[Kind | None, Rejection] = field(repr=False, compare=False)
     defaults: Point = field(repr=False, compare=False)
+    varied: Set[str] = field(repr=False, compare=False)
+    """The parameters with a range, and the derived defaults that follow them."""
 
     def count(self, kind: Kind, subject: str = "") -> int:
         """The number of sets with this fact."""

@@ -52,7 +52,10 @@ class Kind(enum.Enum):
     NEW_CASE = "new_case"
     """That spec exercises an action, a property or a ``when`` block, which has a key of `cases_of`."""
     STATEMENT = "statement"
-    """Anything else that the plain verdict depends on, such as an old statement that cannot be checked."""
+    """The specs declare their properties in one particular way, which the subject tells from other ways.
+
+    Only a plain diff sees that a property is redefined or lost. This hint gives each such way a plain diff of its own.
+    """
 
 
 class Fact(NamedTuple):

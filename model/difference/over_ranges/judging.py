@@ -51,12 +51,16 @@ def difference_in_ranges(
         raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
 
     merged = _merged(plain.examples, typical, ended_by)
+    covered = counts.covered(
+        sizes=plain.sizes.fixed, rejection=rejection, faulty=counts.faulty, is_complete=not ended_by
+    )
     changes = Changes(
-        covered=counts.covered(sizes=plain.sizes, rejection=rejection, faulty=counts.faulty, is_complete=not ended_by),
+        covered=covered,
         counts=counts.facts,
         examples=plain.examples,
         rejections=plain.rejections,
         defaults=pair.question.defaults,
+        varied={*covered.ranges, *plain.old_parameters.varied, *plain.new_parameters.varied},
         ended_by=ended_by,
     )
     if changes.only_old or changes.only_new:

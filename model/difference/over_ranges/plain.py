@@ -17,7 +17,7 @@ from model.parameters.points import Point
 from model.ranges.cases import exercised_by
 from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
 from model.ranges.outcomes import outcome_of
-from model.ranges.set_counts import SortSizes
+from model.ranges.set_counts import ValuesSeen, sizes_of
 from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
 Compare: TypeAlias = Callable[[Machine, Machine, Budget], Difference]
@@ -45,7 +45,9 @@ class PlainDiffs:
         self._budget: Final = budget
         self._known: Final[dict[Hashable, frozenset[Fact]]] = {}
         self.costs: Final = PlainCosts()
-        self.sizes: Final = SortSizes()
+        self.sizes: Final = ValuesSeen()
+        self.old_parameters: Final = ValuesSeen()
+        self.new_parameters: Final = ValuesSeen()
         self.examples: Final[dict[Fact, Example]] = {}
         """For each fact so far, the set that is nearest to the defaults."""
         self.rejections: Final[dict[Kind | None, Rejection]] = {}
@@ -93,7 +95,9 @@ class PlainDiffs:
                 self.examples[fact] = example
         if Fact(Kind.BOTH) in facts:
             for machine in found.machines:
-                self.sizes.add(machine)
+                self.sizes.add(sizes_of(machine))
+            self.old_parameters.add(found.old.parameters)
+            self.new_parameters.add(found.new.parameters)
         self._budget.spent += _COST_TO_COMPARE
         for machine, verdict in zip(found.machines, (found.old, found.new), strict=True):
             charge(machine, verdict, self._budget)

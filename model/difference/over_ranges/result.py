@@ -10,10 +10,9 @@ from model.covered import ExcludedSets, in_sets
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference
-from model.drawn import listed_briefly
 from model.headline import advice_on_rule
 from model.verdict import Outcome, Verdict
-from model.wording import listed
+from model.wording import listed, listed_briefly
 
 NOT_ACCEPTED: Final = "the old spec rejects this set"
 
@@ -90,12 +89,7 @@ class DifferenceInRanges(Difference):
 
     def fixed_parameters(self, side: Verdict) -> dict[str, Any]:
         """The parameters of ``old`` or ``new`` that differ from their defaults, and do not follow the ranges."""
-        return {
-            name: value
-            for name, value in side.changed_parameters.items()
-            if name not in self.ranges.covered.ranges
-            and all(part.verdict.parameters.get(name) == value for part in side.scopes)
-        }
+        return {name: value for name, value in side.changed_parameters.items() if name not in self.ranges.varied}
 
     def lead_in(self, name: str) -> str:
         """The sentence before the run of the property ``name``."""
@@ -139,10 +133,18 @@ class DifferenceInRanges(Difference):
 
     def _gains(self) -> Iterator[str]:
         healed = sorted(self.ranges.of(Kind.HEALED), key=self.is_secondary)
+        healed = [name for name in healed if name not in self._healed_as_redefined]
         if wholly := [name for name in healed if name in self.healed]:
             yield f"heals {listed_briefly(wholly)}"
         if partly := [name for name in healed if name in self.still_violated]:
             yield f"heals {listed_briefly(partly)} in some sets"
+
+    @property
+    def _healed_as_redefined(self) -> list[str]:
+        """The properties that may have healed only because they say less: their old statement was not checked."""
+        changes = (change for part in self.scopes for change in part.properties)
+        unchecked = {change.name for change in changes if change.is_redefined and change.old_statement is None}
+        return [name for name in self.ranges.of(Kind.HEALED) if name in unchecked]
 
     def _reservations(self) -> Iterator[str]:
         changes = self.ranges
@@ -150,6 +152,8 @@ class DifferenceInRanges(Difference):
             yield f"The counts are incomplete: {changes.ended_by}"
         for name, count in changes.of(Kind.HOLLOW).items():
             yield f"In {count:,} of {in_sets(changes.count(Kind.HEALED, name))}, {name} has healed {HOLLOW}"
+        if names := self._healed_as_redefined:
+            yield f"Healed only as redefined, without a check of the old statement: {listed_briefly(names)}"
         if rejected := changes.only_old:
             faulty = changes.count(Kind.FAULT_IN_DROPPED_SET)
             uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""

@@ -88,11 +88,8 @@ def _of_property(name: str, old: Outcomes, new: Outcomes) -> Iterator[tuple[Kind
     yield Kind.STILL, was[Outcome.VIOLATED] & now[Outcome.VIOLATED]
     yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
     yield Kind.HEALED, healed
-    kinds = {claim.name: claim.kind for claim in new.opened.machine.properties}
-    if healed.satisfiable() and kinds.get(name_after) is not PropertyKind.FINITELY_OFTEN:
-        if name_after not in new.opened.excused:
-            yield Kind.HOLLOW, healed & new.of[name_after][Outcome.VACUOUS]
-        yield from ((Kind.HOLLOW, healed & sets) for sets in _losing_a_trigger(old, name, new, name_after))
+    if healed.satisfiable():
+        yield from ((Kind.HOLLOW, healed & sets) for sets in _no_longer_tested(old, name, new, name_after))
 
 
 def _worse(own: _ByOutcome, as_before: _ByOutcome) -> _ByOutcome:
@@ -101,8 +98,13 @@ def _worse(own: _ByOutcome, as_before: _ByOutcome) -> _ByOutcome:
     return {outcome: is_own.ite(own[outcome], as_before[outcome]) for outcome in Outcome}
 
 
-def _losing_a_trigger(old: Outcomes, name: str, new: Outcomes, name_after: str) -> Iterator[Sets]:
-    """Yield for each combination of arguments the sets at which it was violated, and is now never triggered."""
+def _no_longer_tested(old: Outcomes, name: str, new: Outcomes, name_after: str) -> Iterator[Sets]:
+    """Yield the sets at which the new spec lacks the premise of a property, or a trigger that led to its violation."""
+    kinds = {claim.name: claim.kind for claim in new.opened.machine.properties}
+    if kinds.get(name_after) is PropertyKind.FINITELY_OFTEN:
+        return  # ending the event is a right repair
+    if name_after not in new.opened.excused:
+        yield new.of[name_after][Outcome.VACUOUS]
     for claim in new.opened.program.live:
         if claim.property.name == name_after and claim.property.kind is PropertyKind.LEADS_TO:
             assert claim.trigger is not None

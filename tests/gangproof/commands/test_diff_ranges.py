@@ -451,8 +451,20 @@ def test_a_size_with_a_range_is_not_called_fixed():
     assert changed("strict", "right").ranges.covered.sizes == {"Job": 2}
 
 
-def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
-    def spec(limit: int = 3, is_new: bool = False):
+def test_a_derived_default_is_not_called_fixed():
+    def derived(**sizes):
+        return gangproof.vary(counter, **{"limit": sizes.get("steps", 2) + 1, **sizes})
+
+    found = gangproof.diff(derived, steps=Between(4, 8))
+    assert found.fixed_parameters(found.old) == found.fixed_parameters(found.new) == {}
+    found = gangproof.diff(derived, steps=Between(4, 8), limit=9)
+    assert found.fixed_parameters(found.new) == {"limit": 9}
+
+
+def renamed(is_new):
+    """The new spec has another variable, so it cannot be checked against the old statements."""
+
+    def spec(limit: int = 3):
         m = Machine("counter")
         count = m.scalar("total" if is_new else "count", range(6), init=0)
 
@@ -475,8 +487,16 @@ def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
 
         return m
 
-    found = gangproof.diff(spec, new_parameters={"is_new": True}, limit=Between(2, 9))
-    print(found)
-    assert found["within_limit"].is_lost
+    return spec
+
+
+def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
+    found = gangproof.diff(renamed(False), renamed(True), limit=Between(2, 9))
+    assert (found.outcome, counts(found, "within_limit")) == (Outcome.VIOLATED, {"healed": 2})
     assert "heals" not in found.reason
     assert "within_limit" in found.reason
+
+
+def test_a_comment_quotes_the_assumption_as_code():
+    assumption = "max(size) * 2 < quota"
+    assert f"`{assumption}`" in changed("strict", "right", assume=assumption).markdown()
