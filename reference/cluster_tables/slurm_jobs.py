@@ -78,6 +78,8 @@ def _squeue(file: str, text: str) -> Iterator[tuple[int, Row]]:
         # Of two columns JOBID, the first has the tasks of an array.
         row = {name: "" if is_empty(cell) else cell for name, cell in reversed(list(zip(columns, cells, strict=True)))}
         row.setdefault("STATE", row.get("ST", ""))
+        if row.get("HET_JOB_ID") and row.get("HET_JOB_OFFSET"):  # the field JobId hides that it is a component
+            row["JOBID"] = f"{row['HET_JOB_ID']}+{row['HET_JOB_OFFSET']}"
         if "GRES" in row:  # before Slurm 18.08
             row.setdefault("TRES_PER_NODE", row["GRES"])
         if (both := row.get("NODELIST(REASON)")) is not None:

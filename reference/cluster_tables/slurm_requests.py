@@ -87,6 +87,8 @@ class Requests:
         refuses_requeue = "0" in (row.get("BATCH_FLAG"), row.get("REQUEUE"))  # salloc, srun or --no-requeue
         if row.get("REQ_NODES") or refuses_requeue:
             return _on_hosts(hosts)
+        if "+" in row["JOBID"] or row.get("HET_JOB_ID"):  # Slurm requeues all components, or none
+            raise NotModelled("a part of a heterogeneous job")
         self._refuse_shares(row)
         # Slurm adds the type of its GPUs to the TRES of a running job. Only the other columns show what it asked for.
         shows_request = all(column in row for column in _PER_UNIT)
@@ -125,21 +127,24 @@ class Requests:
         is_confined = bool(row.get("REQ_NODES")) or self._spans_partitions(row.get("PARTITION", ""), rules)
         rules = self._for_count(row, rules, nodes)
         asked = self._on_nodes(row, totals, nodes, sizes)
+        # No two components of a heterogeneous job start on one node. That rule needs one pod for each node.
+        gang, is_component = name.partition("+")[0], "+" in name
         if not (row.get("EXCLUSIVE") == "NODE" or _gpus_of(row, "TRES_PER_NODE")):  # those fix the share of a node
             pieces = self._pieces(row, totals, nodes)
-            if nodes > shown:
+            if nodes > shown and not is_component:
                 return self._groups(totals, pieces, rules)
-            if pieces > shown and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
-                if row.get("REASON") == NO_ROOM or is_confined:
+            if pieces > nodes and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
+                if row.get("REASON") == NO_ROOM or is_confined or is_component:
                     self.kept_counts.append(name)
                 else:
                     self.open_counts.append(name)
                     return self._groups(totals, pieces, rules)
         groups = self._groups(asked, nodes, rules)
         smallest = groups[-1].min_resource
-        if nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items()):
+        are_apart = nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items())
+        if are_apart and not is_component:
             return groups  # the rule slows the solver down, and these pods cannot share a node anyway
-        return tuple(replace(group, neighbours=on_distinct_nodes(name)) for group in groups)
+        return tuple(replace(group, neighbours=on_distinct_nodes(gang)) for group in groups)
 
     def _pieces(self, row: Row, totals: Resources, nodes: int) -> int:
         """Return the most pods of a job that needs at least this many ``nodes``: one for each task, GPU or CPU."""

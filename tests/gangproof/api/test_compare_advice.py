@@ -59,6 +59,24 @@ def test_a_job_that_slurm_refuses_to_requeue_stays(tmp_path, column):
     assert requeued(gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=nodes)) == ["2"]
 
 
+@pytest.mark.parametrize(
+    ("columns", "ids"),
+    [
+        ("JOBID", ("1+0", "1+1", "3", "4")),
+        ("JOBID|HET_JOB_ID", ("1|1", "2|1", "3|N/A", "4|N/A")),
+        ("JOBID|HET_JOB_ID|HET_JOB_OFFSET", ("1|1|0", "2|1|1", "3|N/A|N/A", "4|N/A|N/A")),
+    ],
+)
+def test_a_component_of_a_heterogeneous_job_is_not_requeued(tmp_path, columns, ids):
+    """To requeue the component of 1 GPU would stop 9."""
+    rows = [f"{columns}|STATE|NODES|TRES_ALLOC|NODELIST"]
+    for name, gpus, host in zip(ids, (1, 8, 4, 8), ("n0", "n2", "n1", ""), strict=True):
+        rows.append(f"{name}|{'RUNNING' if host else 'PENDING'}|1|cpu=1,node=1,gres/gpu={gpus}|{host}")
+    (tmp_path / "squeue.txt").write_text("\n".join(rows) + "\n")
+    nodes = [{"name": f"n{number}", "gpus": 8, "cpus": 64} for number in range(3)]
+    assert requeued(gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=nodes)) == ["3"]
+
+
 def test_rows_that_overfill_a_node_do_not_count_again_beside_its_use():
     jobs = [{"name": name, "gpus": 8, "nodes": host} for name, host in (("a", "n1"), ("b", "n1"), ("c", ""))]
     nodes = [{"name": "n1", "gpus": 8, "used_gpus": 8}, {"name": "n2", "gpus": 8, "used_gpus": 0}]

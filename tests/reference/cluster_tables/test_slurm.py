@@ -357,3 +357,19 @@ def test_an_accounting_that_cannot_show_the_present_gives_its_ended_jobs(tmp_pat
     result = gangproof.schedule(tmp_path / "sacct", "first-fit", nodes=tmp_path / nodes if nodes == "file" else nodes)
     assert result.placement.admitted == ("1",)
     assert any("skipped 1 of 2" in warning for warning in result.warnings)
+
+
+@pytest.mark.parametrize(("nodes", "admitted"), [("a", ()), ("ab", ("1",))])
+@pytest.mark.parametrize(
+    "jobs",
+    [
+        HEADER + job("1+0", 1, "(None)") + job("1+1", 2, "(None)"),
+        f"HET_JOB_ID|HET_JOB_OFFSET|{HEADER}1|0|{job(1, 1, '(None)')}1|1|{job(2, 2, '(None)')}",
+        f"TRES_PER_JOB|{HEADER}gres/gpu:2|{job('1+0', 2, '(None)')}gres/gpu:2|{job('1+1', 2, '(None)')}",
+    ],
+    ids=["JobArrayID", "HetJobId", "--gpus"],
+)
+def test_the_components_of_a_job_start_together_on_distinct_nodes(scheduled, jobs, nodes, admitted):
+    placement = scheduled(jobs, "".join(map(node, nodes))).placement
+    assert placement.admitted == admitted
+    assert len({each.node for each in placement.assignments}) == 2 * len(admitted)
