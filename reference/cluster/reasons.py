@@ -193,6 +193,8 @@ class CaveatCode(enum.Enum):
     """The input lacks the cluster's Services, so more pods may be spread than in the model."""
     SLURM_REASON = "Slurm's reason"
     """Slurm has found no room for the gang, although it fits as we read it."""
+    UNKNOWN_REQUEUE = "unknown requeue"
+    """The input does not show which running jobs Slurm would requeue."""
     UNKNOWN_ROOM = "unknown room"
     """Slurm may put the gang on a node that we cannot read."""
     VALIDATING_POLICY = "ValidatingAdmissionPolicy"

@@ -49,6 +49,8 @@ class CurrentJobs:
     without_room: Set[str] = frozenset()
     """The waiting jobs for which Slurm has found no room."""
     caveats: tuple[Caveat, ...] = ()
+    shows_requeue: bool = False
+    """Whether the rows say which jobs Slurm would requeue."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

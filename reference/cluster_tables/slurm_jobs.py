@@ -167,7 +167,14 @@ class _Queue:
         ]
         trace = Trace(Workload(tuple(jobs)), tuple(InputWarning(text, self._file) for text in self._notes()))
         caveats = tuple(caveat for caveat in self._caveats() if caveat.gang not in absent)
-        return CurrentJobs(trace, self._running, is_slurm=True, without_room=self._without_room, caveats=caveats)
+        return CurrentJobs(
+            trace,
+            self._running,
+            is_slurm=True,
+            without_room=self._without_room,
+            caveats=caveats,
+            shows_requeue=all("BATCH_FLAG" in row and "REQUEUE" in row for row in self._rows.values()),
+        )
 
     def _caveats(self) -> Iterator[Caveat]:
         for name, node in self._requests.withheld_nodes.items():

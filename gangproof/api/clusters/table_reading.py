@@ -13,6 +13,7 @@ from gangproof.api.clusters.node_reading import file_of, node_table, refuse_node
 from gangproof.api.clusters.simulation_input import SimulationInput, size_warnings, trace_warnings, with_cards
 from reference.cluster import Application, Caveat, Cluster, Effect
 from reference.cluster.distinct_nodes import HOSTNAME
+from reference.cluster.reasons import CaveatCode
 from reference.cluster_tables.job_columns import ACTIVITY_FIELDS
 from reference.cluster_tables.jobs import CurrentJobs, names_nodes, read_jobs
 from reference.cluster_tables.nodes import NodeTable
@@ -34,6 +35,11 @@ from reference.simulation.traces.slurm import is_sacct
 _NOT_SLURM: Final = Caveat(
     "Slurm",
     "Slurm's scheduler is not modelled, so no nodes are reserved and no limits apply",
+    effects=Effect.NONE,
+)
+_UNKNOWN_REQUEUE: Final = Caveat.of(
+    CaveatCode.UNKNOWN_REQUEUE,
+    "without squeue's fields BatchFlag and Requeue, it is unknown which running jobs can be moved",
     effects=Effect.NONE,
 )
 
@@ -120,6 +126,8 @@ def _job_table(loaded: Loaded, table: NodeTable, jobs: CurrentJobs, file: str) -
     running = [(gang, jobs.running[gang.name]) for gang in gangs if gang.name in jobs.running]
     cluster, of_use = with_running(cluster, table, running, file)
     caveats = (*cluster.caveats, *jobs.caveats, *contradictions(cluster, table, jobs.without_room))
+    if is_slurm and running and waiting and not jobs.shows_requeue:
+        caveats += (_UNKNOWN_REQUEUE,)
     return JobTable(
         replace(cluster, caveats=caveats),
         warnings=(*map(InputWarning, read.warnings), *jobs.trace.warnings, *of_use, *map(InputWarning, doubts)),

@@ -13,6 +13,7 @@ from gangproof.render.text import counted
 from reference.cluster import Move
 from reference.cluster.amounts import resource_name
 from reference.cluster.distinct_nodes import needs_distinct_nodes
+from reference.cluster.reasons import CaveatCode
 from reference.errors import series
 from solver_placement.comparison.idle_room import Deficit, Shortage
 from solver_placement.comparison.moves import MovePlan
@@ -75,7 +76,9 @@ def requeue_text(subject: Subject, moves: Sequence[Move], gangs: Sequence[str]) 
     jobs = list(moves_by_job(subject.cluster, moves))
     hint = " --verbose lists all." * (len(jobs) > _MAX_JOBS)
     effect = f"That stops {_stopped(subject, jobs)} until {'they start' if jobs[1:] else 'it starts'} anew"
-    return f"Requeue {series(jobs, _MAX_JOBS)}. {effect}, and makes room for {subject.names(gangs)}.{hint}"
+    is_unknown = any(caveat.code is CaveatCode.UNKNOWN_REQUEUE for caveat in subject.cluster.caveats)
+    proviso = ", if Slurm allows that (the input does not show it)" if is_unknown else ""
+    return f"Requeue {series(jobs, _MAX_JOBS)}{proviso}. {effect}, and makes room for {subject.names(gangs)}.{hint}"
 
 
 def _stopped(subject: Subject, jobs: Collection[str], pods: Collection[str] = ()) -> str:

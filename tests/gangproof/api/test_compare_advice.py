@@ -59,6 +59,20 @@ def test_a_job_that_slurm_refuses_to_requeue_stays(tmp_path, column):
     assert requeued(gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=nodes)) == ["2"]
 
 
+@pytest.mark.parametrize("columns", [(), ("BATCH_FLAG",), ("REQUEUE",), ("BATCH_FLAG", "REQUEUE")])
+def test_advice_says_when_it_is_unknown_whether_slurm_requeues(tmp_path, columns):
+    rows = ["|".join(["JOBID|STATE|NODES|TRES_ALLOC|NODELIST", *columns])]
+    for name, gpus, host in ((1, 1, "n0"), (2, 4, "n1"), (3, 8, "")):
+        state = "RUNNING" if host else "PENDING"
+        rows.append(f"{name}|{state}|1|cpu=1,node=1,gres/gpu={gpus}|{host}" + "|1" * len(columns))
+    (tmp_path / "squeue.txt").write_text("\n".join(rows) + "\n")
+    nodes = [{"name": name, "gpus": 8, "cpus": 64} for name in ("n0", "n1")]
+    result = gp.compare(tmp_path / "squeue.txt", "best-fit", nodes=nodes)
+    is_known = len(columns) == 2
+    assert ("Requeue 1. " if is_known else "Requeue 1, if Slurm allows") in words(result)
+    assert ("BatchFlag" in json.dumps(gp.to_json(result)["caveats"])) != is_known
+
+
 @pytest.mark.parametrize(
     ("columns", "ids"),
     [
