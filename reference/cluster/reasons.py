@@ -201,7 +201,7 @@ class CaveatCode(enum.Enum):
     VICTIM_ORDER = "victim order"
     """Whether the gang gets quota depends on the order in which victims release theirs."""
     WAITING_RIVAL = "waiting rival"
-    """A waiting pod of another scheduler may delay the gang."""
+    """A waiting pod of another scheduler, or of an unreadable object, may delay the gang."""
 
 
 _CAVEAT_CODES: Final = {code.value: code for code in CaveatCode}

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Effect
+from reference.cluster import Application, Caveat, Effect, TaskGroup
 from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
 
@@ -43,6 +43,8 @@ class Unread:
     field: Field
     text: str
     is_in_use: bool
+    waiting: Sequence[TaskGroup] | None = ()
+    """Its pods that may still need a node. None if those are unknown."""
 
 
 @dataclass(slots=True)
@@ -103,13 +105,22 @@ class Notices:
         self.add(field, text, kind or text)
         self._entries[kind or text].is_finding = True
 
-    def skipped(self, field: Field, what: str, error: InputError, *, kind: str = "", is_in_use: bool = False) -> str:
+    def skipped(
+        self,
+        field: Field,
+        what: str,
+        error: InputError,
+        *,
+        kind: str = "",
+        is_in_use: bool = False,
+        waiting: Sequence[TaskGroup] | None = (),
+    ) -> str:
         """Report a live object that cannot be read. Return the message."""
         text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
         self.errors.append(error)
         self.finding(field, text, f"unreadable {error.expected or error.found}")
         self.caveats[Caveat("unreadable object", text, effects=Effect.HIDES_USAGE)] = None
-        self.unread[text] = Unread(kind, field, text, is_in_use)
+        self.unread[text] = Unread(kind, field, text, is_in_use, waiting)
         return text
 
     def caveat(self, field: Field, caveat: Caveat) -> None:

@@ -23,6 +23,7 @@ from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.assembly.uncounted_usage import usage_doubts
 from reference.manifests.assembly.unread_objects import unread_doubts
+from reference.manifests.assembly.unread_rivals import has_ended, rival_doubts
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
@@ -90,7 +91,11 @@ def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
             field, what = culprit.field, f"{culprit.kind} {culprit.display_name}"
             is_bound = field.peek("spec", "nodeName") and field.peek("status", "phase") not in ("Succeeded", "Failed")
             is_in_use = bool(is_bound or field.peek("status", "admission"))
-            text = collection.notices.skipped(field, what, error, kind=culprit.kind, is_in_use=is_in_use)
+            is_work = culprit.kind in ("Pod", "PodGroup", "Workload") or culprit.kind.endswith("Job")
+            may_wait = is_work and not (is_template or is_bound or has_ended(culprit))
+            text = collection.notices.skipped(
+                field, what, error, kind=culprit.kind, is_in_use=is_in_use, waiting=None if may_wait else ()
+            )
             collection.unreadable[culprit.name] = collection.unreadable[culprit.display_name] = text
     return _read_cluster(collection, system)
 
@@ -174,6 +179,7 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
     notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
     for unread in notices.unread.values():
         notices.caveats.update(dict.fromkeys(unread_doubts(unread, cluster)))
+    notices.caveats.update(dict.fromkeys(rival_doubts(notices.unread.values(), cluster)))
     check_enforcement(builder, cluster)
     note_policies(builder.collection, cluster)
     note_missing_services(builder.collection, cluster, builder.pods)

@@ -42,6 +42,7 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.origins import Origins, gang_origin, local_data
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.assembly.unenforced import Unenforced
+from reference.manifests.assembly.unread_rivals import waiting_pods
 from reference.manifests.core.absence import doubted
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both
@@ -226,7 +227,13 @@ class ClusterBuilder:
             is_finished = isinstance(source, Object) and source.has_condition("Finished")
             waits = not is_finished and (not pods or any(pod.is_waiting for pod in pods))
             is_admitted = bool(_field(source).peek("status", "admission")) and not is_finished
-            text = self.notices.skipped(_field(source), f"gang {name}", error, is_in_use=runs or waits or is_admitted)
+            text = self.notices.skipped(
+                _field(source),
+                f"gang {name}",
+                error,
+                is_in_use=runs or waits or is_admitted,
+                waiting=waiting_pods(source, pods, self.shapes) if waits else (),
+            )
             if runs and any(pod.is_waiting for pod in pods):
                 partly = f"{name} has both bound and waiting pods, and its minimum cannot be read"
                 self.notices.caveats[Caveat("unreadable object", partly, name, effects=Effect.SPLITS_GANG)] = None

@@ -16,6 +16,7 @@ from reference.manifests.assembly.missing_pods import missing_pods
 from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.assembly.owner_chains import OwnerChains
 from reference.manifests.assembly.rollouts import mark_rollouts
+from reference.manifests.assembly.unread_rivals import has_ended
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod
@@ -87,7 +88,7 @@ def _skipping_unreadable(obj: Object, index: Index) -> Iterator[None]:
     except ManifestError as error:
         if not is_stored(obj.field):
             raise
-        index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error)
+        index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error, waiting=() if has_ended(obj) else None)
         if not obj.field.peek("status", "completionTime"):
             index.notices.unread_work.add("unreadable object")
 

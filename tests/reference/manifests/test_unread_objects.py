@@ -5,6 +5,7 @@ import json
 import pytest
 
 import gangproof
+from gangproof.analysis.support import Support
 from tests.helpers.reference.objects import node
 from tests.reference.manifests.test_live_states import stored
 
@@ -125,6 +126,53 @@ def test_a_workload_whose_slices_leave_a_pod_over_has_its_quota(scheduled, statu
     result = scheduled(topology, flavor, *kueue_team("a"), first)
     assert "a/a" in result.placement.pending
     assert "a/w" in result.doubts
+
+
+def waiting_workload(cpu, **spec):
+    """It is unreadable, and has three pods in a queue of its own."""
+    return workload({"minCount": 9, "template": {"spec": pod_spec(cpu, **spec)}}, admission=None)
+
+
+def broken_job(**status):
+    return stored("batch/v1", "Job", "j", spec={"parallelism": "many", "template": {"spec": pod_spec()}}, status=status)
+
+
+def waiting_volcano_gang():
+    group, pod = volcano_gang(minMember="many")
+    return [group, pod | {"spec": pod_spec(8, schedulerName="volcano")}]
+
+
+ON_N1, ON_N2 = {"nodeSelector": {HOST: "n1"}}, {"nodeSelector": {HOST: "n2"}}
+PINNED = [*UNDER_KUEUE[:-1], job("b", {"kueue.x-k8s.io/queue-name": "q"}, **ON_N2)]
+WITHOUT_A = [each for each in PINNED if each != kueue_team("a")[-1]]
+
+
+@pytest.mark.parametrize(
+    ("objects", "is_doubted"),
+    [
+        ([*PLAIN, stored("v1", "Pod", "p", spec=pod_spec("lots"))], True),
+        ([*PLAIN, broken_job()], True),
+        ([*PLAIN, broken_job(conditions=[{"type": "Failed", "status": "True"}])], False),
+        ([*UNDER_VOLCANO, *waiting_volcano_gang()], True),
+        ([*WITHOUT_A, waiting_workload(3, **ON_N2)], True),
+        ([*WITHOUT_A, waiting_workload(1, **ON_N2)], False),
+        ([*WITHOUT_A, waiting_workload(3, **ON_N1)], False),
+        ([*PINNED, waiting_workload(3, **ON_N1)], True),
+    ],
+    ids=["Pod", "Job", "failed Job", "PodGroup", "Workload", "room for all", "other node", "through a third gang"],
+)
+def test_a_rival_for_the_nodes_is_doubted_but_still_fits_alone(scheduled, tmp_path, objects, is_doubted):
+    assert ("b/b" in scheduled(*objects).doubts) == is_doubted
+    file = tmp_path / "cluster.json"
+    assert str(gangproof.explain_pending(file, "b/b")).startswith("UNKNOWN" if is_doubted else "FITS")
+    assert str(gangproof.explain_pending(file, "b/b", alone=True)).startswith("FITS")
+
+
+def test_an_unreadable_job_may_evict_a_part_of_a_gang(scheduled):
+    group, pod = volcano_gang(minMember=2)
+    second = pod | {"metadata": pod["metadata"] | {"name": "q", "uid": "q"}}
+    cluster = scheduled(stored(VOLCANO, "Queue", "a", spec={}), group, pod, second, broken_job()).snapshot
+    assert any("Job default/j" in doubt for doubt in Support(cluster, cluster.caveats).eviction_doubts())
 
 
 def test_an_unreadable_job_may_be_waiting(tmp_path):
