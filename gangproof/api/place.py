@@ -10,6 +10,8 @@ from typing import Any
 
 import solver_placement
 from gangproof._progress import shows_progress
+from gangproof.analysis.start_status import doubts_about_slurm
+from gangproof.analysis.support import Support
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.gang_rows import gang_rows
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, reading
@@ -19,6 +21,7 @@ from gangproof.api.options.arguments import check_choice, check_limits, fields_o
 from gangproof.errors import UsageError
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.reasons import CaveatCode
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by
@@ -69,7 +72,7 @@ class Placed(solver_placement.Solution, AboutCluster):
     launches: Launches | None = None
     """For Ray, the resources and the cost of the new nodes."""
     doubts: Mapping[str, str] = field(default_factory=dict)
-    """For Ray, the demand and the node types about which the input says too little, each with the reason."""
+    """The gangs, or Ray's node types, about which the input says too little, each with the reason."""
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:
@@ -157,10 +160,24 @@ def place(
                 options["objectives"] = _objectives(chosen, cluster, loaded.cluster, resource)
                 solution = _solve(loaded.cluster, **options)
             warnings = loaded.warnings_with(solution.cluster.caveats)
-            result = Placed(**fields_of(solution), snapshot=loaded.cluster, warnings=warnings)
+            doubts = _doubts(loaded.cluster, solution, is_about_all=not gangs)
+            result = Placed(**fields_of(solution), snapshot=loaded.cluster, warnings=warnings, doubts=doubts)
     if raise_if_invalid:
         result.accepted()
     return result
+
+
+def _doubts(cluster: Cluster, solution: solver_placement.Solution, *, is_about_all: bool) -> dict[str, str]:
+    """The proof is about the requests and the room that we have read. Caveats about the scheduler do not touch it."""
+    placement, support = solution.placement, Support(cluster, ())
+    asked = {gang.name for gang in solution.cluster.applications}
+    doubts = {gang: why for gang, why in doubts_about_slurm(cluster, placement).items() if gang in asked}
+    for caveat in cluster.caveats:
+        if caveat.gang in placement.admitted:
+            hides_room = caveat.subject == "unreadable object" and support.may_block(caveat, caveat.gang)
+            if hides_room or (is_about_all and caveat.code is CaveatCode.WAITING_RIVAL):
+                doubts.setdefault(caveat.gang, caveat.text)
+    return doubts
 
 
 def _objectives(chosen: tuple[str, ...], source: Input, cluster: Cluster, resource: str | None) -> tuple[str, ...]:

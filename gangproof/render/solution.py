@@ -7,7 +7,7 @@ from gangproof.render.amounts import amount_text
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import placement_text, release_text, snapshot_text
 from gangproof.render.text import paragraph, percent
-from reference.errors import plural
+from reference.errors import plural, sample
 from solver_placement import Solution
 from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
@@ -43,8 +43,11 @@ def _bounds(solution: Solution) -> str:
     least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""
     nodes = solution.objective.nodes
     gangs = len(solution.placement.admitted) + len(solution.placement.pending)
+    opening = f"{solution.status.value if solution.is_valid else 'INVALID'}:"
+    if solution.is_valid and isinstance(solution, Placed) and solution.doubts:
+        opening = f"UNKNOWN: the input says too little to place {sample(list(solution.doubts), 3)}. As it was read:"
     return (
-        f"{solution.status.value if solution.is_valid else 'INVALID'}: {started} "
+        f"{opening} {started} "
         f"(gap {percent(solution.gap)}), {nodes} {plural('node', nodes)}{least}; "
         f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
         f"({solution.method}, {solution.seconds:.2f} s)"

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
+from gangproof.analysis.start_status import doubts_about_slurm, doubts_of, statuses_in_run, timeouts_of
 from gangproof.api.comparison.contenders import Row, with_common_rules
 from gangproof.api.comparison.decision_order import decision_order
 from gangproof.api.comparison.dropped_rules import dropped_for_all
@@ -19,7 +19,6 @@ from gangproof.moves.results import AdvisedPlan
 from gangproof.systems import default_policy, profile_of, run_scheduler, scheduler_of
 from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import Feature
-from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.framework import PolicyRun, get_policy
 from reference.framework.policy import with_gangs_on_hold
@@ -151,7 +150,7 @@ class _Runner:
     def with_statuses(self, result: PolicyResult) -> PolicyResult:
         """Add the starts that follow a timeout. Only the cluster's own scheduler is a prediction, and has doubts."""
         row = self._row
-        if doubts := _doubts_about_slurm(row.cluster, result.placement):
+        if doubts := doubts_about_slurm(row.cluster, result.placement):
             return replace(result, doubts=doubts)
         if self.whole is None or is_external(row.policy):
             return result
@@ -160,16 +159,6 @@ class _Runner:
             return replace(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
         statuses = statuses_in_run(row.cluster, self.whole, scheduler)
         return replace(result, doubts=doubts_of(statuses), after_timeouts=timeouts_of(statuses))
-
-
-def _doubts_about_slurm(cluster: Cluster, placement: Placement) -> dict[str, str]:
-    """These are about our reading of a job or a node, so they hold under every policy."""
-    return {
-        caveat.gang: caveat.text
-        for caveat in cluster.caveats
-        if caveat.code is CaveatCode.SLURM_REASON
-        or (caveat.code is CaveatCode.UNKNOWN_ROOM and caveat.gang in placement.pending)
-    }
 
 
 def with_settings_tried(

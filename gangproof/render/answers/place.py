@@ -35,7 +35,8 @@ MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", 
 PLACE = View(
     "PlaceAnswer",
     """objective and bound are weights of admitted gangs, and gap is (bound - objective) / bound.
-    phases are the objectives in order, and launched the new nodes by type. launches and doubts are for Ray.""",
+    phases are the objectives in order, and launched the new nodes by type. launches is for Ray.
+    With doubts, status holds only for the input as it was read.""",
     SOLUTION,
     "launched launches doubts refusals warnings release owners",
     At(_placed_snapshot, SNAPSHOT),

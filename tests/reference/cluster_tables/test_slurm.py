@@ -5,6 +5,7 @@ import re
 import pytest
 
 import gangproof
+from gangproof.cli import run
 from gangproof.errors import UserError
 from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE
 from reference.framework import policy_names
@@ -373,3 +374,16 @@ def test_the_components_of_a_job_start_together_on_distinct_nodes(scheduled, job
     placement = scheduled(jobs, "".join(map(node, nodes))).placement
     assert placement.admitted == admitted
     assert len({each.node for each in placement.assignments}) == 2 * len(admitted)
+
+
+@pytest.mark.parametrize(
+    ("reason", "options", "headline", "status"),
+    [("(Resources)", [], "UNKNOWN", 3), ("(Resources)", ["--gang", "2"], "OPTIMAL", 0), ("(None)", [], "OPTIMAL", 0)],
+)
+def test_place_does_not_call_a_start_optimal_that_slurm_contradicts(
+    tmp_path, capsys, reason, options, headline, status
+):
+    (tmp_path / "jobs.txt").write_text(HEADER + job(1, 4, reason) + job(2, 1, "(Priority)"))
+    (tmp_path / "nodes.txt").write_text(node("a", 1))
+    assert run(["place", str(tmp_path / "jobs.txt"), "--nodes", str(tmp_path / "nodes.txt"), *options]) == status
+    assert capsys.readouterr().out.startswith(headline)

@@ -179,3 +179,19 @@ def test_an_unreadable_job_may_be_waiting(tmp_path):
     broken = stored("batch/v1", "Job", "j", spec={"parallelism": "many", "template": {"spec": pod_spec()}})
     (tmp_path / "cluster.json").write_text(json.dumps([node(), broken]))
     assert gangproof.explain_pending(tmp_path / "cluster.json").has_unread_work
+
+
+@pytest.mark.parametrize(
+    ("objects", "gangs", "doubted"),
+    [
+        ([stored("v1", "Pod", "p", spec=pod_spec("lots", nodeName="n1"))], (), {"a/a"}),
+        ([stored("v1", "Pod", "p", spec=pod_spec("lots", nodeName="n1"))], ("b/b",), set()),
+        ([broken_job()], (), {"a/a", "b/b"}),
+        ([broken_job()], ("b/b",), set()),
+    ],
+)
+def test_a_placement_is_not_called_optimal_if_it_may_lack_its_room(scheduled, tmp_path, objects, gangs, doubted):
+    scheduled(*PLAIN, *objects)
+    result = gangproof.place(tmp_path / "cluster.json", gangs=gangs)
+    assert set(result.doubts) == doubted
+    assert str(result).startswith("UNKNOWN" if doubted else "OPTIMAL")
