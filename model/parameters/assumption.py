@@ -56,7 +56,7 @@ class Assumption:
         if isinstance(condition, str):
             tree = _parsed(condition)
             text = ast.unparse(tree) if "\n" in condition or "#" in condition else condition.strip()
-            return cls(text, tuple(dict.fromkeys(_free_names(tree))))
+            return cls(text, tuple(_free_names(tree)))
         if not callable(condition):
             raise AssumptionError(f"an assumption is a text or a function, not {type(condition).__name__}")
         names = tuple(inspect.signature(condition).parameters)
@@ -76,6 +76,14 @@ class Assumption:
         """The integers in it. Values near them are worth a try."""
         constants = (node.value for node in ast.walk(ast.parse(self.expression)) if isinstance(node, ast.Constant))
         return [value for value in constants if type(value) is int]
+
+    @property
+    def used_as_numbers(self) -> set[str]:
+        """The names that it uses whole, as in ``size <= quota``, and not only by their items."""
+        tree = ast.parse(self.expression)
+        free = set(_free_nodes(tree))
+        operands = (operand for node in ast.walk(tree) for operand in _number_operands(node))
+        return {operand.id for operand in operands if isinstance(operand, ast.Name) and operand in free}
 
     def negated(self) -> Assumption:
         """The assumption that keeps just the sets which this one excludes."""
@@ -135,18 +143,44 @@ def _parsed(text: str) -> ast.expr:
     return tree
 
 
-def _free_names(node: ast.AST, bound: frozenset[str] = frozenset()) -> Iterator[str]:
+def _number_operands(node: ast.AST) -> Iterator[ast.expr]:
+    """Yield the operands that ``node`` takes for numbers or truth values."""
+    match node:
+        case ast.BinOp(left=left, right=right):
+            yield from (left, right)
+        case ast.BoolOp(values=values) | ast.comprehension(ifs=values):
+            yield from values
+        case ast.UnaryOp(operand=value) | ast.IfExp(test=value) | ast.Expr(value=value):
+            yield value
+        case ast.Compare(left=first, ops=operators, comparators=others):
+            for left, operator, right in zip([first, *others], operators, others, strict=False):
+                if isinstance(operator, ast.In | ast.NotIn):
+                    if not _has_tuples(right):
+                        yield left
+                elif not (isinstance(operator, ast.Eq | ast.NotEq) and ast.Tuple in (type(left), type(right))):
+                    yield from (left, right)
+
+
+def _has_tuples(node: ast.expr) -> bool:
+    return any(isinstance(item, ast.Tuple) for item in ast.iter_child_nodes(node))
+
+
+def _free_names(tree: ast.AST) -> list[str]:
+    return list(dict.fromkeys(node.id for node in _free_nodes(tree)))
+
+
+def _free_nodes(node: ast.AST, bound: frozenset[str] = frozenset()) -> Iterator[ast.Name]:
     """Yield the names that ``node`` reads, apart from functions and the variables of its comprehensions."""
     match node:
         case ast.Name(id=name) if name not in bound:
-            yield name
+            yield node
         case ast.GeneratorExp() | ast.ListComp() | ast.SetComp() | ast.DictComp():
-            yield from _free_names(node.generators[0].iter, bound)
+            yield from _free_nodes(node.generators[0].iter, bound)
             targets = (part for clause in node.generators for part in ast.walk(clause.target))
             bound |= {target.id for target in targets if isinstance(target, ast.Name)}
     for child in ast.iter_child_nodes(node):
         if not (isinstance(node, ast.Call) and child is node.func):
-            yield from _free_names(child, bound)
+            yield from _free_nodes(child, bound)
 
 
 def _text_of(function: Callable[..., object]) -> str | None:

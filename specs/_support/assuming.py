@@ -7,7 +7,6 @@ It sees each parameter as the function does, except that a table is always a tup
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import contextvars
 import enum
@@ -60,7 +59,9 @@ class Restriction:
         self._tables: Final = [name for name in assumption.names if tuple in known[name].kinds]
         self._lengths: Final[dict[str, Term]] = {}
         self._derives_defaults: Final = may_derive_defaults(instance.written)
-        self._refuse_table_as_number()
+        # Python would compare two tuples by their first items, and take ``size != quota`` for always true.
+        if misused := [name for name in self._tables if name in assumption.used_as_numbers]:
+            raise self._error(_use_the_items(misused[0]))
 
     def build(self, build: Build, given: Point) -> Machine:
         """Call ``build`` with the parameters ``given``, and return its machine if the assumption is true.
@@ -97,8 +98,7 @@ class Restriction:
             where = format_values({name: _plain(point[name]) for name in values})
             cause = f"with {where}: {explained(error)}"
             if type(error) is TypeError and self._tables:
-                table = self._tables[0]
-                cause += f". A table is a tuple here: {', '.join(self._tables)}. Write max({table}) or {table}[0]"
+                cause += f". {_use_the_items(self._tables[0])}"
             raise self._error(cause) from None
 
     def _evaluate(self, values: Mapping[str, object]) -> None:
@@ -123,7 +123,7 @@ class Restriction:
 
     def _length(self, name: str) -> Term:
         if name not in self._lengths:
-            # The search that asks may have set how specs are built, as `declarations_at` does.
+            # The caller may be building only declarations, by a context variable. This probe needs ordinary builds.
             self._lengths[name] = contextvars.Context().run(self._find_length, name)
         return self._lengths[name]
 
@@ -141,24 +141,26 @@ class Restriction:
             shape = Shape(build, point, machine)
             if (length := shape.length_of(name)) is None:
                 continue
-            larger = (changed(point, {size: value_of(size, point) + 1}, shape.tied) for size in shape.sizes)
-            spread = ((other, {**other, name: fitted(point[name], value_of(length, other))}) for other in larger)
-            if all(built(build, as_tuple) or not built(build, other) for other, as_tuple in spread):
+            if _fits_larger_sizes(shape, name, length):
                 return length
         raise self._error(f"it is not known how many elements {name} has; give a value or a range for each")
 
-    def _refuse_table_as_number(self) -> None:
-        """Python would take ``size != quota`` for true, whatever the items are."""
-        for node in ast.walk(ast.parse(self.assumption.expression)):
-            if isinstance(node, ast.Compare) and isinstance(node.ops[0], ast.Eq | ast.NotEq):
-                sides = [node.left, node.comparators[0]]
-                words = [ast.unparse(side) for side in sides if isinstance(side, ast.Name | ast.Constant)]
-                tables = [word for word in words if word in self._tables]
-                if len(words) == 2 and len(tables) == 1:
-                    raise self._error(f"{tables[0]} is a tuple; compare its items, as in all(... for x in {tables[0]})")
-
     def _error(self, cause: str) -> AssumptionError:
         return AssumptionError(f"in the assumption {self.assumption.text}: {cause}")
+
+
+def _fits_larger_sizes(shape: Shape, table: str, length: Term) -> bool:
+    """Two sizes may be equal by chance. So wherever one number builds after a size has grown, the tuple must too."""
+    for size in shape.sizes:
+        larger = changed(shape.point, {size: value_of(size, shape.point) + 1}, shape.tied)
+        with_tuple = {**larger, table: fitted(shape.point[table], value_of(length, larger))}
+        if not built(shape.build, with_tuple) and built(shape.build, larger):
+            return False
+    return True
+
+
+def _use_the_items(table: str) -> str:
+    return f"{table} is a tuple here, as every table is; write max({table}), {table}[0] or all(... for x in {table})"
 
 
 def _raise_failure(build: Build, given: Point, message: str) -> NoReturn:
@@ -219,7 +221,7 @@ def nearest_included(instance: Instance) -> Instance:
     """
     if instance.restriction is None or not is_excluded(instance):
         return instance
-    for changes in itertools.islice(_meeting(instance, instance.restriction), _MAX_BUILT):
+    for changes in itertools.islice(_changes_that_satisfy(instance, instance.restriction), _MAX_BUILT):
         words = [f"{name}={typed(shown(value))}" for name, value in changes.items()]
         other = instance.given([*instance.assignments, *words], {**instance.values, **changes})
         with contextlib.suppress(UserError):  # the spec may reject it
@@ -231,14 +233,14 @@ def nearest_included(instance: Instance) -> Instance:
     )
 
 
-def _meeting(instance: Instance, restriction: Restriction) -> Iterator[Point]:
-    for changes in itertools.islice(_changes(instance, restriction.assumption), _MAX_TRIED):
+def _changes_that_satisfy(instance: Instance, restriction: Restriction) -> Iterator[Point]:
+    for changes in itertools.islice(_candidate_changes(instance, restriction.assumption), _MAX_TRIED):
         with contextlib.suppress(Excluded, AssumptionError):
             restriction.require({**instance.values, **changes})
             yield changes
 
 
-def _changes(instance: Instance, assumption: Assumption) -> Iterator[Point]:
+def _candidate_changes(instance: Instance, assumption: Assumption) -> Iterator[Point]:
     """Yield changes of the numbers that are not given: each alone, the nearest first, and then several at random."""
     defaults = of_edition(instance.function, instance.values)
     free = [

@@ -129,13 +129,26 @@ def test_one_number_for_a_table_is_a_tuple_of_all_elements(pool, jobs):
 
 
 @pytest.mark.parametrize(
+    "rule", ["size == (1, 2)", "size in [(1, 2)]", "all(size == i + 1 for i, size in enumerate(size))"]
+)
+def test_a_table_may_be_compared_with_a_tuple_and_its_name_may_be_shadowed(pool, rule):
+    assert gangproof.check(pool, size=Between(1, 3), assume=rule).ranges.searched == 1
+
+
+@pytest.mark.parametrize(
     ("rule", "message"),
     [
         ("qouta > 1", "no parameter 'qouta'"),
         ("quota >", "no Python expression"),
         ("quota.real > 1", "cannot have quota.real"),
         ("int(quota) > 1", "cannot have int"),
-        ("size <= quota", "A table is a tuple"),
+        ("size <= quota", "size is a tuple"),
+        ("size >= size", "size is a tuple"),
+        ("size != quota + 1", "size is a tuple"),
+        ("size not in (1, 2)", "size is a tuple"),
+        ("max(2 * size) <= quota", "size is a tuple"),
+        ("quota > 1 and size", "size is a tuple"),
+        ("size[:1] <= quota", "size is a tuple"),
         ("size != quota", "size is a tuple"),
         ("(s < 2 for s in size)", "no condition"),
         ("6 // (quota - 2) > 0", "with quota=2: ZeroDivisionError"),
