@@ -95,6 +95,16 @@ def test_a_column_of_models_selects_nodes_if_it_names_theirs(scheduled, column, 
     assert [list(row["nodes"]) for row in result.rows] == hosts
 
 
+@pytest.mark.parametrize(
+    ("column", "cell", "hosts"),
+    [("gpu_model", "B200", []), ("gpu_model", "A10", []), ("gpu_model", "H100", ["h"]), ("model", "gpt4", ["a"])],
+)
+def test_a_model_may_be_absent_or_a_word_of_a_longer_name(scheduled, column, cell, hosts):
+    nodes = "name,model,gpus\na,NVIDIA-A100-SXM4,8\nh,NVIDIA-H100-PCIe,8\n"
+    (row,) = scheduled(f"name,gpus,{column}\nx,1,{cell}\n", nodes).rows
+    assert list(row["nodes"]) == hosts
+
+
 def test_a_listed_job_does_not_fill_an_empty_cell_of_use(scheduled):
     with pytest.raises(UserError, match="unknown how many GPUs are in use on n1"):
         scheduled("name,gpus,node\na,2,n1\n", "name,gpus,used_gpus\nn1,8,\nn2,8,1\n")
