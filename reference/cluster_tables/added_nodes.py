@@ -1,7 +1,7 @@
 """Adds groups such as ``3:gpu=8,cpu=96`` to a table of nodes, to see what more nodes would start.
 
 A group cannot state a partition, and may leave out the memory. Taken literally, its nodes would then suit no job. So
-they are in every partition, and take what they leave out from the nodes of the table.
+they are in every partition, and take what they leave out from the largest GPU nodes of the table.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from reference.cluster import Node
-from reference.cluster.amounts import resource_name
+from reference.cluster.amounts import resource_name, show
 from reference.cluster_tables.nodes import NodeTable
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL
 from reference.errors import InputError, InputWarning, series
@@ -22,10 +22,11 @@ from reference.simulation.traces.machine import node_with
 def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
     """Return the table with these idle nodes, named ``added-1`` and so on. Raises InputError."""
     gpu = gpu_resource(table.nodes) or "gpu"
+    with_gpus = [node for node in table.nodes if node.devices] or table.nodes
     largest: dict[str, int] = {}
-    for capacity in {node.capacity for node in table.nodes}:
+    for capacity in {node.capacity for node in with_gpus}:
         largest |= {name: max(amount, largest.get(name, 0)) for name, amount in capacity.items() if not is_gpu(name)}
-    labels = _usual_labels([node for node in table.nodes if node.devices] or table.nodes)
+    labels = _usual_labels(with_gpus)
     partitions = {name for node in table.nodes for name in node.labels.get(PARTITION_LABEL, "").split(",") if name}
     if table.slurm_command and partitions:
         labels[PARTITION_LABEL] = ",".join(sorted(partitions))
@@ -33,7 +34,7 @@ def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
     assumed: set[str] = set()
     for node in nodes:
         stated = {gpu if name == "gpu" else name: amount for name, amount in node.capacity.items()}
-        assumed.update(f"the {resource_name(name)} of the largest node" for name in largest.keys() - stated.keys())
+        assumed.update(f"{show(name, largest[name])} {resource_name(name)}" for name in largest.keys() - stated.keys())
         assumed.update(f"{key}={labels[key]}" for key in labels.keys() - node.labels.keys())
         filled = node_with(largest | stated, {**labels, **node.labels})
         added.append(replace(filled, name=node.name.replace("node", "added")))

@@ -151,6 +151,14 @@ def test_groups_add_to_a_file_of_nodes(tmp_path):
     assert result.rows[0]["nodes"] == {"added-1": 1, "added-2": 1}
 
 
+def test_an_added_node_does_not_get_the_memory_of_a_node_without_gpus(tmp_path):
+    (tmp_path / "nodes.csv").write_text("name,gpus,memory_gib\nsmall,4,512\nfat,0,2048\n")
+    jobs = [{"name": "large", "gpus": 8, "memory_gib": 1024}, {"name": "usual", "gpus": 8, "memory_gib": 512}]
+    result = gangproof.schedule(jobs, "first-fit", nodes=[tmp_path / "nodes.csv", "2:gpu=8"])
+    assert result.placement.admitted == ("usual",)
+    assert "512Gi" in " ".join(result.warnings)
+
+
 @pytest.mark.parametrize(
     "cells", [{"host": "h", "state": "idle"}, {"gpu_total": 8}, {"used_gpus": 9}, {"free_gpus": 9}], ids=str
 )
