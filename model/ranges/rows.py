@@ -67,8 +67,13 @@ class _Sample(Generic[FactT]):
         pass
 
     def add_set(self, point: Point, facts: Set[FactT]) -> None:
-        if self._accepted in facts and self._make_room(1):
+        if self._accepted not in facts:
+            return
+        self.seen += 1
+        if self.seen <= MAX_ROWS:
             self.kept.append((point, frozenset(facts)))
+        elif (place := self._random.randrange(self.seen)) < MAX_ROWS:
+            self.kept[place] = point, frozenset(facts)
 
     def add_chart(self, chart: Chart[FactT]) -> None:
         if places := self._make_room(chart.count(self._accepted)):
