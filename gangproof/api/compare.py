@@ -44,7 +44,8 @@ _SETTINGS_SHARE = 0.1
 _LEAST_RUNS = 1
 """However large the input, this many settings are tried if there is time."""
 _SIDE_SHARE = 1 / 6
-"""The part of the time limit for the fewest nodes, and for the smallest case, on many nodes. At 2,000, most end."""
+"""On many nodes, the part of the time limit for the fewest nodes, and again for the witness. On 2,000 nodes, most of
+these searches finish within it."""
 
 
 @with_checked_limits
@@ -75,7 +76,8 @@ def compare(
     with a row for each combination. ``seed`` draws the outcomes of random ties. ``regrets=False`` skips the search for
     the decisions that lose, and ``witness=False`` that for the smallest input on which a policy falls short.
     For bundled policies, that input is sought when it is first read. ``resource``, such as ``gpu``, is that of the
-    packing loss and of the objective ``amount``. It is by default the scarce one.
+    packing loss and of the objective ``amount``. It is by default the scarce one. ``compaction`` is a number of trials,
+    each of which seeks the fewest nodes on which a policy still places its gangs.
 
     ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
     ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a file, a table or a cluster. Both may be Slurm's output. The default
@@ -113,10 +115,8 @@ def compare(
         # Run the policies and the solver, and then other settings of the policies that lose.
         deadline = time.monotonic() + time_limit - studies.spent_seconds
         found = compare_rows(lineup.rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
-        if witness and studies.defers_witness and studies.witness_limit:  # leave it its part of the time limit
-            soonest = time.monotonic() + studies.spare_seconds
-            if soonest < deadline:
-                deadline = max(deadline - studies.witness_limit, soonest)
+        if witness and studies.defers_witness:
+            deadline = _leaving_time_for_the_witness(deadline, studies)
         found = with_settings_tried(lineup.rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
 
     report = _describe(found, source, lineup, asked, compaction)
@@ -181,6 +181,12 @@ def _choose_studies(
         defers_witness=not any(is_external(row.policy) for row in lineup.rows),
         moves_whole_jobs=lineup.is_of_slurm,
     )
+
+
+def _leaving_time_for_the_witness(deadline: float, studies: Studies) -> float:
+    """The witness is sought later, so the settings end earlier. They keep their spare seconds, if those are left."""
+    after_spare_seconds = time.monotonic() + studies.spare_seconds
+    return min(deadline, max(deadline - (studies.witness_limit or 0), after_spare_seconds))
 
 
 def _describe(

@@ -44,13 +44,16 @@ class Sampler:
         self._pair_sets = 0
         of_pairs = []
         for program in opened.programs:
-            explorer = None
-            with contextlib.suppress(SpecError):  # its states have a limited size
+            try:
                 explorer = ExplicitSearch(program, budget)
-                # A copy shares the compiled code, but sizes its own batches: the spec rejects fewer of these sets.
-                own = copy.copy(explorer)
-                of_pairs.append(self._pairs(Decision(program, parts.whole, budget, Findings(), own), own))
+            except SpecError:  # its states are too wide for the explorer, so only the diagrams search this program
+                self.decisions.append(Decision(program, parts.whole, budget, Findings(), None))
+                continue
             self.decisions.append(Decision(program, parts.whole, budget, Findings(), explorer))
+            # The pairs are a search of their own, so that no set is counted twice. A copy of the explorer shares the
+            # compiled code, but sizes its own batches: the spec rejects fewer of these sets.
+            own = copy.copy(explorer)
+            of_pairs.append(self._pairs(Decision(program, parts.whole, budget, Findings(), own), own))
         self.pairs: Final = in_turns(*of_pairs)
         """The batches of the pairs that are left."""
 
@@ -69,7 +72,7 @@ class Sampler:
         return in_turns(self._random_sets(), self._pairs_while_needed())
 
     def sample(self, decision: Decision, work: float = _PER_BATCH + _PER_SET) -> bool:
-        """Search one batch of random sets, and return whether ``work`` was enough for it, and for each earlier one."""
+        """Search one batch of random sets. Returns False from the first batch for which ``work`` was not enough."""
         if not self.is_out_of_reach:
             try:
                 with self._budget.limited_to(work):

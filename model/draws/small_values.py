@@ -52,7 +52,7 @@ class SmallValueSearch:
         self._space: Final = space
         self._budget: Final = search.budget
         self._ranges = {value.name: _small_range(space, value) for value in space.values if _is_small(space, value)}
-        """A parameter that Python reads is removed once that is known."""
+        """The range of each parameter of the whole box. `open` removes those that Python turns out to read."""
         self._sampler: Sampler | None = None
         self._has_tried_to_open = False
         self._reported: Final[set[str]] = set()
@@ -81,7 +81,7 @@ class SmallValueSearch:
         """Open the whole box, unless that has been tried."""
         if not self._has_tried_to_open:
             self._has_tried_to_open = True
-            self._open(self._ranges, work)
+            self._ranges = self._open(self._ranges, work)
 
     def samples(self) -> Iterator[Batch]:
         """Yield the results of the explorer at random sets of the open box, and at those of its pairs."""
@@ -94,18 +94,23 @@ class SmallValueSearch:
         self.open(work)
         if (sampler := self._sampler) is None:
             return
-        work = end - self._budget.spent
+        left = end - self._budget.spent
         if not all(sampler.sample(decision, end - self._budget.spent) for decision in sampler.decisions):
             return
         cost_per_set = sum(decision.cost_per_set for decision in sampler.decisions)
-        work_to_list = sampler.work_to_list
-        # First the largest part that the explorer is sure to finish, and then the whole box, mostly with diagrams.
-        if work_to_list > work / 2:
+        for_all_sets = sampler.work_to_list
+
+        # If the whole box is at risk, first secure the largest part that the explorer is sure to finish.
+        if for_all_sets > left / 2:
             parts = (sampler.parts.up_to(top) for top in (_TOP, LOWEST_TOP))
-            if part := next((box for box in parts if box.count * cost_per_set <= work / 2), None):
+            if part := next((box for box in parts if box.count * cost_per_set <= left / 2), None):
                 yield from self._decide(sampler, part, end)
-        is_feasible = work_to_list <= work or cost_per_set <= _PER_SET_OF_DIAGRAMS * len(sampler.decisions)
-        if is_feasible and (self.decided is None or self.decided.top < _TOP):
+        if self.decided is not None and self.decided.top >= _TOP:
+            return  # the rest has only the greater values of some defaults
+
+        suits_explorer = for_all_sets <= left
+        suits_diagrams = cost_per_set <= _PER_SET_OF_DIAGRAMS * len(sampler.decisions)
+        if suits_explorer or suits_diagrams:
             yield from self._decide(sampler, sampler.parts.whole, end)
 
     def fall_back(self, work: float) -> Iterator[Batch]:
@@ -133,8 +138,9 @@ class SmallValueSearch:
                 ranges[value.name] = self._ranges[value.name] if value.positions_in else narrower
         return ranges
 
-    def _open(self, ranges: dict[str, range], work: float) -> None:
-        """Open the box of ``ranges``. A parameter that is in the way is removed from them, and keeps its value."""
+    def _open(self, asked: Mapping[str, range], work: float) -> dict[str, range]:
+        """Open the box of the ranges ``asked``, and return those that are left. A parameter in the way stays fixed."""
+        ranges = dict(asked)
         build, budget = self._search.finder.build, self._budget
         with contextlib.suppress(OutOfWork, OutOfRoom), budget.limited_to(min(work, _TO_OPEN)):
             while (box := self._box(ranges)).count > 1:
@@ -146,7 +152,8 @@ class SmallValueSearch:
                     continue
                 positions = [value.name for value in self._space.values if value.positions_in]
                 self._sampler = Sampler(Parts(box, positions), found, budget)
-                return
+                break
+        return ranges
 
     def _pairs(self, sampler: Sampler, end: float) -> Iterator[Batch]:
         while self._budget.spent < end and (sample := next(sampler.pairs, None)):
@@ -191,6 +198,7 @@ class SmallValueSearch:
         violated = (name for found in findings for name in (*found.witnesses, *found.undecided))
         return SmallValues(
             ranges=_as_text(ranges),
+            # The interval that the range of every amount covers.
             least=max(values[0] for values in amounts),
             top=min(values[-1] for values in amounts),
             sets=sets,

@@ -30,7 +30,10 @@ _MAX_TERMS: Final = 8
 
 
 class _Summand(NamedTuple):
-    """``name`` adds ``amount`` to a sum. ``ways`` are the helpers and conditions that lead there, outermost first."""
+    """``name`` adds ``amount`` to a sum. ``ways`` are the helpers and conditions that lead there, outermost first.
+
+    In the module's example, the first ``size[job1]`` has the ways ``used()`` and ``admitted[job1]``.
+    """
 
     amount: int
     name: str
@@ -58,7 +61,11 @@ def _side_text(fact: Fact, side: Expr) -> list[str]:
 
 
 def terms_of(reasoner: Reasoner, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[Case]:
-    """Yield the cells and helpers in ``expr``, but not the terms of a sum that are 0, nor a constant that it adds."""
+    """Yield the cells and helpers in ``expr``, but not the terms of a sum that are 0, nor a constant that it adds.
+
+    For ``used() + held[j] + 1``, that is ``used()`` and ``held[j]``. A helper is opened only if it ``is_top``, which
+    means the whole side of a comparison. A set or a channel is never opened, because its terms are our encoding.
+    """
     naming = reasoner.naming
     if not naming.reads_state(expr):
         if naming.helper_name(expr) and not (is_top and isinstance(expr, Let)):

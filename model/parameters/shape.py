@@ -111,6 +111,7 @@ class Shape:
             return count
         factors: list[Term] = []
         rest = count
+        # A size that equals the whole count comes first.
         for size in sorted(self.sizes, key=lambda size: value_of(size, self.point) != count):
             elements = value_of(size, self.point)
             if elements > 0 and rest % elements == 0 and self._follows(name, size, count // elements):
@@ -162,12 +163,12 @@ class Shape:
         for size in (*numbers, *(summary_name("len", name) for name in tuples)):
             count = value_of(size, self.point)
             left = {name: length for name, length in tuples.items() if name not in lengths}
-            alike = [name for name, length in left.items() if length == count]
-            found = next(self._at_other_size(size, alike), None)
+            one_per_element = [name for name, length in left.items() if length == count]
+            found = next(self._at_other_size(size, one_per_element), None)
             if found is None and not self.plain and count > 0:
-                longer = [name for name, length in left.items() if length > count and length % count == 0]
-                if longer:
-                    found = next(self._at_other_size(size, [*alike, *longer]), None)
+                several_per_element = [name for name, length in left.items() if length > count and length % count == 0]
+                if several_per_element:
+                    found = next(self._at_other_size(size, [*one_per_element, *several_per_element]), None)
             if found is not None:
                 group, other = found
                 if group and (sorts := resized_sorts(self.machine, other)):
@@ -192,7 +193,11 @@ class Shape:
 
 
 def changed_sizes(point: Point, defaults: Point, default: int) -> list[int]:
-    """The other values in ``point`` of the parameters that have this ``default``, or this length by default."""
+    """The other values in ``point`` of the parameters that have this ``default``, or this length by default.
+
+    These are the lengths that a tuple may have to take. With the defaults ``jobs=2 size=(1, 2)`` and the given
+    ``jobs=3``, it is ``[3]`` for the default length 2, since ``size`` may follow ``jobs``.
+    """
 
     def count(value: object) -> int:
         return len(value) if isinstance(value, tuple) else value if type(value) is int else 0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -55,32 +55,35 @@ def compare_rows(
     """Run each row and the solver on the rules that all of them support."""
     deadline = time.monotonic() + time_limit - studies.spent_seconds
     inputs = {row.label: row.cluster for row in rows}
-    rows, caveats, lacking = with_common_rules(rows, (*objectives, *studies.preferences))
+    rows, caveats, dropped_features = with_common_rules(rows, (*objectives, *studies.preferences))
     cluster = rows[0].cluster
     runners = {row.label: _Runner(row) for row in rows}
     only_admission = depend_only_on_admission(decisive(objectives), cluster) and "topology" not in studies.preferences
-    plans: dict[str, AdvisedPlan] = {}
+    plans: dict[str, AdvisedPlan] = {}  # the comparison calls `plan_moves` for each row that strands a gang
 
     def plan_moves(row: Row, stranding: Stranding) -> None:
         """The steps keep all rules of the input, also those that the comparison drops."""
         from gangproof.moves.search import advise
 
         gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
-        known = None if lacking or len(rows) > 1 else runners[row.label].whole
+        # The first run can be reused only if it saw the unchanged input.
+        first_run = None if dropped_features or len(rows) > 1 else runners[row.label].whole
         seconds = max(deadline - time.monotonic(), studies.spare_seconds) / len(rows)
         if len(cluster.nodes) > MANY_NODES and seconds < _RUNS_FOR_STEPS * runners[row.label].seconds:
             seconds = 0
-        plans[row.label] = advise(inputs[row.label], gangs, seconds, row.policy, row.options, known)
+        plans[row.label] = advise(inputs[row.label], gangs, seconds, row.policy, row.options, first_run)
 
-    contenders = {}
-    for row in rows:
+    def as_contender(row: Row) -> Contender:
         contender = Contender(row.cluster, order=runners[row.label].order)
-        if not is_external(row.policy) and profile_of(row.policy):
+        if is_external(row.policy):
+            return contender
+        if profile_of(row.policy):
             ties = TieSearch(row.cluster, row.policy, row.options, budget, only_admission=only_admission, seed=seed)
             contender = replace(contender, outcomes=ties)
-        if not (studies.moves_whole_jobs or is_external(row.policy)):  # Slurm has no cordons and evictions
-            contender = replace(contender, on_stranding=partial(plan_moves, row))
-        contenders[row.label] = contender
+        if studies.moves_whole_jobs:  # such a move is a requeue, and needs no plan of cordons and evictions
+            return contender
+        return replace(contender, on_stranding=partial(plan_moves, row))
+
     found = compare_with_optimum(
         cluster,
         runners,
@@ -88,7 +91,7 @@ def compare_rows(
         seed=seed,
         objectives=objectives,
         witness=witness,
-        contenders=contenders,
+        contenders={row.label: as_contender(row) for row in rows},
         studies=studies,
     )
     runs = {label: runner.whole for label, runner in runners.items() if runner.whole}
@@ -96,11 +99,7 @@ def compare_rows(
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
         found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
-    caveats += [caveat for run in runs.values() for caveat in run.caveats]
-    caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
-    if late := [each.name for each in results if each.is_cut_short]:
-        text = f"the time ran out before all losses of {sample(late, 3)} were found; raise --time-limit"
-        caveats.append(Caveat("time limit", text, effects=Effect.NONE))
+    caveats += _caveats_of_runs(cluster, runs.values(), results)
     own_options = next((row.options for row in rows if is_external(row.policy)), None)
     return Compared(
         cluster,
@@ -109,11 +108,20 @@ def compare_rows(
         tuple(dict.fromkeys(caveats)),
         runs,
         runners,
-        dropped_rules=dropped_for_all(lacking, list(runners), own_options),
+        dropped_rules=dropped_for_all(dropped_features, list(runners), own_options),
         clusters={row.label: row.cluster for row in rows},
         plans=plans,
         drawn_ties=frozenset(row.label for row in rows if TIE_SEED in (row.options or {})),
     )
+
+
+def _caveats_of_runs(cluster: Cluster, runs: Collection[PolicyRun], results: Sequence[PolicyResult]) -> list[Caveat]:
+    caveats = [caveat for run in runs for caveat in run.caveats]
+    caveats += reservation_caveats(cluster, {name for run in runs for name in run.placement.released})
+    if late := [result.name for result in results if result.is_cut_short]:
+        text = f"the time ran out before all losses of {sample(late, 3)} were found; raise --time-limit"
+        caveats.append(Caveat("time limit", text, effects=Effect.NONE))
+    return caveats
 
 
 class _Runner:

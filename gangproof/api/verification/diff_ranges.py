@@ -77,7 +77,7 @@ def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair
         values = values_of(question, point)
         # Only that spec's machine shows a default that it derives. The other spec may have another.
         if derives_defaults and (machine := built(question.build, values)) is not None:
-            restriction.build(lambda **_: machine, values)
+            restriction.build(lambda **_: machine, values)  # only to raise Excluded; `build` may be the other spec's
             return build()
         return restriction.build(lambda **_: build(), values)
 
@@ -91,7 +91,11 @@ def _question(side: Side) -> Question:
 
 
 def _base(build: Callable[..., Machine], typical: Machine, /, **values: Any) -> Machine:
-    """The base of a variation. Where that is rejected, only a call of the base itself tells which of them rejects."""
+    """The base of the variation that ``build`` gives. ``typical`` is that base at some other set.
+
+    If the variation rejects the set, the base is built alone, since it may accept it. That works only if the base is
+    not itself a variation.
+    """
     try:
         base = base_of(build(**values))
     except ValueError:
@@ -111,7 +115,8 @@ def _command(
     Specs that were given as functions get a call in Python.
     """
     verb = "check" if is_new_alone else "diff"
-    arguments = [_argument(side, place) for place, side in enumerate(sides, 2 - len(sides))]
+    places = (0, 1) if len(sides) == 2 else (1,)  # a single side is the new spec
+    arguments = [_argument(side, place) for side, place in zip(sides, places, strict=True)]
     if is_new_alone:
         sides, arguments = sides[-1:], arguments[-1:]
     values = [_values_at(side, point) for side in sides]

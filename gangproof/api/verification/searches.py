@@ -1,4 +1,4 @@
-"""The four ways in which `check` covers the values of a spec's parameters, behind one interface.
+"""The ways in which `check` covers the values of a spec's parameters, behind one interface.
 
     check SPEC              OneSet   the given values
     check SPEC --scopes     Scopes   also the sets that the spec declares

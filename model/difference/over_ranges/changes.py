@@ -54,7 +54,7 @@ class Changes:
 
     @property
     def changes(self) -> dict[str, dict[str, int]]:
-        """For each property that is violated somewhere, the sets in which it has ``healed``, ``broke``, and so on."""
+        """For each property that is violated or unknown somewhere, the sets that ``healed``, ``broke``, and so on."""
         names = sorted({name for kind in OF_PROPERTIES for name in self.of(kind)})
         return {name: {kind.value: self.count(kind, name) for kind in OF_PROPERTIES} for name in names}
 
@@ -90,7 +90,7 @@ class Changes:
 
     @property
     def table(self) -> tuple[list[str], list[list[str]]]:
-        """The headings, and a row for each property that both specs have and one violates."""
+        """The headings, and a row for each property that both specs have, and that one violates or leaves unknown."""
         kinds = [kind for kind in _HEADINGS if kind is not Kind.UNKNOWN or self.of(kind)]
         names = dict.fromkeys(name for kind in kinds for name in self.of(kind))
         rows = [[name, *(f"{self.count(kind, name):,}" for kind in kinds)] for name in names]

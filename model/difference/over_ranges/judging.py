@@ -95,7 +95,8 @@ def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], 
             if fact.kind is kind and isinstance(fact.subject, str) and fact.subject:
                 change = example.difference[fact.subject]
                 if kind is Kind.FAULT_IN_ADDED_SET:
-                    change = _as_admitted(change)
+                    # There the new spec was compared with itself, so that diff is not merged. Its part shows the run.
+                    change = _as_newly_accepted(change)
                     parts.append(replace(_as_part(example), properties=(change,)))
                 changes[change.name] = change
     return replace(merged, properties=tuple(changes.values()), scopes=tuple(parts))
@@ -107,7 +108,7 @@ def _as_part(example: Example) -> Difference:
     )
 
 
-def _as_admitted(change: PropertyChange) -> PropertyChange:
+def _as_newly_accepted(change: PropertyChange) -> PropertyChange:
     """The old spec has avoided the violation by rejecting the set, so the change has brought it in."""
     assert change.new is not None
     rejected = PropertyVerdict(change.name, change.new.kind, Outcome.VACUOUS, NOT_ACCEPTED)

@@ -1,4 +1,4 @@
-"""The facts of all sets of a box at once. Each function here has a counterpart for one set in `plain`."""
+"""The facts of all sets of a box at once. `plain` finds the same facts for one set."""
 
 from __future__ import annotations
 

@@ -91,14 +91,14 @@ def test_draws_find_what_two_small_ranges_find(without_diagrams):
 
 @pytest.mark.extended
 def test_a_box_that_is_too_costly_to_open_is_opened_with_narrower_ranges(without_diagrams, monkeypatch):
-    open_box = small_values.open_box
+    open_or_narrow = small_values.open_or_narrow
 
     def open_without_a_3(build, box, *rest):
         if 3 in box.ranges["first[0]"]:
             raise OutOfWork
-        return open_box(build, box, *rest)
+        return open_or_narrow(build, box, *rest)
 
-    monkeypatch.setattr(small_values, "open_box", open_without_a_3)
+    monkeypatch.setattr(small_values, "open_or_narrow", open_without_a_3)
     small = gangproof.check(tables, draws=10, slip=1).draws.small_values
     assert (small.least, small.top, small.violated) == (1, 2, ())
     assert small.sets == 2 * 64 ** (len(small.ranges) - 1)
