@@ -56,7 +56,7 @@ class Conjunct:
     holds: bool
     at: str
     requirement: str = field(default="", kw_only=True, repr=False)
-    """For a whole guard, its condition in the author's names."""
+    """For a whole guard, its condition. If that is false, it has the values of the parameters."""
     lines: tuple[Reason, ...] = field(default=(), kw_only=True, repr=False)
     """For a whole guard that is false, why it is."""
 
@@ -131,7 +131,8 @@ def explain_guards(reasoner: Reasoner, instance: Instance, wording: Wording) -> 
     for guard in instance.action.guards:
         part = _part_of_condition(reasoner, wording, guard.condition, env)
         lines = () if part.value else tuple(obstacle_lines(stopped(instance, reasoner, [guard])))
-        text = reasoner.naming.short(guard.condition, env)
+        # The lines name the parameters, but lack the value of one inside a side, as in ``held + slack = 5 > 4``.
+        text = (reasoner.naming.short if part.value else reasoner.naming.with_numbers)(guard.condition, env)
         requirement = f"{guard.name}: {text}" if guard.name else text
         found.append(Conjunct(part, bool(part.value), str(guard.at), requirement=requirement, lines=lines))
     return tuple(found)

@@ -41,6 +41,7 @@ class Naming(HelperWording):
         self._semantics = semantics
         self._reads: dict[int, tuple[Expr, bool]] = {}
         self._numbers: dict[int, tuple[ast.expr, dict[str, int]]] = {}
+        self._names_numbers = True
         self._scalars = {variable.label for variable in semantics.machine.variables if not variable.sorts}
         """A parameter of such a name would read as that variable."""
         self.parameters: Final[dict[str, int]] = {}
@@ -50,6 +51,13 @@ class Naming(HelperWording):
         """Return the text of ``expr``, within a few lines."""
         text = self.text(expr, env)
         return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
+
+    def with_numbers(self, expr: Expr, env: Mapping[int, int]) -> str:
+        """Return the text of ``expr`` with the value of each parameter in place of its name, as in a listing."""
+        self._names_numbers = False
+        text = self.short(expr, env)
+        self._names_numbers = True
+        return text
 
     def negated(self, condition: Expr, env: Mapping[int, int]) -> str:
         """Return the text of the opposite of ``condition``."""
@@ -106,7 +114,7 @@ class Naming(HelperWording):
         return not call.code.co_name.startswith("__") and call.has_its_arguments
 
     def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
-        if isinstance(expr, Const) and id(expr) in self._numbers:
+        if self._names_numbers and isinstance(expr, Const) and id(expr) in self._numbers:
             source, named = self._numbers[id(expr)]
             self.parameters.update(named)
             return ast.unparse(source), _SUM if isinstance(source, ast.BinOp) else ATOM

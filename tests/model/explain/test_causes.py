@@ -326,3 +326,9 @@ def test_an_expanded_helper_shows_its_argument_and_either_text_selects_the_guard
         new = gangproof.vary(queued)
         new.drop_guard("evict", text)
         assert "keeps" not in str(gangproof.run(new).why_not("evict", "job1"))
+
+
+def test_a_false_guard_is_quoted_with_the_values_of_its_parameters():
+    text = flat(gangproof.explain(counting, action="admit(job2)"))
+    assert "= 5 > 4 = limit" in text
+    assert "requires has_room: counted() + size[job2] <= 4)" in text
