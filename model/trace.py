@@ -89,7 +89,7 @@ class Assumptions:
     always_enabled: tuple[str, ...] = ()
     sometimes_enabled: tuple[str, ...] = ()
     exits: tuple[str, ...] | None = field(default=None, kw_only=True)
-    """The calls that lead out of the loop's states, or None if it is too large to tell."""
+    """The calls that could leave the loop, or None if it is too large to tell."""
     is_standstill: bool = field(default=False, kw_only=True)
     """Whether the loop has no steps."""
 

@@ -28,7 +28,7 @@ from model.language import Action, Guard
 from model.language.terms.definitions import stage_of
 from model.language.terms.enabling import EnabledToward
 from model.language.terms.walking import operands, walk
-from model.semantics import Instance
+from model.semantics import Instance, Semantics
 from model.story import Reason, marked
 
 Elements: TypeAlias = Collection[tuple[object, int]]
@@ -71,14 +71,12 @@ class Blocked:
     distance: Distance
 
 
-def blocked(actions: Iterable[Action], states: Sequence[Reasoner], blamed: Elements) -> list[Blocked]:
-    """Return the closest call of each action, closest first. One that any of the ``states`` enables does not count.
+def blocked(instances: Iterable[Instance], states: Sequence[Reasoner], blamed: Elements) -> list[Blocked]:
+    """Return the closest of the ``instances`` of each action, closest first.
 
-    ``blamed`` are the elements that make the run a violation.
+    One that any of the ``states`` enables does not count. ``blamed`` are the elements that make the run a violation.
     """
-    semantics, names = states[0].semantics, {action.name for action in actions}
-    found = []
-    instances = (instance for instance in semantics.instances if instance.action.name in names)
+    semantics, found = states[0].semantics, []
     for _, calls in itertools.groupby(instances, lambda instance: instance.action):
         tries = []
         for instance in sorted(calls, key=lambda call: is_about_others(call, blamed))[:_MAX_INSTANCES]:
@@ -92,6 +90,29 @@ def blocked(actions: Iterable[Action], states: Sequence[Reasoner], blamed: Eleme
         if explained:
             found.append(min(explained, key=lambda call: call.distance))
     return sorted(found, key=lambda call: call.distance)
+
+
+def demands_in(facts: Iterable[Fact]) -> list[Fact]:
+    """Return each ``enabled`` or ``any_enabled`` that is false."""
+    return [fact for fact in leaves(facts) if fact.kind is Kind.ENABLED and not fact.holds]
+
+
+def demanded_calls(demands: Iterable[Fact], semantics: Semantics) -> list[Instance]:
+    """Return the calls that the ``demands`` ask about. What blocks another call is no cause."""
+    wanted: dict[str, set[tuple[int | None, ...]]] = {}
+    for demand in demands:
+        meaning = demand.expr.stands_for
+        assert meaning is not None
+        # The arguments of ``toward`` belong to its targets, and not to the steps on the way.
+        symbols = meaning.arguments if meaning.but is None else ()
+        values = tuple(demand.env.get(symbol.uid) for symbol in symbols)  # ``let`` forgets one that no guard reads
+        for action in meaning.relevant_actions:
+            wanted.setdefault(action.name, set()).add(values)
+    return [call for call in semantics.instances if any(_fits(call, each) for each in wanted.get(call.action.name, ()))]
+
+
+def _fits(call: Instance, arguments: tuple[int | None, ...]) -> bool:
+    return all(given in (None, raw) for given, raw in zip(arguments, call.values, strict=False))
 
 
 def is_about_others(instance: Instance, blamed: Elements) -> bool:
@@ -138,11 +159,11 @@ def is_timeout(action: Action) -> bool:
 def awaited_calls(instance: Instance, reasoner: Reasoner) -> list[Blocked]:
     """Return the calls that must be blocked for ``instance`` to fire, by ``~any_enabled()`` or ``~enabled(...)``."""
     action, env = instance.action, instance.environment()
-    facts = [fact for guard in action.guards for fact in leaves(reasoner.facts(guard.condition, env))]
-    disabled = [fact for fact in facts if fact.kind is Kind.ENABLED and not fact.holds]
-    actions = [other for fact in disabled if fact.expr.stands_for for other in fact.expr.stands_for.actions]
-    blamed = {element for fact in disabled for element in fact.elements} or set(arguments_of(instance))
-    calls = blocked(actions, [reasoner], blamed)
+    demands = demands_in(fact for guard in action.guards for fact in reasoner.facts(guard.condition, env))
+    # After a write of this step, the other calls may be blocked by something else than here.
+    demands = [fact for fact in demands if not fact.reasoner.has_written(fact.expr)]
+    blamed = {element for fact in demands for element in fact.elements} or set(arguments_of(instance))
+    calls = blocked(demanded_calls(demands, reasoner.semantics), [reasoner], blamed)
     # Many steps wait until a phase has no work left. That is no news, unless a limit has held the work back.
     return [call for call in calls if is_timeout(action) or not call.distance.is_out_of_turn]
 

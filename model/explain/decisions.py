@@ -14,7 +14,7 @@ from typing import Final
 
 from model.explain.orders import Order
 from model.explain.reasons import Fact, Kind, Reasoner, closest, gap, leaves
-from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Update
+from model.language import Action, Const, Expr, Ite, Lookup, Op, Quantified, Read, Update
 from model.language.machine.passes import Pass
 from model.language.printing.wording import extreme
 from model.language.terms.components import Cell
@@ -22,6 +22,7 @@ from model.language.terms.definitions import stage_of
 from model.language.terms.expressions import Let
 from model.language.terms.tracing import Block, Pick, Stage
 from model.language.terms.types import BOOL, INT
+from model.language.terms.variables import VariableBase
 from model.language.vocabulary.ranking import Ranked
 from model.semantics import Environment, Instance, State
 
@@ -117,7 +118,7 @@ class _Step:
             if block.stage is current.stage and self._mark_as_read(block, current):
                 part.facts += self._block(block, env, reasoner, part)
         for update in current.updates:
-            if (pick := self._pick_of(update)) is not None:
+            if (pick := pick_of(self._instance.action, update.variable)) is not None:
                 skips = list(self._left_out(update, pick, env, reasoner, is_outermost=not part.title))
                 part.facts += [fact for fact in skips if fact.is_decision]
                 part.remarks += [fact.stated_in(self._instance.action) for fact in skips if not fact.is_decision]
@@ -194,17 +195,6 @@ class _Step:
             return []
         return [f"it would set {cell} {'+=' if update.adds else '='} {written} only if {needed}"]
 
-    def _pick_of(self, update: Update) -> Pick | None:
-        """Return the loop for which ``update`` computes the place of each element."""
-        if not update.variable.is_local:
-            return None
-        for stage in self._instance.action.later_stages:
-            for pick in stage.picks:
-                match pick.has_turn:
-                    case Op(args=(Read(variable=places), _)) if places is update.variable:
-                        return pick
-        return None
-
     def _left_out(
         self, update: Update, pick: Pick, env: Environment, reasoner: Reasoner, *, is_outermost: bool
     ) -> Iterator[Fact]:
@@ -248,6 +238,16 @@ class _Step:
 def arguments_of(instance: Instance) -> list[tuple[object, int]]:
     """Return the domain and the raw value of each argument."""
     return [(symbol.domain, raw) for symbol, raw in zip(instance.action.symbols, instance.values, strict=True)]
+
+
+def pick_of(action: Action, variable: VariableBase) -> Pick | None:
+    """Return the loop for which ``variable`` holds the place of each element."""
+    for stage in action.later_stages:
+        for pick in stage.picks:
+            match pick.has_turn:
+                case Op(args=(Read(variable=places), _)) if places is variable and variable.is_local:
+                    return pick
+    return None
 
 
 def _tightest(decisions: list[Fact]) -> list[Fact]:

@@ -17,7 +17,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.explain.blocked import Blocked, Elements, blocked, blocked_lines, is_about_others
+from model.explain.blocked import Blocked, Elements, blocked, blocked_lines, demanded_calls, demands_in, is_about_others
 from model.explain.decisions import omissions_of
 from model.explain.neglected import assumptions
 from model.explain.notes import Notes, section
@@ -25,11 +25,11 @@ from model.explain.reasons import Fact, Kind, leaves, reasons
 from model.explain.replayed import Replayed, involved, quantities
 from model.explain.terms import terms_text
 from model.explain.unreachable import unreachable_parts
-from model.language import Action, Const, Expr, Op, Property, PropertyKind, Read
+from model.language import Const, Expr, Op, Property, PropertyKind, Read
 from model.language.printing.statements import doc_summary
 from model.language.terms.enabling import Enabled
 from model.language.terms.walking import children
-from model.semantics import Environment
+from model.semantics import Environment, Instance
 from model.semantics.liveness import arguments
 from model.story import Reason, marked
 from model.trace import Evidence, Trace
@@ -91,7 +91,7 @@ class _Endings:
         """Work remains, and no action is enabled."""
         reasoner = self._run.reasoner(self._last, is_thorough=True)
         unfinished = [fact for end in self._machine.terminals for fact in reasoner.facts(end.condition, {})]
-        calls = self._blocked(self._machine.actions, self._last, _elements(unfinished))
+        calls = self._blocked(self._run.semantics.instances, self._last, _elements(unfinished))
         found = (Reason(0, f"{self._run.semantics.call(call.instance)}: {call.obstacles[0]}") for call in calls)
         heading = f"No action is enabled {_place(self._last)}"
         evidence = Evidence(BUILT_IN_CLAIMS.get(self._run.trace.violated, ""), heading, _few(found, _MAX_REASONS))
@@ -105,9 +105,9 @@ class _Endings:
         heading = place.capitalize()
         evidence = replace(self._evidence(claim, f"{claim.name} is violated {place}", facts, [{}]), place=heading)
         # An invariant may demand that some action is enabled. Then the cause is what blocks that action.
-        demands = [] if is_step else _demands(facts)
-        actions = [action for demand in demands for action in demand.actions]
-        waiting = list(blocked_lines(self._blocked(actions, self._last, _elements(facts)), history=self._since))
+        demands = [] if is_step else demands_in(facts)
+        calls = self._blocked(demanded_calls(demands, self._run.semantics), self._last, _elements(facts))
+        waiting = list(blocked_lines(calls, history=self._since))
         if waiting and (demand := _sole_any_enabled(demands)):
             told = self._with_history(facts, without=demand) or evidence.reasons
             but = f" but {', '.join(demand.but)}" if demand.but else ""
@@ -124,7 +124,7 @@ class _Endings:
         if parts == []:
             reason = Reason(0, "each part of it can still become true, but not all at once")
             evidence = replace(evidence, reasons=(reason,))
-        calls = self._blocked(self._machine.actions, self._last, _elements(facts))
+        calls = self._blocked(self._run.semantics.instances, self._last, _elements(facts))
         waiting = blocked_lines([call for call in calls if not call.distance.is_out_of_turn], history=self._since)
         return Ending(evidence, _block(heading, [*(self._with_history(facts) or evidence.reasons), *waiting]))
 
@@ -140,7 +140,7 @@ class _Endings:
             ending = self._missed_goal(claim, start)
         if not self._run.reads_guards:
             return ending
-        assumed = assumptions(self._run.semantics, claim, self._run.states[start:])
+        assumed = assumptions(self._run.semantics, claim, self._run.states[start:], self._run.instances[start:])
         lines = (*ending.lines, Reason(0, assumed.text))
         return replace(ending, evidence=replace(ending.evidence, assumptions=assumed), lines=lines)
 
@@ -199,7 +199,7 @@ class _Endings:
         read = _variables_in(claim.condition)
         if not read and start < self._last:
             return []
-        calls = self._blocked(self._machine.actions, start, blamed)
+        calls = self._blocked(self._run.semantics.instances, start, blamed)
         decided = [call for call in calls if _is_decided(call)]
         # A step without fairness, such as a new job, need not happen even if it is enabled.
         fair = {action.name for fairness in claim.fairness for action in fairness.actions}
@@ -272,20 +272,16 @@ class _Endings:
         steps = range(start, max(self._last, start + 1))
         return steps if self._run.reads_guards and len(steps) <= _MAX_LOOP_STATES else []
 
-    def _blocked(self, actions: Sequence[Action], start: int, blamed: Elements) -> list[Blocked]:
-        """Return the closest calls of ``actions`` that no state from ``start`` on enables."""
+    def _blocked(self, calls: Sequence[Instance], start: int, blamed: Elements) -> list[Blocked]:
+        """Return the closest of the ``calls`` that no state from ``start`` on enables."""
         states = [self._run.reasoner(step, is_thorough=True) for step in self._states_from(start)]
-        return blocked(actions, states, blamed) if states and actions else []
+        return blocked(calls, states, blamed) if states else []
 
 
-def _demands(facts: list[Fact]) -> list[Enabled]:
-    """Return each ``enabled`` or ``any_enabled`` that is false."""
-    return [fact.expr.stands_for for fact in leaves(facts) if fact.expr.stands_for and not fact.holds]
-
-
-def _sole_any_enabled(demands: list[Enabled]) -> Enabled | None:
+def _sole_any_enabled(demands: list[Fact]) -> Enabled | None:
     """Return the demand of a property that says "something can still happen", which a stuck run violates."""
-    return demands[0] if len(demands) == 1 and demands[0].but is not None else None
+    meaning = demands[0].expr.stands_for if len(demands) == 1 else None
+    return meaning if meaning and meaning.but is not None else None
 
 
 def _is_decided(call: Blocked) -> bool:

@@ -18,6 +18,7 @@ from model.explain.terms import terms_of
 from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Machine, Op, Symbol
 from model.language.printing.wording import Wording
+from model.language.terms.definitions import as_written
 from model.language.terms.walking import operands
 from model.semantics import Environment, Fault, Instance, Semantics, State
 from model.story import Reason
@@ -154,6 +155,8 @@ def _part_of_condition(reasoner: Reasoner, wording: Wording, condition: Expr, en
     facts = reasoner.facts(condition, env)
     if len(facts) == 1 and facts[0].expr is condition:
         return _part_of_fact(facts[0], wording)
+    if len(facts) == 1 and facts[0].expr is as_written(condition):  # it follows a loop or ``then()``
+        return replace(_part_of_fact(facts[0], wording), text=wording.text(condition, env))
     whole = Fact(Kind.HELPER, condition, env, bool(reasoner.value(condition, env)), reasoner, below=tuple(facts))
     return _part_of_fact(whole, wording)
 
@@ -169,12 +172,15 @@ def _part_of_fact(fact: Fact, wording: Wording) -> Part:
         return replace(part, compared=timer)
     if not (isinstance(expr, Op) and expr.op in OPPOSITE):
         return part
-    sides = []
+    computed, values = [], []
     for side in expr.args:
+        if isinstance(side, Const | Symbol):  # the value of an element would be a bare number
+            values.append(wording.text(side, env))
+            continue
         terms = [_part(reasoner, wording, *term, []) for term in terms_of(reasoner, side, env) if term[0] is not side]
-        sides.append(_part(reasoner, wording, side, env, terms))
-    computed = [each for each, side in zip(sides, expr.args, strict=True) if not isinstance(side, Const | Symbol)]
-    return replace(part, parts=tuple(computed), compared=f"{show(sides[0].value)} {expr.op} {show(sides[1].value)}")
+        computed.append(_part(reasoner, wording, side, env, terms))
+        values.append(show(computed[-1].value))
+    return replace(part, parts=tuple(computed), compared=f" {expr.op} ".join(values))
 
 
 def _part(reasoner: Reasoner, wording: Wording, expr: Expr, env: Environment, parts: list[Part]) -> Part:

@@ -15,12 +15,11 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from model.explain.decisions import Part, arguments_of
+from model.explain.decisions import Part, arguments_of, pick_of
 from model.explain.edits import CHANGED
 from model.explain.reasons import Fact
 from model.language import Action
 from model.language.terms.components import Cell
-from model.language.terms.types import BOOL, domain_type
 from model.semantics import Instance, Semantics
 from model.story import Reason, marked
 from model.trace import NamedState, named_state, show
@@ -55,7 +54,7 @@ class Notes:
         listed = [
             part
             for part in _without_repeats(action, parts)
-            if part.facts or part.remarks or self._written(part) or (part.title and self._marked(part))
+            if part.facts or part.remarks or self._written(part) or (part.title and self._written_locally(action, part))
         ]
         passes = sorted((part for part in listed if part.title), key=lambda part: not self._written(part))
         left_out = passes[_MAX_PASSES:]
@@ -63,7 +62,7 @@ class Notes:
             if part in left_out:
                 continue
             if part.title:
-                changes = self._written(part) or self._marked(part)
+                changes = self._written(part) or self._written_locally(action, part)
                 order = [Reason(0, str(part.order))] if part.order and part.order.is_by_key and not changes else []
                 heading = f"{part.title}: {changes or 'nothing changes'}"
                 yield from section(heading, [*order, *_decided(action, part, details)])
@@ -93,13 +92,17 @@ class Notes:
         before, after = (named_state(self._semantics.machine, state[:size]) for state in (part.before, part.after))
         return self.changes(before, after)
 
-    def _marked(self, part: Part) -> str:
-        """Return how a pass has changed the marks on elements that last for one step, such as ``victim[job1]``."""
-        before, after = (
-            {self._semantics.machine.show_cell(cell) for cell in self._semantics.local_values(state) if _is_mark(cell)}
-            for state in (part.before, part.after)
-        )
-        return "; ".join(f"{name} = {show(name in after)}" for name in sorted(before ^ after))
+    def _written_locally(self, action: Action, part: Part) -> str:
+        """Return how a pass has changed the variables from ``local()``, such as ``victim[job1]`` or a running total."""
+        machine = self._semantics.machine
+        before, after = (self._semantics.local_values(state) for state in (part.before, part.after))
+        old, new = ({machine.show_cell(cell): raw for cell, raw in values.items()} for values in (before, after))
+        changes = set()
+        for cell in (*before, *after):
+            name, variable = machine.show_cell(cell), cell.variable
+            if old.get(name) != new.get(name) and not (variable.is_generated or pick_of(action, variable)):
+                changes.add(f"{name} = {machine.show(variable.domain, new.get(name, 0))}")
+        return few_changes(sorted(changes))
 
 
 def section(heading: str, lines: Iterable[Reason]) -> tuple[Reason, ...]:
@@ -159,7 +162,3 @@ def _is_implied(cell: Cell, instance: Instance) -> bool:
     arguments = arguments_of(instance)
     indices = zip(cell.variable.sorts, cell.indices, strict=True)
     return all([raw for domain, raw in arguments if domain is sort] == [index] for sort, index in indices)
-
-
-def _is_mark(cell: Cell) -> bool:
-    return bool(cell.indices) and not cell.variable.is_generated and domain_type(cell.variable.domain) == BOOL

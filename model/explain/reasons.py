@@ -22,6 +22,7 @@ from model.explain.timers import timer_fact
 from model.language import Action, After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
 from model.language.terms.expressions import Let
 from model.language.terms.listed import bound_values
+from model.language.terms.partial import definedness
 from model.language.terms.types import BOOL, INT
 from model.language.terms.variables import Table
 from model.language.terms.walking import free_symbols, walk
@@ -382,6 +383,8 @@ class Reasoner:
             return "and so on"
         if fact.order is not None:
             return str(fact.order)
+        if (defined := definedness(expr)) is not None and not self.value(defined, env):
+            return f"{self.naming.short(expr, env)} has no value: it uses an element that is none"
         if text := self.timer_text(expr, env):
             return text
         is_plain = fact.kind in (Kind.HELPER, Kind.ENABLED)

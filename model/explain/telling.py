@@ -256,11 +256,12 @@ class _Teller:
     def _stale_keys(self, fact: Fact, number: int) -> Iterator[str]:
         """Name a tied key that reads only what no step has changed yet. The flaw may be that it is out of date."""
         assert fact.order is not None
-        semantics, states = self._run.semantics, self._run.states
+        semantics = self._run.semantics
+        states = [*self._run.states[:number], fact.reasoner.state]  # an earlier pass of this step counts too
         for key in fact.order.ties:
             read = {part.variable.name: part.variable.label for part in walk(key.expr) if isinstance(part, Read)}
             cells = [place for place, cell in enumerate(semantics.cells) if cell.variable.name in read]
-            if cells and all(state[place] == states[0][place] for state in states[:number] for place in cells):
+            if cells and all(state[place] == states[0][place] for state in states for place in cells):
                 actions = semantics.machine.actions
                 writers = [each.name for each in actions if any(u.variable.name in read for u in each.updates)]
                 names = ", ".join(sorted(read.values()))

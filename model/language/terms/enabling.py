@@ -28,6 +28,11 @@ class Enabled:
     but: tuple[str, ...] | None = None
     """For ``any_enabled``, the names of the actions that are left out."""
 
+    @property
+    def relevant_actions(self) -> Sequence[Action]:
+        """The actions that it asks about."""
+        return self.actions
+
 
 @dataclass(frozen=True, slots=True, eq=False)
 class EnabledToward(Enabled):
@@ -35,6 +40,12 @@ class EnabledToward(Enabled):
 
     toward: tuple[str, ...] = ()
     targets: tuple[Action, ...] = ()
+
+    @property
+    def relevant_actions(self) -> Sequence[Action]:
+        """Of ``actions``, the targets and those that may lead to a target or a variable."""
+        ways = _influencing(self.actions, {*self.toward, *_variables_in(target.guard for target in self.targets)})
+        return [action for action in self.actions if action in ways or action.name in self.toward]
 
 
 def enabled(action: Action, arguments: Sequence[object]) -> Expr:

@@ -5,7 +5,22 @@ import pytest
 import gangproof
 from gangproof.cli import run as command
 from gangproof.render.diff import difference_text
-from model.language import Machine, Sort, after, all_, in_order, ite, local, require, sum_, when
+from model.language import (
+    Machine,
+    Sort,
+    after,
+    all_,
+    argmin,
+    implies,
+    in_order,
+    ite,
+    let,
+    local,
+    require,
+    sum_,
+    then,
+    when,
+)
 
 
 class Job(Sort):
@@ -332,3 +347,178 @@ def test_a_false_guard_is_quoted_with_the_values_of_its_parameters():
     text = flat(gangproof.explain(counting, action="admit(job2)"))
     assert "= 5 > 4 = limit" in text
     assert "requires has_room: counted() + size[job2] <= 4)" in text
+
+
+def circling(escape_from: int = 1) -> Machine:
+    """The only loop through ``preempt`` has all three states, and ``finish`` stays among them."""
+    m = Machine("circling")
+    place = m.scalar("place", range(3), init=0)
+
+    @m.action
+    def advance():
+        require(place < 2)
+        place.next += 1
+
+    @m.action
+    def finish():
+        require(place == escape_from)
+        place.next = 0
+
+    @m.action
+    def preempt():
+        require(place == 2)
+        place.next = 0
+
+    @m.finitely_often(fairness=[])
+    def preemption_stops():
+        return preempt
+
+    @m.finitely_often(fairness=[])
+    def top_is_left():
+        return place == 2
+
+    return m
+
+
+@pytest.mark.parametrize(
+    ("name", "escape_from", "is_forced"),
+    [
+        ("preemption_stops", 1, False),
+        ("preemption_stops", 2, False),
+        ("top_is_left", 1, False),
+        ("top_is_left", 2, True),
+    ],
+)
+def test_a_loop_is_not_forced_if_a_step_among_its_states_avoids_the_event(name, escape_from, is_forced):
+    expected = "The loop is forced" if is_forced else "not forced: finish() could leave it."
+    assert expected in told(circling, name, escape_from=escape_from)
+
+
+def giving_up() -> Machine:
+    """The small job1 comes closer to preempting than job2, and ``log`` has nothing to do with either."""
+    m = Machine("giving_up")
+    m.sort(Job, 2)
+    size = m.constant("size", Job, [1, 5])
+    free, lines = m.scalar("free", range(2), init=0), m.scalar("lines", range(2), init=1)
+    runs, has_failed = m.variable("runs", Job, bool, init=False), m.scalar("has_failed", bool, init=False)
+
+    @m.action(must_fire=False)
+    def log():
+        require(has_space=lines + 1 <= 1)
+        lines.next += 1
+
+    @m.action(must_fire=False)
+    def preempt(j: Job, victim: Job):
+        require(fits=size[j] <= free)
+        runs[j] = True
+
+    @m.action
+    def give_up(j: Job):
+        require(size[j] > 1, ~m.any_enabled(toward=[runs]))
+        has_failed.next = True
+
+    @m.always
+    def nothing_fails():
+        return ~has_failed
+
+    @m.always
+    def something_can_run():
+        return m.any_enabled(but=[give_up], toward=[runs])
+
+    @m.always
+    def large_jobs_can_preempt():
+        return all_(implies(size[j] > size[v], m.enabled(preempt, j, v)) for j in Job for v in Job)
+
+    @m.always
+    def large_jobs_can_preempt_by_let():
+        return all_(implies(size[j] > size[v], let(m.enabled(preempt, j, v))) for j in Job for v in Job)
+
+    return m
+
+
+def test_the_blocked_call_has_the_arguments_that_enabled_was_given():
+    assert "preempt(job2, job1) is blocked by fits: size[job2] = 5" in told(giving_up, "large_jobs_can_preempt")
+    assert "preempt(job1" not in told(giving_up, "large_jobs_can_preempt_by_let")
+
+
+@pytest.mark.parametrize("name", ["nothing_fails", "something_can_run"])
+def test_a_step_that_does_not_lead_toward_the_goal_is_no_cause(name):
+    text = told(giving_up, name)
+    assert "is blocked by fits" in text
+    assert "log()" not in text
+
+
+def totalling() -> Machine:
+    m = Machine("totalling")
+    m.sort(Job, 2, ordered=True)
+    size, free = m.constant("size", Job, [1, 2]), m.scalar("free", range(6), init=5)
+    load, holder = m.variable("load", Job, range(5), init=4), m.element("holder", Job)
+
+    @m.action(must_fire=False)
+    def reclaim():
+        freed = local(0)
+        for v in in_order(Job, key=lambda v: load[v]):
+            with when(size[v] < free):
+                freed.next += size[v]
+        require(freed >= free)
+        free.next = 0
+
+    @m.action(must_fire=False)
+    def move(j: Job, k: Job):
+        require(j != k)
+        free.next -= 2
+        then()
+        require(free >= 4)
+
+    @m.action(must_fire=False)
+    def unload():
+        require(~holder.is_none(), load[holder] > 3)
+        load[holder] -= 1
+
+    return m
+
+
+def test_a_pass_that_adds_to_a_local_total_changes_something():
+    lines = [text for _, text in gangproof.run(totalling).why_not("reclaim").reasons]
+    assert [line for line in lines if line.startswith("for ")] == ["for job1: freed = 1", "for job2: freed = 3"]
+
+
+def test_a_cell_whose_index_is_none_has_no_value():
+    assert "load[holder] > 3 has no value" in flat(gangproof.run(totalling).why_not("unload"))
+
+
+def test_the_json_of_a_guard_compares_elements_by_name_and_values_after_then():
+    guards = gangproof.explain(totalling, action="move(job2, job2)").enabling.to_json()["guards"]
+    assert [guard["compared"] for guard in guards] == ["job2 != job2", "3 >= 4"]
+
+
+def sharing() -> Machine:
+    """The first pass makes the keys tie, and ``work`` is blocked before and after it for different reasons."""
+    m = Machine("sharing")
+    m.sort(Job, 2, ordered=True)
+    used = m.variable("used", Job, range(5), init=[0, 1])
+
+    @m.action(must_fire=False)
+    def work(j: Job):
+        require(has_enough=used[j] >= 2, has_room=sum_(used[k] for k in Job) <= 2)
+        used[j] = 0
+
+    @m.action
+    def cycle():
+        require(all_(used[j] < 2 for j in Job))
+        for _ in in_order(range(2)):
+            used[let(argmin(Job, lambda j: used[j]))] += 1
+        require(~m.enabled(work))
+
+    @m.always
+    def all_use_little():
+        return all_(used[j] < 2 for j in Job)
+
+    return m
+
+
+def test_what_a_step_has_written_is_not_explained_by_the_state_before_it():
+    text = told(sharing, "all_use_little")
+    assert "after a tie in used (both 1)" in text
+    assert "has not changed yet" not in text
+    assert "has_enough" not in text
