@@ -96,7 +96,7 @@ class Cover(abc.ABC, Generic[OpeningT]):
         sizes = question.possible_sizes
         if not sizes:
             return
-        if lengths is None or self._is_cheaper_plainly(box):
+        if lengths is None or box.count <= _MAX_PLAIN:
             raise NeedsValues(sizes)
         self._try(box.point(box.centre))
         only_sizes_vary = box.varying(sizes)
