@@ -22,6 +22,8 @@ class ExcludedSets:
     sets: int | None
     faulty: Mapping[str, int | None]
     """For each property that some of them violate, how many do."""
+    in_spec: str = ""
+    """As in " in the new spec", if there are two."""
 
     @property
     def finding(self) -> str:
@@ -31,8 +33,8 @@ class ExcludedSets:
             for name, count in self.faulty.items()
         ]
         if counts:
-            return f" Among them, {listed(counts)}."
-        return "" if self.sets is None else " None of them has a fault."
+            return f" Among them, {listed(counts)}{self.in_spec}."
+        return "" if self.sets is None else f" None of them has a fault{self.in_spec}."
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -36,7 +36,10 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     if name:
         verdict = found[name].new or found.new[name]
         part = found.part_with(verdict)
-        parts += [*_scope(part), "", *told_run(part, verdict)]
+        parts += _scope(part)
+        if part[name].holds_only_as_restated:
+            parts += ["", paragraph(f"This run is about {name} as the old spec states it.")]
+        parts += ["", *told_run(part, verdict)]
         trace = verdict.trace
     violated = [change for change in found.counterexamples if change.name != name]
     if rest := [change.name + " (old statement)" * change.holds_only_as_restated for change in violated]:

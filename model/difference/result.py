@@ -66,6 +66,8 @@ class PropertyChange:
     """In that case, its verdict on its own."""
     has_lost_a_trigger: bool = field(default=False, kw_only=True)
     """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
+    lost_elsewhere: PropertyChange | None = field(default=None, kw_only=True)
+    """If it is still violated in one scope, its change in another where it ``is_lost``."""
 
     @property
     def change(self) -> Change:
@@ -83,6 +85,8 @@ class PropertyChange:
     @property
     def outcome(self) -> Outcome:
         """HOLDS unless the property is, or may be, worse off than before."""
+        if self.lost_elsewhere:
+            return self.lost_elsewhere.outcome
         if self.new is None or self.new.outcome is Outcome.HOLDS or self.is_excused:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
@@ -263,7 +267,7 @@ class Difference(Displayed):
     @property
     def disappeared(self) -> tuple[str, ...]:
         """The properties that only the old spec has."""
-        return self._names(Change.DISAPPEARED)
+        return tuple(own.name for own in self.properties if (own.lost_elsewhere or own).change is Change.DISAPPEARED)
 
     @property
     def added(self) -> tuple[str, ...]:
@@ -344,7 +348,7 @@ class Difference(Displayed):
         if outcome is Outcome.UNKNOWN and (advice := self.old.what_to_run or self.new.what_to_run):
             return OUT_OF_DATE + advice
         groups: dict[str, list[str]] = {}
-        for each in self.properties:
+        for each in (change.lost_elsewhere or change for change in self.properties):
             if each.is_lost and each.is_redefined and each.outcome is outcome is Outcome.VACUOUS:
                 groups.setdefault("redefined, and not checked as it was", []).append(each.name)
             elif each.outcome is outcome and outcome is not Outcome.HOLDS:

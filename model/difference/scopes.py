@@ -113,9 +113,13 @@ def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str
     if undecided := [change for change in changes if change.outcome is Outcome.UNKNOWN]:
         return max(undecided, key=_doubt)
     lost = [change for change in changes if change.is_lost and not _is_excused_goal(change)]
-    still_violated = [change for change in changes if change.is_still_violated]
-    if worst := lost or still_violated:
-        return min(worst, key=lambda change: change.holds_only_as_restated)
+    # A lost statement is harmless in a scope where the property was violated or vacuous, and still is.
+    worst_lost = next((change for change in lost if change.outcome is Outcome.VACUOUS), None)
+    if still_violated := [change for change in changes if change.is_still_violated]:
+        worst = min(still_violated, key=lambda change: change.holds_only_as_restated)
+        return replace(worst, lost_elsewhere=worst_lost)
+    if lost:
+        return worst_lost or lost[0]
     name = changes[0].name
     old = _deciding(change.old for change in changes)
     new = _deciding(change.new for change in changes)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import random
 import warnings
-from collections.abc import Callable, Iterable, Mapping, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 from typing import Any, Final, Generic, NamedTuple
 
 from gangproof.errors import UsageError
@@ -33,13 +33,15 @@ class Checked(NamedTuple):
 def rows_of(
     census: Census[FactT, Any],
     columns: Callable[[Set[FactT]], dict[str, object]],
-    checked: Iterable[Checked],
+    checked: Sequence[Checked],
     time_limit: float | None,
 ) -> list[dict[str, object]]:
     """The parameters of each accepted set, and the ``columns`` for its facts. It warns if that is not every set."""
     for build, values, machine in checked:  # a cell may have been edited, and the rows would be of another spec
         if (again := built(build, values)) is None or describe(again) != describe(machine):
             raise UsageError("the spec has changed since this result was computed; compute it again, then call rows()")
+    if slip := next((text for _, _, machine in checked for text in machine.warnings), None):
+        warnings.warn(f"these rows are for the spec as it is written, which has a likely slip: {slip}", stacklevel=3)
     census.budget.deadline = Deadline(time_limit)
     sample = _Sample(census.survey.accepted)
     if ended_by := census.take(sample):

@@ -79,7 +79,7 @@ def rows_of_ranges(
         raise UsageError(why)
     question = question_of(instance)
     census = Census(question, OutcomeSurvey(question, explore, budget, names), budget)
-    checked = (Checked(question.build, {**question.given, **p.scope.parameters}, p.machine) for p in verdict.scopes)
+    checked = [Checked(question.build, {**question.given, **p.scope.parameters}, p.machine) for p in verdict.scopes]
     return rows_of(census, columns, checked, time_limit)
 
 

@@ -42,6 +42,8 @@ class Changes:
     defaults: Point = field(repr=False, compare=False)
     varied: Set[str] = field(repr=False, compare=False)
     """The parameters with a range, and the derived defaults that follow them."""
+    one_sided: Mapping[str, str] = field(repr=False, compare=False)
+    """The parameters that have a range only in the "old" or the "new" spec."""
 
     def count(self, kind: Kind, subject: str = "") -> int:
         """The number of sets with this fact."""
@@ -102,7 +104,11 @@ class Changes:
         return f"at {others}" if others else "at the default values"
 
     def remarks(self) -> Iterator[str]:
-        """Yield a sentence for each count that the table lacks."""
+        """Yield a sentence for each limit of the ranges, and for each count that the table lacks."""
+        for name, side in self.one_sided.items():
+            yield f"The range of {name} applies only to the {side} spec."
+        if shared := [name for name, lengths in self.covered.lengths.items() if max(lengths) == 1]:
+            yield f"All elements share one value of {listed(shared)}."
         for name, count in self.of(Kind.ONLY_AS_RESTATED).items():
             yield f"{name} is restated. In {in_sets(count)}, the new spec violates only its old statement."
         for name, count in self.of(Kind.ADDED).items():

@@ -45,9 +45,11 @@ class Kind(enum.Enum):
     OLD_RUN = "old_run"
     NEW_RUN = "new_run"
 
-    # Hints, which only lead to the plain diffs that decide whether the change is VACUOUS. They depend on excuses.
+    # Hints, which are not counted. They only lead to the plain diffs that the verdict needs.
     HOLDS = "holds"
     VACUOUS = "vacuous"
+    VIOLATED_AS_STATED = "violated_as_stated"
+    """The new spec violates its own statement, so the property does not hold even as restated."""
     OLD_CASE = "old_case"
     NEW_CASE = "new_case"
     """That spec exercises an action, a property or a ``when`` block, which has a key of `cases_of`."""
@@ -68,8 +70,10 @@ class Fact(NamedTuple):
 FAULT_OF: Final = {Kind.ONLY_OLD: Kind.FAULT_IN_DROPPED_SET, Kind.ONLY_NEW: Kind.FAULT_IN_ADDED_SET}
 """The kind for a violation in a set that only one spec accepts."""
 ONE_SIDED: Final = frozenset({*FAULT_OF.keys(), *FAULT_OF.values()})
-HINTS: Final = frozenset({Kind.HOLDS, Kind.VACUOUS, Kind.OLD_CASE, Kind.NEW_CASE, Kind.STATEMENT})
-TOLD: Final = (Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.STILL, Kind.LOSES_RUN)
+HINTS: Final = frozenset(
+    {Kind.HOLDS, Kind.VACUOUS, Kind.VIOLATED_AS_STATED, Kind.OLD_CASE, Kind.NEW_CASE, Kind.STATEMENT}
+)
+TOLD: Final = (Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.STILL, Kind.VIOLATED_AS_STATED, Kind.LOSES_RUN)
 """An answer shows a run for these, so it needs the set that is nearest to the defaults. The worst come first."""
 
 _WORDS: Final = {

@@ -61,6 +61,7 @@ def difference_in_ranges(
         rejections=plain.rejections,
         defaults=pair.question.defaults,
         varied={*covered.ranges, *plain.old_parameters.varied, *plain.new_parameters.varied},
+        one_sided=pair.one_sided,
         ended_by=ended_by,
     )
     if changes.only_old or changes.only_new:
@@ -98,7 +99,11 @@ def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], 
                     # There the new spec was compared with itself, so that diff is not merged. Its part shows the run.
                     change = _as_newly_accepted(change)
                     parts.append(replace(_as_part(example), properties=(change,)))
-                changes[change.name] = change
+                # Whether it holds "only as restated" depends on all sets, and not on the one that is told.
+                in_all = changes.get(change.name, change)
+                changes[change.name] = replace(
+                    change, old_statement=in_all.old_statement, new_statement=in_all.new_statement
+                )
     return replace(merged, properties=tuple(changes.values()), scopes=tuple(parts))
 
 

@@ -38,6 +38,12 @@ class Pair:
             self.build_new, given={}, ranges=ranges, defaults=defaults, tuples=tuples, assumption=self.assumption
         )
 
+    @property
+    def one_sided(self) -> dict[str, str]:
+        """The parameters that have a range only in the "old" or the "new" spec."""
+        old, new = self.old.ranges, self.new.ranges
+        return {name: "old" if name in old else "new" for name in sorted(old.keys() ^ new.keys())}
+
     def lengths(self, question: Question, deadline: Deadline) -> Mapping[str, int] | None:
         """The lengths of the tables in a part of `question`. If the specs disagree, all elements share one value."""
         known = []

@@ -145,8 +145,10 @@ def _kinds_of(change: PropertyChange) -> Iterator[Kind]:
         yield Kind.REMOVED if new is None else Kind.HEALED
         if change.has_lost_a_trigger or _lacks_a_case(change.old_statement or change.new):
             yield Kind.HOLLOW
-    statements = (change.old_statement, change.new_statement)
-    if [result and result.outcome is Outcome.VIOLATED for result in statements] == [True, False]:
+    own_statement = change.new_statement or change.new
+    if own_statement and own_statement.outcome is Outcome.VIOLATED:
+        yield Kind.VIOLATED_AS_STATED
+    elif change.old_statement and change.old_statement.outcome is Outcome.VIOLATED:
         yield Kind.ONLY_AS_RESTATED
 
 

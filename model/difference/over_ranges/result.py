@@ -43,7 +43,8 @@ class DifferenceInRanges(Difference):
         covered = others.ranges.covered
         violated = (change.name for change in others.counterexamples if not (change.new and change.new.is_known))
         faulty = {name: covered.faulty.get(name) for name in violated}
-        excluded = ExcludedSets(sets=None if others.ranges.ended_by else covered.searched, faulty=faulty)
+        sets = None if others.ranges.ended_by else covered.searched
+        excluded = ExcludedSets(sets=sets, faulty=faulty, in_spec=" in the new spec")
         return replace(self, ranges=replace(self.ranges, covered=replace(self.ranges.covered, excluded=excluded)))
 
     @property
@@ -73,9 +74,8 @@ class DifferenceInRanges(Difference):
     def remarks(self) -> list[str]:
         """The sentences below the table."""
         covered = self.ranges.covered
-        # `extent` has told the sizes and the rejected sets, so only the shared values and the excluded sets are news.
-        shared = {name: lengths for name, lengths in covered.lengths.items() if max(lengths) == 1}
-        covered = replace(covered, lengths=shared, rejected=(covered.excluded and covered.excluded.sets) or 0)
+        # `extent` has told the sizes and the rejected sets, so only the excluded sets are news.
+        covered = replace(covered, lengths={}, rejected=(covered.excluded and covered.excluded.sets) or 0)
         remarks = [*self.ranges.remarks(), *covered.remarks(is_unknown=self.outcome is Outcome.UNKNOWN)]
         if covered.assumption and self.outcome is Outcome.HOLDS:
             remarks.append(advice_on_rule(self.machines[1], in_python=False))
@@ -94,10 +94,11 @@ class DifferenceInRanges(Difference):
     def lead_in(self, name: str) -> str:
         """The sentence before the run of the property ``name``."""
         change = self[name]
-        where = self.where(self.part_with(change.new or self.new[name]))
+        part = self.part_with(change.new or self.new[name])
+        where = self.where(part)
         if change.old and change.old.how == NOT_ACCEPTED:
             return f"{name} is violated {where}, which only the old spec rejects"
-        if change.holds_only_as_restated:
+        if part[name].holds_only_as_restated:
             return f"The old statement of {name} is violated {where}"
         if change.is_still_violated:
             return f"{name} is still violated {where}"

@@ -72,6 +72,7 @@ def _of_property(name: str, old: Outcomes, new: Outcomes) -> Iterator[tuple[Kind
         yield Kind.UNKNOWN, old.of[name][Outcome.UNKNOWN]
         return
     now: _ByOutcome = new.of[name]
+    yield Kind.VIOLATED_AS_STATED, now[Outcome.VIOLATED]
     name_after = former(name) if former(name) in new.of.keys() - old.of.keys() else name
     if name_after != name:
         yield Kind.ONLY_AS_RESTATED, new.of[name_after][Outcome.VIOLATED] & ~now[Outcome.VIOLATED]

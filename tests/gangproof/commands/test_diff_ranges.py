@@ -152,6 +152,7 @@ def test_the_lengths_follow_a_size_with_a_range():
 def test_a_range_may_be_for_one_side():
     found = gangproof.diff(pool, new_parameters={"quota": Between(1, 8)}, rule="strict")
     assert counts(found, "starts") == {"broke": 1}
+    assert found.ranges.one_sided == {"quota": "new"}
     with pytest.raises(UsageError, match="another range"):
         gangproof.diff(pool, old_parameters={"quota": Between(1, 2)}, new_parameters={"quota": Between(1, 8)})
 
@@ -461,16 +462,16 @@ def test_a_derived_default_is_not_called_fixed():
     assert found.fixed_parameters(found.new) == {"limit": 9}
 
 
-def renamed(is_new):
+def renamed(is_new, *, last=5, slack=3):
     """The new spec has another variable, so it cannot be checked against the old statements."""
 
-    def spec(limit: int = 3):
+    def spec(limit: int = 7):
         m = Machine("counter")
         count = m.scalar("total" if is_new else "count", range(6), init=0)
 
         @m.action
         def up():
-            require(count < (5 if is_new else 4))
+            require(count < (last if is_new else 4))
             count.next = count + 1
 
         @m.terminal
@@ -479,7 +480,7 @@ def renamed(is_new):
 
         @m.always
         def within_limit():
-            return count <= (limit + 3 if is_new else limit)
+            return implies(count >= limit, count <= (limit + slack if is_new else limit))
 
         @m.always
         def below_five():
@@ -495,6 +496,47 @@ def test_the_headline_claims_no_healing_if_the_old_statement_was_not_checked():
     assert (found.outcome, counts(found, "within_limit")) == (Outcome.VIOLATED, {"healed": 2})
     assert "heals" not in found.reason
     assert "within_limit" in found.reason
+
+
+def test_an_unchecked_old_statement_counts_although_it_checks_nothing_at_the_defaults():
+    old, new = renamed(False), renamed(True, last=4, slack=1)
+    assert gangproof.diff(old, new, limit=3)["within_limit"].outcome is Outcome.VACUOUS
+    assert gangproof.diff(old, new, limit=Between(3, 9))["within_limit"].outcome is Outcome.VACUOUS
+
+
+def test_an_unchecked_old_statement_hides_no_violation_of_the_new_one():
+    found = gangproof.diff(renamed(False), renamed(True, last=4, slack=1), limit=Between(1, 9))
+    assert (found.outcome, found.still_violated) == (Outcome.VACUOUS, ("within_limit",))
+    assert found.part_with(found["within_limit"].new).scope.parameters == {"limit": 2}
+
+
+@pytest.mark.parametrize("was_right", [False, True])
+def test_a_property_that_fails_in_one_set_does_not_hold_as_restated(was_right):
+    def old(steps: int = 4, limit: int = 3):
+        new = gangproof.vary(counter, steps=steps, limit=limit)
+        if was_right:
+            new.add_guard("up", lambda: new.state.count < limit)
+        return new
+
+    def weaker(steps: int = 4, limit: int = 3):
+        new = gangproof.vary(counter, steps=steps, limit=limit).remove("within_limit")
+
+        @new.always
+        def within_limit():
+            count = new.state.count
+            return (count <= limit) | ((count <= steps) & (count + 10 * limit != 59))
+
+        return new
+
+    found = gangproof.diff(old, weaker, only="within_limit", **STEPS)
+    assert not found["within_limit"].holds_only_as_restated
+    assert "only as restated" not in found.reason
+
+
+def test_a_size_may_grow_beyond_its_default_beside_a_table():
+    ranges = {"jobs": Between(1, 3), "size": Between(1, 2), "quota": Between(2, 3)}
+    assert changed("strict", "right", **ranges).ranges.covered.sets == (2 + 4 + 8) * 2
+    assert len(gangproof.check(pool, **ranges).rows()) == (2 + 4 + 8) * 2
 
 
 def test_a_comment_quotes_the_assumption_as_code():

@@ -106,6 +106,8 @@ def compare(old, new, monkeypatch):
             assert [own[key] for key in ("healed", "broke", "still", "unknown")] == expected
             assert own["hollow"] == hollow[change.name]
             assert (change.name in found.broke) == bool(own["broke"] or own["admitted"])
+            if change.name not in found.broke and not own["unknown"]:
+                assert (change.name in found.still_violated) == bool(own["still"])
         fine = {"holds": "fine", "vacuous": "fine"}
         assert [{key: fine.get(value, value) for key, value in row.items()} for row in found.rows()] == rows
     return {word if isinstance(word, str) else key for (key, word), count in words.items() if count < len(rows)}
