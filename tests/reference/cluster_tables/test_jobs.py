@@ -97,7 +97,13 @@ def test_a_column_of_models_selects_nodes_if_it_names_theirs(scheduled, column, 
 
 @pytest.mark.parametrize(
     ("column", "cell", "hosts"),
-    [("gpu_model", "B200", []), ("gpu_model", "A10", []), ("gpu_model", "H100", ["h"]), ("model", "gpt4", ["a"])],
+    [
+        ("gpu_model", "B200", []),
+        ("gpu_model", "A10", []),
+        ("gpu_model", "H100", ["h"]),
+        ("gpu_model", "h100 PCIe", ["h"]),
+        ("model", "gpt4", ["a"]),
+    ],
 )
 def test_a_model_may_be_absent_or_a_word_of_a_longer_name(scheduled, column, cell, hosts):
     nodes = "name,model,gpus\na,NVIDIA-A100-SXM4,8\nh,NVIDIA-H100-PCIe,8\n"
