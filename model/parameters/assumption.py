@@ -28,6 +28,16 @@ from model.language.python.source import source_of
 
 _FUNCTIONS: Final = ("abs", "all", "any", "enumerate", "len", "max", "min", "range", "set", "sorted", "sum", "zip")
 _REFUSED: Final = (ast.Attribute, ast.Lambda, ast.NamedExpr, ast.Await, ast.Yield, ast.YieldFrom, ast.JoinedStr)
+_COLLECTIONS: Final = (
+    ast.Tuple,
+    ast.List,
+    ast.Set,
+    ast.Dict,
+    ast.GeneratorExp,
+    ast.ListComp,
+    ast.SetComp,
+    ast.DictComp,
+)
 _CALLED: Final = "_condition"
 """The name by which the generated source calls the user's function."""
 
@@ -138,7 +148,7 @@ def _parsed(text: str) -> ast.expr:
         if isinstance(node, _REFUSED) or (isinstance(node, ast.Call) and ast.unparse(node.func) not in _FUNCTIONS):
             allowed = f"parameters, operators, comprehensions and the functions {', '.join(_FUNCTIONS)}"
             raise AssumptionError(f"an assumption cannot have {ast.unparse(node)}; it may use {allowed}")
-    if isinstance(tree, ast.GeneratorExp | ast.ListComp | ast.SetComp | ast.Tuple):
+    if isinstance(tree, _COLLECTIONS):
         raise AssumptionError(f"the assumption {text!r} is a collection, and no condition; use all(...) or `and`")
     return tree
 

@@ -1,6 +1,7 @@
 """Applies an `Assumption` to a spec. `assuming` is the one call, and `families.builder` then rejects what it excludes.
 
 The assumption is evaluated before the spec's function, so it can also exclude a set at which that would crash.
+Only if it may need a default that the function computes is the function called first.
 It sees each parameter as the function does, except that a table is always a tuple: with ``instances=3 capacity=2``,
 ``sum(capacity)`` is 6.
 """
@@ -69,8 +70,9 @@ class Restriction:
         Raises Excluded if it is false, and the spec's own ValueError if the spec rejects the set. If the assumption
         cannot be evaluated for a set that the spec accepts, that is the user's mistake, and an AssumptionError.
         """
-        # A function with **sizes may compute a default, which only its machine shows.
-        machine = build(**given) if self._derives_defaults else None
+        # A function with **sizes may compute a default, which only its machine shows. A length may follow it.
+        may_need_a_default = self._tables or not given.keys() >= set(self.assumption.names)
+        machine = build(**given) if self._derives_defaults and may_need_a_default else None
         try:
             self.require(given, machine)
         except AssumptionError as error:
@@ -102,6 +104,10 @@ class Restriction:
             raise self._error(cause) from None
 
     def _evaluate(self, values: Mapping[str, object]) -> None:
+        """Raise Excluded if it is false. With ranges, the ``values`` are `Open` symbols within some `BOUNDS`.
+
+        Each comparison of symbols would then split the box in two, so `decide_at_once` makes them one decision.
+        """
         opened = [item for value in values.values() for item in _items(value) if type(item) is Open]
         if not opened or (bounds := BOUNDS.get()) is None:
             self.assumption.require(values)
@@ -111,6 +117,7 @@ class Restriction:
             raise Excluded("the assumption is false")
 
     def _value(self, name: str, point: Point) -> object:
+        """The parameter as the assumption sees it. One number for a table is repeated for each element."""
         value = point[name]
         if name in self._tables and type(value) in (int, Open):
             count = value_of(self._length(name), point)

@@ -151,6 +151,7 @@ def test_a_table_may_be_compared_with_a_tuple_and_its_name_may_be_shadowed(pool,
         ("size[:1] <= quota", "size is a tuple"),
         ("size != quota", "size is a tuple"),
         ("(s < 2 for s in size)", "no condition"),
+        ("[quota > 2, jobs < 3]", "no condition"),
         ("6 // (quota - 2) > 0", "with quota=2: ZeroDivisionError"),
         ("size[2] > 0", "IndexError"),
         ("quota > 9 > quota", "no set"),
@@ -269,3 +270,11 @@ def test_a_default_that_a_variation_computes_is_the_one_that_is_tested(pool):
         return gangproof.vary(pool, jobs=jobs, **{"quota": 2 * jobs, **sizes})
 
     assert gangproof.check(roomy, jobs=Between(1, 4), assume="quota > 4").ranges.searched == 2
+
+
+def test_an_assumption_excludes_a_set_at_which_a_variation_would_crash():
+    def variation(**sizes):
+        share = 4 // sizes.get("quota", 4)
+        return gangproof.vary("reservation", **{"size": share, **sizes})
+
+    assert gangproof.check(variation, quota=Between(0, 2), assume="quota > 0").ranges.searched == 2
