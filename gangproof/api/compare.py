@@ -81,8 +81,8 @@ def compare(
 
     ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
     ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a file, a table or a cluster. Both may be Slurm's output. The default
-    objective of a table is ``amount``. Without a cluster, its default policies are a few packers, after kube-scheduler
-    unless the input is Slurm's.
+    objective of a table is ``amount``. If ``nodes`` is no cluster, the default policies are a few packers, after
+    kube-scheduler unless the input is Slurm's.
 
     Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
     """

@@ -46,7 +46,7 @@ class Sampler:
         for program in opened.programs:
             try:
                 explorer = ExplicitSearch(program, budget)
-            except SpecError:  # its states are too wide for the explorer, so only the diagrams search this program
+            except SpecError:  # its states are too wide for the explorer, so its sets stay undecided
                 self.decisions.append(Decision(program, parts.whole, budget, Findings(), None))
                 continue
             self.decisions.append(Decision(program, parts.whole, budget, Findings(), explorer))

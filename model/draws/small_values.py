@@ -1,8 +1,9 @@
 """The box that ``check --draws`` chooses by itself: every small value at the given sizes.
 
-A number goes from 1, or from 0 if the spec declares that, up to 3 or its greatest default. A position takes each value.
-Sizes, switches, amounts such as ``percent=120``, and what Python reads keep their values. The draws first sample this
-box, and at their end decide it. If it is too costly, they fall back to its `parts`.
+A number goes from 1, or from 0 if the spec declares that, up to 3 or its greatest default. A *position*, which is an
+index into a sort, takes each value. Sizes, switches, amounts such as ``percent=120``, and numbers that the spec's
+Python code needs as concrete values stay as they are. The draws first sample this box, and at their end decide it. If
+it is too costly, they fall back to its `parts`.
 """
 
 from __future__ import annotations
@@ -42,8 +43,8 @@ MAX_STATES: Final = 2_000_000
 class SmallValueSearch:
     """Searches ``space`` for violations of the properties ``names``, or of all, within the budget of ``search``.
 
-    Call `open`, `samples`, `decide` and, if the box is still not complete, `fall_back`. Each step that may fail gets
-    only half or a quarter of the work that is left, so that the later ones still have some.
+    Call `open`, `samples`, `decide` and, if the box is still not complete, `fall_back`. A part is begun only if its
+    estimated cost is at most half of the work that is left, so that the later steps still have some.
     """
 
     def __init__(self, search: DrawnSearch, space: Space, names: Sequence[str]) -> None:
@@ -95,20 +96,21 @@ class SmallValueSearch:
         if (sampler := self._sampler) is None:
             return
         left = end - self._budget.spent
+        # One batch of each program measures the cost of a set.
         if not all(sampler.sample(decision, end - self._budget.spent) for decision in sampler.decisions):
             return
         cost_per_set = sum(decision.cost_per_set for decision in sampler.decisions)
-        for_all_sets = sampler.work_to_list
+        work_for_whole_box = sampler.work_to_list
 
         # If the whole box is at risk, first secure the largest part that the explorer is sure to finish.
-        if for_all_sets > left / 2:
+        if work_for_whole_box > left / 2:
             parts = (sampler.parts.up_to(top) for top in (_TOP, LOWEST_TOP))
             if part := next((box for box in parts if box.count * cost_per_set <= left / 2), None):
                 yield from self._decide(sampler, part, end)
         if self.decided is not None and self.decided.top >= _TOP:
             return  # the rest has only the greater values of some defaults
 
-        suits_explorer = for_all_sets <= left
+        suits_explorer = work_for_whole_box <= left
         suits_diagrams = cost_per_set <= _PER_SET_OF_DIAGRAMS * len(sampler.decisions)
         if suits_explorer or suits_diagrams:
             yield from self._decide(sampler, sampler.parts.whole, end)

@@ -42,7 +42,7 @@ class _Ties(NamedTuple):
 class Shape:
     """The parameters of ``build`` around ``point``, where it gives ``machine``. Each answer is found on first use.
 
-    The other machines of ``build`` need only have the right sorts and parameters, as those of `Trials` do.
+    Only the sorts and parameters of what ``build`` returns are read, so it may skip the actions to save time.
     ``defaults`` show which sizes the user has changed. A proof can follow only the ``plain`` shapes: a size that may
     change by one, and a tuple with one item for each element.
     """
@@ -124,7 +124,10 @@ class Shape:
         return functools.reduce(lambda left, right: ("*", left, right), factors) if factors else None
 
     def positions_in(self, name: str) -> str | None:
-        """The size that the items of ``name`` must stay below: one that equals it is accepted only if that grows."""
+        """The size that the items of ``name`` must stay below.
+
+        It is ``queues`` if the spec rejects the item 2 with ``queues=2``, but accepts it with ``queues=3``.
+        """
         value = self.point[name]
         for size in self.sizes:
             count = value_of(size, self.point)
@@ -134,6 +137,10 @@ class Shape:
         return None
 
     def _likely_counts(self, name: str) -> list[int]:
+        """The lengths to try for ``name``. Longer ones come first, because a spec may also accept a shorter tuple.
+
+        For one number, they are the sizes of the sorts, then those of the constant tables, and then small parameters.
+        """
         length = len(items_of(self.point[name]))
         if length > 1:  # the spec may repeat a tuple that is too short for a size which the user has changed
             others = {other: value for other, value in self.point.items() if other != name}

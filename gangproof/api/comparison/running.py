@@ -66,7 +66,7 @@ def compare_rows(
         from gangproof.moves.search import advise
 
         gangs = list(dict.fromkeys([stranding.gangs[0], *stranding.plan.gangs]))[:_PLANNED_GANGS]
-        # The first run can be reused only if it saw the unchanged input.
+        # The first run can be reused only if it kept all rules of the input.
         first_run = None if dropped_features or len(rows) > 1 else runners[row.label].whole
         seconds = max(deadline - time.monotonic(), studies.spare_seconds) / len(rows)
         if len(cluster.nodes) > MANY_NODES and seconds < _RUNS_FOR_STEPS * runners[row.label].seconds:

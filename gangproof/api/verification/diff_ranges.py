@@ -65,21 +65,21 @@ def diff_ranges(
 
 
 def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
-    """One spec gives the assumption its values, so that both leave out the same sets. That is the new one if it can."""
+    """Both specs must leave out the same sets, so one is the source of the values: the new one, if it has them."""
     with_parameters = [side for side in reversed(sides) if side.with_values]
     side = next((side for side in with_parameters if set(side.accepts) >= set(assumption.names)), with_parameters[0])
     assert side.with_values is not None
     restriction = Restriction(assumption, side.with_values)
-    question = pair.new if side is sides[-1] else pair.old
+    source = pair.new if side is sides[-1] else pair.old
     derives_defaults = may_derive_defaults(side.with_values.written)
 
-    def restrict(build: Callable[[], Machine], point: Point) -> Machine:
-        values = values_of(question, point)
-        # Only that spec's machine shows a default that it derives. The other spec may have another.
-        if derives_defaults and (machine := built(question.build, values)) is not None:
-            restriction.build(lambda **_: machine, values)  # only to raise Excluded; `build` may be the other spec's
-            return build()
-        return restriction.build(lambda **_: build(), values)
+    def restrict(build_either: Callable[[], Machine], point: Point) -> Machine:
+        values = values_of(source, point)
+        # The two specs may derive different defaults. Those of the source count, and only its machine shows them.
+        if derives_defaults and (of_source := built(source.build, values)) is not None:
+            restriction.build(lambda **_: of_source, values)  # raises Excluded
+            return build_either()
+        return restriction.build(lambda **_: build_either(), values)
 
     return replace(pair, assumption=assumption.text, restrict=restrict)
 
@@ -121,25 +121,25 @@ def _command(
         sides, arguments = sides[-1:], arguments[-1:]
     values = [_values_at(side, point) for side in sides]
     shared = {name: value for own in values for name, value in own.items() if _is_shared(name, value, sides, values)}
-    own = {
-        side: {name: value for name, value in given.items() if name not in shared}
-        for side, given in zip(("old", "new"), values, strict=False)
+    per_side = {
+        role: {name: value for name, value in given.items() if name not in shared}
+        for role, given in zip(("old", "new"), values, strict=False)
     }
     # With parameters for one side, a single spec is compared with itself.
-    if any(own.values()) and sides[0].spec == sides[-1].spec:
+    if any(per_side.values()) and sides[0].spec == sides[-1].spec:
         sides, arguments = sides[:1], arguments[:1]
     if all(isinstance(side.spec, str) for side in sides):
         words = [as_given(side.spec) for side in sides]
         words += [f"{name}={value_text(value)}" for name, value in shared.items()]
-        for side, given in own.items():
-            words += [word for name, value in given.items() for word in (f"--{side}", f"{name}={value_text(value)}")]
+        for role, given in per_side.items():
+            words += [word for name, value in given.items() for word in (f"--{role}", f"{name}={value_text(value)}")]
         words += ["--only", ",".join(names)] if names else []
         words += ["--property", shown] if shown else []
         return shlex.join(["gangproof", verb, *words])
     arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
-    for side, given in own.items():
+    for role, given in per_side.items():
         if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):
-            arguments.append(f"{side}_parameters={{{items}}}")
+            arguments.append(f"{role}_parameters={{{items}}}")
     if names:
         arguments.append(f"only={list(names)!r}")
     call = f"gangproof.{verb}({', '.join(arguments)})"

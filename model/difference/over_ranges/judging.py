@@ -50,7 +50,7 @@ def difference_in_ranges(
         who = "the assumption or a spec" if pair.assumption else "one of the specs"
         raise UsageError(f"there is no set to compare, because {who} rejects each{example}")
 
-    merged = _merged(plain.examples, typical, ended_by)
+    merged = _with_nearest_violations(_merged(plain.examples, typical, ended_by), plain.examples)
     covered = counts.covered(
         sizes=plain.sizes.fixed, rejection=rejection, faulty=counts.faulty, is_complete=not ended_by
     )
@@ -82,29 +82,38 @@ def _compared(examples: Mapping[Fact, Example]) -> list[Example]:
 
 
 def _merged(examples: Mapping[Fact, Example], typical: tuple[Machine, Machine], ended_by: str | None) -> Difference:
-    """Merge the plain diffs as those of scopes are, but tell each new violation at the set nearest to the defaults."""
+    """Merge the plain diffs as those of scopes are."""
     parts = [_as_part(example) for example in _compared(examples)]
-    if ended_by:  # so that no property seems to hold
-        rest = uncompared(*(parts[0].machines if parts else typical), ended_by, is_refinement=False)
-        merged = merged_difference([*parts, replace(rest, scope=Scope("others", "The remaining sets.", {}))])
-    else:
-        merged = merged_difference(parts)
+    if not ended_by:
+        return merged_difference(parts)
+    # The sets that were not reached are one more part, so that no property seems to hold.
+    rest = uncompared(*(parts[0].machines if parts else typical), ended_by, is_refinement=False)
+    merged = merged_difference([*parts, replace(rest, scope=Scope("others", "The remaining sets.", {}))])
+    return replace(merged, scopes=tuple(parts))
 
+
+def _with_nearest_violations(merged: Difference, examples: Mapping[Fact, Example]) -> Difference:
+    """The merge tells a new violation by its shortest run. Tell it at the set nearest to the defaults instead.
+
+    A set that only the new spec accepts has no old side, and so was not merged. Its violation is added here, unless the
+    property also fails in a set that both accept.
+    """
     changes = {change.name: change for change in merged.properties}
-    for kind in (Kind.FAULT_IN_ADDED_SET, Kind.ADDED, Kind.BROKE):  # a later one replaces an earlier one
-        for fact, example in examples.items():
-            if fact.kind is kind and isinstance(fact.subject, str) and fact.subject:
-                change = example.difference[fact.subject]
-                if kind is Kind.FAULT_IN_ADDED_SET:
-                    # There the new spec was compared with itself, so that diff is not merged. Its part shows the run.
-                    change = _as_newly_accepted(change)
-                    parts.append(replace(_as_part(example), properties=(change,)))
-                # Whether it holds "only as restated" depends on all sets, and not on the one that is told.
-                in_all = changes.get(change.name, change)
-                changes[change.name] = replace(
-                    change, old_statement=in_all.old_statement, new_statement=in_all.new_statement
-                )
+    parts = list(merged.scopes)
+    for name, example in _of_properties(Kind.FAULT_IN_ADDED_SET, examples):
+        changes[name] = _as_newly_accepted(example.difference[name])
+        parts.append(replace(_as_part(example), properties=(changes[name],)))
+    for name, example in (*_of_properties(Kind.ADDED, examples), *_of_properties(Kind.BROKE, examples)):
+        # Whether a redefined property holds in its old or new statement is still said of all sets.
+        nearest, in_all = example.difference[name], merged[name]
+        changes[name] = replace(nearest, old_statement=in_all.old_statement, new_statement=in_all.new_statement)
     return replace(merged, properties=tuple(changes.values()), scopes=tuple(parts))
+
+
+def _of_properties(kind: Kind, examples: Mapping[Fact, Example]) -> list[tuple[str, Example]]:
+    """Each property that has a fact of this ``kind``, with the nearest set that shows it."""
+    found = ((str(fact.subject), example) for fact, example in examples.items() if fact.kind is kind)
+    return [(name, example) for name, example in found if name]
 
 
 def _as_part(example: Example) -> Difference:

@@ -1,7 +1,8 @@
 """Doubts the waiting gangs whose nodes an unreadable object that waits may take first.
 
 If we can read its pods, it affects only the nodes that they select, and that lack room for all waiting pods at once.
-A gang that loses such a node may take that of another, so the doubt spreads. Unknown pods may take any node.
+A gang that loses such a node may take that of another, so the doubt spreads. Unknown pods may take any node,
+and a required rule about other pods may reach any node.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ def waiting_pods(source: Object | Pod, pods: Sequence[Pod], shapes: Shapes) -> S
 
 
 def rival_doubts(skipped: Iterable[Unread], cluster: Cluster) -> Iterator[Caveat]:
-    """Yield a caveat for each gang that may lose its room. That it fits alone stays true."""
+    """Yield a caveat for each gang that may lose its room, and one on evictions. That a gang fits alone stays true."""
     rivals = [unread for unread in skipped if unread.waiting != ()]
     if not rivals:
         return
