@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+import tempfile
 from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
@@ -70,8 +71,10 @@ def run_tlc(module: Module, folder: Path, timeout: int = 300) -> Found:
         str(jar.resolve()),
         "tlc2.TLC",
     ]
-    command = ["java", *options, "-deadlock", "-workers", "1", f"{module.name}.tla"]
-    said = _run(command, folder, timeout)
+    # By default TLC names its folder of states after the second, and fails if an earlier run has left that one.
+    with tempfile.TemporaryDirectory(dir=folder.resolve()) as states_folder:
+        command = ["java", *options, "-deadlock", "-workers", "1", "-metadir", states_folder, f"{module.name}.tla"]
+        said = _run(command, folder, timeout)
     states = re.findall(r"(\d+) distinct states found", said)
     violated = re.search(r"Error: (?:Invariant|Action property|Temporal property) (\w+) is violated", said)
     initially = re.search(r"Error: Invariant (\w+) is violated by the initial state", said)
