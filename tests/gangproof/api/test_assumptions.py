@@ -278,3 +278,8 @@ def test_an_assumption_excludes_a_set_at_which_a_variation_would_crash():
         return gangproof.vary("reservation", **{"size": share, **sizes})
 
     assert gangproof.check(variation, quota=Between(0, 2), assume="quota > 0").ranges.searched == 2
+
+
+def test_a_proof_covers_each_item_that_a_limited_sum_allows(pool):
+    assert gangproof.prove(pool, any_values=["size"], quota=40, assume="sum(size) <= 60").outcome is Outcome.VIOLATED
+    assert gangproof.prove(pool, any_values=["size"], quota=40, assume="sum(size) <= 40").outcome is Outcome.HOLDS
