@@ -43,7 +43,7 @@ def outcome_of(result: PropertyVerdict) -> Outcome:
     """The outcome of a plain check, as the diagrams would have it. They know nothing of excuses and likely slips."""
     if result.how == DOES_NOT_APPLY:
         return Outcome.VACUOUS
-    return Outcome.HOLDS if result.how.startswith(AS_WRITTEN) else result.outcome
+    return Outcome.HOLDS if AS_WRITTEN in result.how else result.outcome
 
 
 class Outcomes:

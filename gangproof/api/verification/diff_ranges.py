@@ -159,7 +159,8 @@ def _values_at(side: Side, point: Point) -> dict[str, object]:
     """The parameters that ``side`` must be given at ``point``."""
     ranged: Point = {name: point[name] for name in side.ranges}
     if side.instance and not may_derive_defaults(side.instance.written):
-        ranged = other_than_defaults(ranged, _question(side).defaults)
+        question = _question(side)
+        ranged = other_than_defaults(ranged, question.defaults, question.tables)
     return {**{name: value for name, value in side.given.items() if name not in side.ranges}, **ranged}
 
 

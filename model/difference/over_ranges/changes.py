@@ -100,7 +100,7 @@ class Changes:
 
     def place(self, point: Point) -> str:
         """The values of a set that differ from the defaults, as in "at quota=2"."""
-        others = format_values(other_than_defaults(point, self.defaults))
+        others = format_values(other_than_defaults(point, self.defaults, tables=self.covered.lengths))
         return f"at {others}" if others else "at the default values"
 
     def remarks(self) -> Iterator[str]:

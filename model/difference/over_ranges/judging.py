@@ -41,7 +41,8 @@ def difference_in_ranges(
     """
     plain = PlainDiffs(pair, compare, budget)
     selected = [name for machine in typical for name in machine.with_parts(names)]
-    census = Census(pair.question, ChangeSurvey(pair, plain, budget, selected), budget)
+    survey = ChangeSurvey(pair, plain, budget, selected)
+    census = Census(pair.question, survey, budget)
     counts = _Counts(pair.question, by_value=census.by_value)
     ended_by = census.take(counts)
     rejection = next(map(str, plain.rejections.values()), None)
@@ -59,12 +60,12 @@ def difference_in_ranges(
         counts=counts.facts,
         examples=plain.examples,
         rejections=plain.rejections,
-        defaults=pair.question.defaults,
+        defaults=pair.shared_defaults,
         varied={*covered.ranges, *plain.old_parameters.varied, *plain.new_parameters.varied},
         one_sided=pair.one_sided,
         ended_by=ended_by,
     )
-    if changes.only_old or changes.only_new:
+    if changes.only_old or changes.only_new or survey.may_hide_an_effect:
         merged = replace(merged, has_no_effect=False, warnings=tuple(w for w in merged.warnings if w != NO_EFFECT))
     checked = [
         Checked(build, example.point, machine)

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
 from model.deadline import Deadline
-from model.difference.comparing import is_same_scope, redefined_properties
-from model.difference.restating import with_old_statements
 from model.language import Machine
-from model.parameters.points import Point, built
+from model.parameters.points import Point
 from model.parameters.tuples import items_of
 from model.ranges.lengths import lengths_of
 from model.ranges.question import Question
@@ -44,6 +42,13 @@ class Pair:
         old, new = self.old.ranges, self.new.ranges
         return {name: "old" if name in old else "new" for name in sorted(old.keys() ^ new.keys())}
 
+    @property
+    def shared_defaults(self) -> Point:
+        """The defaults of the parameters with a range, unless the specs have different ones."""
+        both = self.old.ranges.keys() & self.new.ranges.keys()
+        differing = {name for name in both if self.old.defaults.get(name) != self.new.defaults.get(name)}
+        return {name: value for name, value in self.question.defaults.items() if name not in differing}
+
     def lengths(self, question: Question, deadline: Deadline) -> Mapping[str, int] | None:
         """The lengths of the tables in a part of `question`. If the specs disagree, all elements share one value."""
         known = []
@@ -66,14 +71,6 @@ class Pair:
         """The new spec at a set of `question`."""
         return self._build(self.new, point)
 
-    def build_new_with_old_statements(self, **point: Any) -> Machine:
-        """The machine that a plain diff searches. This also works on open numbers, and is then right for each set."""
-        new = self.build_new(**point).finish()
-        old = built(self.build_old, point)
-        if old is None or not is_same_scope(old, new):
-            return new
-        return with_old_statements(old, new, redefined_properties(old, new))
-
     def _build(self, side: Question, point: Point) -> Machine:
         return self.restrict(functools.partial(side.build, **values_of(side, point)), point)
 
@@ -83,10 +80,13 @@ def values_of(side: Question, point: Point) -> Point:
     return {**side.given, **{name: point[name] for name in side.ranges}}
 
 
-def other_than_defaults(point: Point, defaults: Point) -> Point:
-    """The values that must be given to get this set. A default of 2 stands for ``2,2,2`` too."""
-    return {
-        name: value
-        for name, value in point.items()
-        if value != defaults.get(name) and set(items_of(value)) != {defaults.get(name)}
-    }
+def other_than_defaults(point: Point, defaults: Point, tables: Collection[str]) -> Point:
+    """The values that must be given to get this set.
+
+    For one of the ``tables``, a default of 2 stands for ``2,2,2`` too. The length of another tuple may be a size.
+    """
+
+    def is_default(name: str, value: Any) -> bool:
+        return value == defaults.get(name) or (name in tables and set(items_of(value)) == {defaults.get(name)})
+
+    return {name: value for name, value in point.items() if not is_default(name, value)}

@@ -40,10 +40,12 @@ class DifferenceInRanges(Difference):
 
     def with_excluded(self, others: DifferenceInRanges) -> DifferenceInRanges:
         """Add the faults of the new spec in the sets that the assumption excludes, which ``others`` is about."""
-        covered = others.ranges.covered
+        changes = others.ranges
         violated = (change.name for change in others.counterexamples if not (change.new and change.new.is_known))
-        faulty = {name: covered.faulty.get(name) for name in violated}
-        sets = None if others.ranges.ended_by else covered.searched
+        in_added_sets = changes.of(Kind.FAULT_IN_ADDED_SET)
+        counts = {name: changes.covered.faulty.get(name, 0) + in_added_sets.get(name, 0) for name in violated}
+        faulty = dict.fromkeys(counts) if changes.ended_by else counts
+        sets = None if changes.ended_by else changes.covered.searched + changes.only_new
         excluded = ExcludedSets(sets=sets, faulty=faulty, in_spec=" in the new spec")
         return replace(self, ranges=replace(self.ranges, covered=replace(self.ranges.covered, excluded=excluded)))
 
@@ -159,6 +161,8 @@ class DifferenceInRanges(Difference):
             faulty = changes.count(Kind.FAULT_IN_DROPPED_SET)
             uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
             yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
+        if self.outcome is Outcome.VACUOUS and changes.only_new:
+            yield "This is said of the sets that both specs accept; the others were searched only for faults"
         if self.outcome is Outcome.HOLDS and changes.covered.but_not:
             yield changes.covered.but_not.removeprefix(". ")
         if self.has_no_effect:

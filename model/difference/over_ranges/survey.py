@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
-from typing import Final
+from typing import Any, Final
 
+from model.difference.comparing import is_same_scope, redefined_properties
+from model.difference.over_ranges.doubts import Doubts
 from model.difference.over_ranges.facts import HINTS, TOLD, Fact, Kind
 from model.difference.over_ranges.pair import Pair
 from model.difference.over_ranges.plain import PlainDiffs
 from model.difference.over_ranges.symbolic import chart_of
-from model.difference.restating import former
+from model.difference.restating import former, with_old_statements
+from model.language import Machine
 from model.language.terms.properties import BUILT_IN
 from model.parameters.budget import Budget
-from model.parameters.points import Point
+from model.parameters.points import Point, built
 from model.ranges.box import Box, Numbers
 from model.ranges.chart import Chart
 from model.ranges.opening import Opened, open_or_narrow
@@ -50,6 +54,14 @@ class ChangeSurvey:
         self._budget: Final = budget
         self.costs: Final = plain.costs
         self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
+        self._redefined: Final[set[str]] = set()
+        """The properties whose formulas differ. With the values of one set, they may still be equal."""
+        self._unchecked: Final[set[str]] = set()
+        """Those of them whose old statement cannot be checked in the new spec."""
+        self._programs: Sequence[OpenProgram] = ()
+        """Those of the new spec in the last chart."""
+        self.may_hide_an_effect = False
+        """Whether a set without a plain diff may differ between the specs, in a way that is no fact."""
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return self._pair.lengths(question, self._budget.deadline)
@@ -61,11 +73,29 @@ class ChangeSurvey:
         pair = self._pair if assuming else Pair(self._pair.old, self._pair.new)
         return BothOpened(
             old=open_or_narrow(pair.build_old, box, self._budget, self._names),
-            new=open_or_narrow(pair.build_new_with_old_statements, box, self._budget, self._names),
+            new=open_or_narrow(functools.partial(self._with_old_statements, pair), box, self._budget, self._names),
         )
 
+    def _with_old_statements(self, pair: Pair, /, **point: Any) -> Machine:
+        """The new machine as a plain diff searches it. On open numbers, it is right for each set."""
+        new = pair.build_new(**point).finish()
+        old = built(pair.build_old, point)
+        if old is None or not is_same_scope(old, new):
+            return new
+        redefined = redefined_properties(old, new)
+        extended = with_old_statements(old, new, redefined)
+        self._redefined.update(redefined)
+        if extended is new:
+            self._unchecked.update(redefined)
+        return extended
+
     def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
-        return chart_of(box, opening.old.programs, opening.new.programs, self._budget)
+        chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget)
+        self._programs = opening.new.programs
+        variables = {frozenset(v.name for v in program.machine.variables) for program in opening.programs}
+        runs_differ = Fact(Kind.OLD_RUN) in chart.facts or Fact(Kind.NEW_RUN) in chart.facts
+        self.may_hide_an_effect |= runs_differ or len(variables) > 1 or bool(self._redefined)
+        return chart
 
     def is_exact(self, fact: Fact) -> bool:
         # A plain check calls a property trivial without asking for its premise, so HOLLOW may differ too.
@@ -78,3 +108,5 @@ class ChangeSurvey:
         for fact, sets in chart.facts.items():
             if fact not in self._plain.examples and fact.kind is not Kind.VACUOUS:
                 yield chart.diagrams.nearest(sets)
+        doubts = Doubts(chart=chart, programs=self._programs, examples=self._plain.examples, unchecked=self._unchecked)
+        yield from doubts.sets_to_compare()

@@ -10,6 +10,7 @@ import pytest
 import gangproof
 from gangproof import Between, Outcome, cli
 from gangproof.errors import UsageError
+from model.difference.over_ranges import doubts
 from model.language import Machine, Sort, after, all_, implies, ite, require, sum_
 from model.ranges import rows
 
@@ -542,3 +543,106 @@ def test_a_size_may_grow_beyond_its_default_beside_a_table():
 def test_a_comment_quotes_the_assumption_as_code():
     assumption = "max(size) * 2 < quota"
     assert f"`{assumption}`" in changed("strict", "right", assume=assumption).markdown()
+
+
+GRID = {"a": Between(1, 7), "b": Between(1, 7)}
+
+
+def climber(a: int = 2, b: int = 3, *, has_spare: bool = False, slack: int = 0) -> Machine:
+    m = Machine("climber")
+    x = m.scalar("x", range(20), init=0)
+    spare = m.scalar("spare", bool, init=False) if has_spare else None
+
+    @m.action
+    def up():
+        require(x < a, x < b + 9)
+        x.next = x + 1
+        if spare is not None:
+            spare.next = True
+
+    @m.action
+    def reset():
+        require(x <= b)
+        x.next = 0
+
+    @m.terminal
+    def ended():
+        return x >= 1
+
+    @m.always
+    def small():
+        return x <= a + slack
+
+    return m
+
+
+def with_spare(a: int = 2, b: int = 3):
+    return climber(a, b, has_spare=True)
+
+
+def looser_in_one_set(a: int = 2, b: int = 3):
+    return climber(a, b, slack=(a // 7) * ((8 - b) // 7))
+
+
+def test_one_set_with_an_unchecked_old_statement_is_found(monkeypatch):
+    assert gangproof.diff(with_spare, looser_in_one_set, a=7, b=1).outcome is Outcome.VACUOUS
+    assert gangproof.diff(with_spare, looser_in_one_set, **GRID).outcome is Outcome.VACUOUS
+    monkeypatch.setattr(doubts, "_MAX_TRIED", 2)
+    assert gangproof.diff(with_spare, looser_in_one_set, **GRID).outcome is Outcome.UNKNOWN
+
+
+def test_a_new_goal_that_is_trivial_near_the_defaults_is_not_vacuous():
+    def with_goal(a: int = 2, b: int = 3):
+        new = gangproof.vary(climber, a=a, b=b)
+
+        @new.sometimes
+        def ahead():
+            return new.state.x >= a - b - 4
+
+        return new
+
+    assert gangproof.diff(with_goal).outcome is Outcome.VACUOUS
+    assert gangproof.diff(with_goal, **GRID).outcome is Outcome.HOLDS
+
+
+def test_a_step_that_few_sets_lose_is_an_effect():
+    def guarded(a: int = 2, b: int = 3):
+        new = gangproof.vary(climber, a=a, b=b)
+        x = new.state.x
+        return new.add_guard("reset", lambda: (x > 0) & ((x != 4) | (x != a)))
+
+    assert gangproof.diff(guarded).has_no_effect
+    assert not gangproof.diff(guarded, a=Between(1, 9), b=Between(1, 5)).has_no_effect
+    assert gangproof.diff(climber, climber, **GRID).has_no_effect
+
+
+def test_a_likely_slip_does_not_end_the_search_of_a_redefined_property():
+    def slipping(a: int = 2, b: int = 3):
+        new = gangproof.vary(climber, a=a, b=b)
+        x = new.state.x
+        x + 1
+
+        @new.always
+        def small():
+            return x <= 4
+
+        return new
+
+    found = gangproof.diff(slipping, **GRID)
+    assert (found.broke, found.ranges.ended_by) == (("small",), None)
+    with pytest.warns(UserWarning, match="slip"):
+        assert len(found.rows()) == 49
+
+
+def test_excluded_sets_include_those_that_only_the_new_spec_accepts():
+    found = gangproof.diff(counter, old_parameters={"edit": "rejects"}, assume="steps < limit and steps > 1", **STEPS)
+    excluded = found.ranges.covered.excluded
+    assert (excluded.sets, excluded.faulty) == (81 - 28, {"within_limit": 36})
+
+
+def test_the_call_that_repeats_a_run_keeps_the_length_of_a_tuple():
+    def by_length(size: int | tuple[int, ...] = 2, rule: Rule = Rule.right):
+        return pool(jobs=len(size) if isinstance(size, tuple) else 1, size=size, rule=rule)
+
+    found = gangproof.diff(by_length, new_parameters={"rule": "lax"}, size=(Between(1, 3),) * 3)
+    assert repeated(found, by_length=by_length).broke == ("within_quota",)
