@@ -280,6 +280,8 @@ def test_an_assumption_excludes_a_set_at_which_a_variation_would_crash():
     assert gangproof.check(variation, quota=Between(0, 2), assume="quota > 0").ranges.searched == 2
 
 
-def test_a_proof_covers_each_item_that_a_limited_sum_allows(pool):
-    assert gangproof.prove(pool, any_values=["size"], quota=40, assume="sum(size) <= 60").outcome is Outcome.VIOLATED
-    assert gangproof.prove(pool, any_values=["size"], quota=40, assume="sum(size) <= 40").outcome is Outcome.HOLDS
+@pytest.mark.parametrize(("most", "outcome"), [(60, Outcome.VIOLATED), (40, Outcome.HOLDS)])
+def test_a_proof_covers_each_item_that_a_limited_sum_allows(tmp_path, most, outcome):
+    (tmp_path / "two.py").write_text(POOL.replace("m.sort(Job, jobs)", "m.sort(Job, 2)").replace("jobs: int = 2, ", ""))
+    proof = gangproof.prove(str(tmp_path / "two.py"), any_values=["size"], quota=40, assume=f"sum(size) <= {most}")
+    assert proof.outcome is outcome
