@@ -1,9 +1,11 @@
 """The box that ``check --draws`` chooses by itself: every small value at the given sizes.
 
 A number goes from 1, or from 0 if the spec declares that, up to 3 or its greatest default. A *position*, which is an
-index into a sort, takes each value. Sizes, switches, amounts such as ``percent=120``, and numbers that the spec's
+index into a sort, takes each value. Sizes, switches, large numbers such as ``percent=120``, and numbers that the spec's
 Python code needs as concrete values stay as they are. The draws first sample this box, and at their end decide it. If
 it is too costly, they fall back to its `parts`.
+
+A *pair* is a part in which only two parameters vary. A `Decision` searches one path through the spec's Python code.
 """
 
 from __future__ import annotations
@@ -35,7 +37,8 @@ _TOP: Final = 3
 _TO_OPEN: Final = 8.0
 """In units of `parameters.cost`. A variation of a large design needs half of this."""
 _PER_SET_OF_DIAGRAMS: Final = 0.1
-"""If one set costs the explorer more, it alone has more states than the diagrams can visit within our budget."""
+"""The diagrams are tried only if one set costs the explorer at most this. A costlier one alone has more states than
+they can visit within our budget."""
 MAX_STATES: Final = 2_000_000
 """For one search of a box. The budget of the draws has this limit."""
 
@@ -90,7 +93,10 @@ class SmallValueSearch:
             yield from itertools.starmap(self._batch, self._sampler.samples())
 
     def decide(self, work: float) -> Iterator[Batch]:
-        """Decide what ``work`` allows of the whole box, and yield the violations that this meets."""
+        """Decide what ``work`` allows of the whole box, and yield the violations that this meets.
+
+        Measure the costs, secure a part if the whole is at risk, and then try the whole if either engine may finish it.
+        """
         end = self._budget.spent + work
         self.open(work)
         if (sampler := self._sampler) is None:
@@ -100,7 +106,7 @@ class SmallValueSearch:
         if not all(sampler.sample(decision, end - self._budget.spent) for decision in sampler.decisions):
             return
         cost_per_set = sum(decision.cost_per_set for decision in sampler.decisions)
-        work_for_whole_box = sampler.work_to_list
+        work_for_whole_box = sampler.work_to_list  # for the explorer, without the sets that it has sampled
 
         # If the whole box is at risk, first secure the largest part that the explorer is sure to finish.
         if work_for_whole_box > left / 2:
@@ -218,6 +224,7 @@ class SmallValueSearch:
         return Box.of(given, parameters, given)
 
     def _batch(self, decision: Decision, count: int) -> Batch:
+        """The violations that ``decision`` has met. ``count`` is the number of sets that were newly sampled."""
         box, widened = decision.opened.box, self._space.widened()
         witnesses = decision.findings.witnesses
         if not self._reported.issuperset(witnesses):

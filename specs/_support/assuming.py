@@ -1,4 +1,4 @@
-"""Applies an `Assumption` to a spec. `assuming` is the one call, and `families.builder` then rejects what it excludes.
+"""Applies an `Assumption` to a spec. After `assuming`, `families.builder` rejects the sets that it excludes.
 
 The assumption is evaluated before the spec's function, so it can also exclude a set at which that would crash.
 Only if it may need a default that the function computes is the function called first.
@@ -79,7 +79,7 @@ class Restriction:
             message = str(error)
         else:
             return build(**given) if machine is None else machine
-        _raise_failure(build, given, message)  # outside the handler, because a proof reads the context of an error
+        _raise_failure(build, given, message)  # outside the handler: `is_rejection` reads an error's context
 
     def require(self, given: Point, machine: Machine | None = None) -> None:
         """Raise Excluded if the assumption is false for the parameters ``given``. ``machine`` has the others."""
@@ -122,6 +122,7 @@ class Restriction:
         if name in self._tables and type(value) in (int, Open):
             count = value_of(self._length(name), point)
             if type(count) is Open:
+                # The length is a symbol too. The tuple gets its present value, and remembers the symbol.
                 return repeated(name, (value,) * unrecorded(count), value, count)
             return (value,) * count
         if self.assumption.function is not None:
@@ -140,6 +141,7 @@ class Restriction:
 
         instance = self._instance.without_ranges
         build = builder(instance, {})
+        # Probe with the table as one number: at the given values, or at the defaults if the spec rejects those.
         for given in (instance.values, {}):
             point = of_edition(instance.function, given)
             point[name] = max(items_of(point[name]), default=0)
@@ -253,7 +255,8 @@ def _candidate_changes(instance: Instance, assumption: Assumption) -> Iterator[P
     free = [
         name for name in defaults if name not in instance.values and is_numeric(defaults[name]) and defaults[name] != ()
     ]
-    free.sort(key=lambda name: name not in assumption.names)  # another may be the length of a table
+    # Those that the assumption names come first. The others matter too, since one may set the length of a table.
+    free.sort(key=lambda name: name not in assumption.names)
     greatest = {name: max(items_of(defaults[name])) for name in free}
     given = filter(is_numeric, instance.values.values())
     seen = {*greatest.values(), *assumption.numbers, *(item for value in given for item in items_of(value))}

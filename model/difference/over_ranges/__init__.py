@@ -6,6 +6,6 @@ binary decision diagrams, so that "healed" is ``violated_before & ~violated_now`
 chooses between the two, and compares them at a few sets. `model.ranges.cover` says what a *box* is, and how it *opens*.
 
 Diagrams only count. The verdict and each run come from plain diffs, which are merged like those of several scopes.
-Every fact that some set has gets such a diff. So a mistake in `symbolic` can give a wrong count or a false HOLDS, but
-no false VIOLATED.
+Every fact that can change the verdict gets such a diff. So a mistake in `symbolic` can give a wrong count or a false
+HOLDS, but no false VIOLATED.
 """

@@ -54,10 +54,10 @@ class Doubts:
         candidates = [*self._promising_sets(name), *self.chart.members(holding, places)]
         yield from itertools.takewhile(lambda _: self._doubt(name), candidates)
         if count > _MAX_TRIED and (doubt := self._doubt(name)):
-            raise OutOfRoom(f"{doubt} in some set, although not in the {_MAX_TRIED} that were tried")
+            raise OutOfRoom(f"{doubt} in some set, although not in a sample")
 
     def _doubt(self, name: str) -> str | None:
-        """What a further set may show about this property, if that would change the verdict."""
+        """What a further set may show about this property, if that would change its verdict."""
         changes = (change for example in self.examples.values() for change in example.difference.properties)
         vacuous = [change for change in changes if change.name == name and change.outcome is Outcome.VACUOUS]
         if any(change.is_lost for change in vacuous):

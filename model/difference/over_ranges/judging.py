@@ -97,7 +97,7 @@ def _with_nearest_violations(merged: Difference, examples: Mapping[Fact, Example
     """The merge tells a new violation by its shortest run. Tell it at the set nearest to the defaults instead.
 
     A set that only the new spec accepts has no old side, and so was not merged. Its violation is added here, unless the
-    property also fails in a set that both accept.
+    property also newly fails in a set that both accept.
     """
     changes = {change.name: change for change in merged.properties}
     parts = list(merged.scopes)

@@ -54,6 +54,7 @@ class ChangeSurvey:
         self._budget: Final = budget
         self.costs: Final = plain.costs
         self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
+        """Empty for all. A selection must also keep the old statements, which have the names that `former` gives."""
         self._redefined: Final[set[str]] = set()
         """The properties whose formulas differ. With the values of one set, they may still be equal."""
         self._unchecked: Final[set[str]] = set()
@@ -61,7 +62,7 @@ class ChangeSurvey:
         self._programs: Sequence[OpenProgram] = ()
         """Those of the new spec in the last chart."""
         self.may_hide_an_effect = False
-        """Whether a set without a plain diff may differ between the specs, in a way that is no fact."""
+        """If so, the answer must not say that the change has no effect: it may have one at a set with no plain diff."""
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return self._pair.lengths(question, self._budget.deadline)
@@ -77,7 +78,10 @@ class ChangeSurvey:
         )
 
     def _with_old_statements(self, pair: Pair, /, **point: Any) -> Machine:
-        """The new machine as a plain diff searches it. On open numbers, it is right for each set."""
+        """The new machine as a plain diff searches it. On open numbers, it is right for each set.
+
+        This also notes the redefined properties, because only here are both open machines at hand.
+        """
         new = pair.build_new(**point).finish()
         old = built(pair.build_old, point)
         if old is None or not is_same_scope(old, new):
@@ -85,7 +89,7 @@ class ChangeSurvey:
         redefined = redefined_properties(old, new)
         extended = with_old_statements(old, new, redefined)
         self._redefined.update(redefined)
-        if extended is new:
+        if extended is new:  # the old statements could not be carried over
             self._unchecked.update(redefined)
         return extended
 
@@ -102,7 +106,10 @@ class ChangeSurvey:
         return fact.kind not in HINTS and fact.kind is not Kind.HOLLOW
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
-        """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet."""
+        """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet.
+
+        A VACUOUS set needs none: a property is vacuous only if it is so in all sets, and then in each example.
+        """
         for kind in TOLD:
             yield from (chart.diagrams.nearest(sets) for fact, sets in chart.facts.items() if fact.kind is kind)
         for fact, sets in chart.facts.items():
