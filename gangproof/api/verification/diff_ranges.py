@@ -4,18 +4,16 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from gangproof.api.options.arguments import value_text
 from gangproof.api.specs import Condition
 from gangproof.api.verification.ranges import question_of, why_not_repeatable
 from gangproof.api.verification.repeating import python_text
 from gangproof.api.verification.sides import Side, as_given
-from gangproof.api.verification.spec_functions import base_of
+from gangproof.api.verification.variation_base import VariationBase
 from gangproof.errors import UsageError, UserError
 from model.difference import Difference
 from model.difference.over_ranges.judging import difference_in_ranges
@@ -46,8 +44,7 @@ def diff_ranges(
         if side.with_values and (why := why_not_repeatable(side.with_values)):
             return uncompared(*typical, why, is_refinement=False)
     new = _question(sides[-1])
-    base = replace(new, build=functools.partial(_base, new.build, typical[0]))
-    old = _question(sides[0]) if len(sides) == 2 else base
+    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=VariationBase(new, typical[0]).build)
     for name in old.ranges.keys() & new.ranges.keys():
         if old.ranges[name] != new.ranges[name]:
             raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
@@ -88,23 +85,6 @@ def _question(side: Side) -> Question:
     if side.with_values is None:
         return Question(side.build, given={}, ranges={}, defaults={}, tuples=())
     return question_of(side.with_values)
-
-
-def _base(build: Callable[..., Machine], typical: Machine, /, **values: Any) -> Machine:
-    """The base of the variation that ``build`` gives. ``typical`` is that base at some other set.
-
-    If the variation rejects the set, the base is built alone, since it may accept it. That works only if the base is
-    not itself a variation.
-    """
-    try:
-        base = base_of(build(**values))
-    except ValueError:
-        if typical.sized_by is None or base_of(typical):
-            raise
-        accepted = inspect.signature(typical.sized_by).parameters
-        return typical.sized_by(**{name: value for name, value in values.items() if name in accepted})
-    assert base is not None, "`machines_of` has found one"
-    return base
 
 
 def _command(

@@ -646,3 +646,14 @@ def test_the_call_that_repeats_a_run_keeps_the_length_of_a_tuple():
 
     found = gangproof.diff(by_length, new_parameters={"rule": "lax"}, size=(Between(1, 3),) * 3)
     assert repeated(found, by_length=by_length).broke == ("within_quota",)
+
+
+def test_no_base_is_guessed_for_a_rejected_set_if_the_variation_computes_its_values():
+    def variation(steps: int = 2, spare: int = 0):
+        if spare == 3:
+            raise ValueError("too much")
+        return gangproof.vary(counter, steps=steps, limit=3 + spare)
+
+    # At spare=3 the base would have the limit 6, and no fault. With the default limit of 3, it has two.
+    found = gangproof.diff(variation, steps=Between(1, 5), spare=Between(0, 3))
+    assert (found.ranges.covered.searched, found.ranges.only_old) == (15, 0)
