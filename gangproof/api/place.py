@@ -10,8 +10,6 @@ from typing import Any
 
 import solver_placement
 from gangproof._progress import shows_progress
-from gangproof.analysis.start_status import doubts_about_slurm
-from gangproof.analysis.support import Support
 from gangproof.api.clusters.about import AboutCluster
 from gangproof.api.clusters.gang_rows import gang_rows
 from gangproof.api.clusters.inputs import RAY, Input, asks_ray, paths_of, reading
@@ -169,6 +167,11 @@ def place(
 
 def _doubts(cluster: Cluster, solution: solver_placement.Solution, *, is_about_all: bool) -> dict[str, str]:
     """The proof is about the requests and the room that we have read. Caveats about the scheduler do not touch it."""
+    if not any(caveat.gang for caveat in cluster.caveats):
+        return {}
+    from gangproof.analysis.start_status import doubts_about_slurm
+    from gangproof.analysis.support import Support
+
     placement, support = solution.placement, Support(cluster, ())
     asked = {gang.name for gang in solution.cluster.applications}
     doubts = {gang: why for gang, why in doubts_about_slurm(cluster, placement).items() if gang in asked}
