@@ -19,6 +19,7 @@ from gangproof.sweeps.grid import Grid, assignments_of
 from gangproof.sweeps.plot import plot as draw
 from gangproof.sweeps.text import sweep_csv
 from model.language import Machine
+from model.parameters.points import sizes_of
 from specs._support.loading import Instance
 from specs._support.parameters import parameters_of
 
@@ -103,7 +104,7 @@ def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[s
         is_table = name in grid.values and isinstance(default, tuple) and len(default) > 1
         if not is_table or any("," in value.rstrip(",") for value in grid.values[name]):
             continue
-        usual = {sort.__name__: declared.size for sort, declared in instance.machine.sorts.items()}
+        usual = sizes_of(instance.machine)
         single = (sort.__name__ for sort, declared in there.sorts.items() if declared.size == 1)
         if shrunk := [sort for sort in single if usual.get(sort) == len(default)]:
             yield (

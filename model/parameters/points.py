@@ -56,10 +56,14 @@ def built(build: Build, values: Mapping[str, Any]) -> Machine | None:
         return None
 
 
+def sizes_of(machine: Machine) -> dict[str, int]:
+    """The number of elements of each sort, by its name."""
+    return {sort.__name__: declared.size for sort, declared in machine.sorts.items()}
+
+
 def resized_sorts(machine: Machine, other: Machine) -> tuple[str, ...]:
     """The sorts that have another size in ``other``, if it has the same sorts."""
-    mine = {sort.__name__: declared.size for sort, declared in machine.sorts.items()}
-    theirs = {sort.__name__: declared.size for sort, declared in other.sorts.items()}
+    mine, theirs = sizes_of(machine), sizes_of(other)
     return tuple(sort for sort, size in mine.items() if theirs[sort] != size) if theirs.keys() == mine.keys() else ()
 
 

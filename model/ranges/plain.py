@@ -11,12 +11,12 @@ from model.language import Machine
 from model.language.terms.components import Scope
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.parameters.budget import Budget
-from model.parameters.points import Point
+from model.parameters.points import Point, sizes_of
 from model.ranges.cases import exercised_by, required_by
 from model.ranges.findings import Summary
 from model.ranges.one_set import Rejection, T, build_set, charge, require_complete, search_set
 from model.ranges.question import Question
-from model.ranges.set_counts import ValuesSeen, sizes_of
+from model.ranges.set_counts import ValuesSeen
 from model.ranges.stuck import UsualRuns
 from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict, Verdict
 from model.wording import format_values

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from typing import Any, Final
 
 from model.covered import Covered
-from model.language import Machine
 from model.ranges.between import range_text
 from model.ranges.box import Box
 from model.ranges.question import Question
@@ -32,11 +31,6 @@ class ValuesSeen:
     def fixed(self) -> dict[str, Any]:
         """Those that have had only one value."""
         return {name: value for name, value in self._first.items() if name not in self.varied}
-
-
-def sizes_of(machine: Machine) -> dict[str, int]:
-    """The number of elements of each sort."""
-    return {sort.__name__: declared.size for sort, declared in machine.sorts.items()}
 
 
 @dataclass

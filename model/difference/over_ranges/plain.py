@@ -13,11 +13,11 @@ from model.difference.result import SLIP, Difference, PropertyChange
 from model.language import Machine, PropertyKind
 from model.language.terms.components import DEFAULT_SCOPE
 from model.parameters.budget import Budget, OutOfRoom
-from model.parameters.points import Point
+from model.parameters.points import Point, sizes_of
 from model.ranges.cases import exercised_by
 from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
 from model.ranges.outcomes import outcome_of
-from model.ranges.set_counts import ValuesSeen, sizes_of
+from model.ranges.set_counts import ValuesSeen
 from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
 Compare: TypeAlias = Callable[[Machine, Machine, Budget], Difference]
