@@ -13,7 +13,7 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
-from gangproof import _aliases, _cells, _shared_names
+from gangproof import _cells, _shared_names
 from gangproof.errors import UserError, explain_platform
 from gangproof.shadowing import explain_shadowing
 
@@ -90,7 +90,6 @@ if TYPE_CHECKING:
 
 __version__ = "0.11.0"
 
-_aliases.install()
 _shared_names.install()
 _cells.current_notebook()  # a cell may define helpers before anything else is imported
 

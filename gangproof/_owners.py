@@ -95,7 +95,7 @@ def forget_owners() -> None:
 def _owner_of_module(names: Mapping[str, Any]) -> Owner:
     if isinstance(file := names.get("__file__"), str):
         return _owner_of_file(file)
-    # A module without a file is built into Python, is an old name of one of ours, or was made by the user.
+    # A module without a file is built into Python, or was made by the user.
     name = str(names.get("__name__"))
     if name.partition(".")[0] in sys.stdlib_module_names:
         return Owner.LIBRARY

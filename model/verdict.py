@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 from warnings import warn
 
-from gangproof._aliases import moved_names
 from gangproof.errors import UnknownKeyError
 from model.json_types import MainJson, PropertyJson, TraceJson, VerdictJson
 from model.language.machine.out_of_date import Note, first_out_of_date
@@ -489,7 +488,3 @@ class Verdict(Displayed):
             "trace_note": told.note if told is not None else None,
             **trace_json(told),
         }
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

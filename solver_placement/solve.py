@@ -440,6 +440,3 @@ def _in_phases(
         phases.start_from(placement, admission.bound)
     placement, solved = phases.solve(effort)
     return placement, solved[phases.preliminary :]
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import Condition, ConditionCode, provided_that
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification.inventory import listed
@@ -214,7 +213,3 @@ def duration(timer: Timer) -> str:
 def capitalised(text: str) -> str:
     """Start a sentence with a capital, unless it starts with a name."""
     return text[:1].upper() + text[1:] if text.startswith(("it ", "eviction ")) else text
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

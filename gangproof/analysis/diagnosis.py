@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.outlook_results import BLOCKED, Answer, Diagnosis, Outlook, Prospects
 from reference.cluster import Cluster
 from reference.framework import PolicyRun
@@ -55,7 +54,3 @@ def diagnose(
 ) -> tuple[Diagnosis, ...]:
     """Return the diagnoses of ``prospects``."""
     return prospects(cluster, policy, run, options=options, gangs=gangs, time_limit=time_limit).pending
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -13,7 +13,6 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from gangproof._aliases import ignores_released_argument, renamed_attribute
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.policies import indirect_doubts, policy_doubts
 from gangproof.analysis.proofs.prover import Hint, Prover
@@ -408,7 +407,6 @@ class Facts:
             model.caveats.update(dict.fromkeys(each for each in found if each.gang))
         return after
 
-    @ignores_released_argument("budget", 1)
     def waiting(self) -> list[str]:
         """Return the gangs that have yet to start and that the model can start, oldest first."""
         gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
@@ -422,5 +420,3 @@ class Facts:
             if cause_of(present, gang.name).code is not ReasonCode.SHORT_OF_PODS and not present.has_started(gang.name)
         ]
         return sorted(names, key=lambda name: (self.model.snapshot.gangs[name].definition.submitted, name))
-
-    spare_cycles = renamed_attribute("spare_cycles", "effort")

@@ -8,9 +8,7 @@ beside them then waits for a timeout, or for ever. A workload that a third one m
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.opening import Opening
@@ -144,7 +142,3 @@ class ImpasseProof:
             state = variants.served_first(self._model, first, workload, staying)
             self._finishes[key] = state, runs.past_stages(state, workload)
         return self._finishes[key]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -6,9 +6,8 @@ import itertools
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.losses import loss_caveats, losses
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.regions import effort
@@ -193,7 +192,3 @@ def early_deadlines(
         if deadlines[name] < seconds:
             text = f"{name} fails at its deadline ({deadlines[name]} s), before the timeout shown here ({seconds} s)"
             yield Caveat.of(CaveatCode.DEADLINE, text, name)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

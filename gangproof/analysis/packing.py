@@ -96,6 +96,3 @@ def _missing_pods(model: Model, before: State, after: State, name: str, needs: N
     first = replace(apps[0], composites=(), topology=(), min_members=None) if apps[1:] else apps[0]
     minimum = first.min_members or (None if any(group.min_member for group in groups) else 1)
     return replace(first, task_groups=tuple(groups), min_members=minimum, weight=1)
-
-
-may_fit_otherwise = may_fit_on_other_nodes  # the released name

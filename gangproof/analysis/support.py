@@ -10,7 +10,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
-from gangproof._aliases import renamed_attribute
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.empty_nodes import may_hold_minimum
 from reference.cluster.node import NODE_LOSS
@@ -293,10 +292,6 @@ class Support:
     def quota_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""
         return (each.text for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
-
-    about_evictions = renamed_attribute("about_evictions", "eviction_doubts")
-    about_quotas = renamed_attribute("about_quotas", "quota_doubts")
-    about_unread_work = renamed_attribute("about_unread_work", "unread_work_doubts")
 
 
 def _awaits_earlier_jobs(gang: GangStatus) -> bool:

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 import gangproof
-from gangproof._aliases import moved_names
 from gangproof.ci.options import Reports, with_reports
 from gangproof.commands.options import (
     Seconds,
@@ -124,7 +123,3 @@ def command(
     if result.all_refusals or (fail_on_regression and changed and changed.regressions):
         return 1
     return 0 if all(each.decided for each in result.reviews) else UNDECIDED
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

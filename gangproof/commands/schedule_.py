@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 import gangproof
-from gangproof._aliases import moved_names
 from gangproof.commands.options import (
     cluster_input,
     gang_seed_option,
@@ -54,7 +53,3 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
         return 0
     print_result(result, as_json, edition=options["options"].get("edition"))
     return 1 if result.refusals or result.violations else 0
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

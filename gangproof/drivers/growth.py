@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from model.language import Action, Expr, Read, Sort, Symbol
 from model.language.terms.definitions import stage_of
 from model.language.terms.walking import free_symbols, operands, walk
@@ -67,7 +65,3 @@ def _is_about(condition: Expr, element: Symbol) -> bool:
     reads = [part for part in walk(condition) if isinstance(part, Read)]
     is_own = all(any(index is element for index in read.indices) for read in reads)
     return bool(reads) and is_own and all(symbol is element for symbol in free_symbols(condition))
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from gangproof._aliases import retired_members
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.inquiry import investigate
 from gangproof.analysis.opening import starts_in
@@ -92,10 +91,6 @@ def _rollout_budget(analysis: Analysis, seconds: float) -> Budget:
     return Budget(seconds, max(analysis.effort * _ROLLOUT_EFFORTS, _MIN_CYCLES))
 
 
-@retired_members(
-    "gangproof._aliases.retired.trials:ForecastMembers",
-    "fits_wherever", "is_cleared", "is_likely", "nodes_of", "takers",
-)  # fmt: skip
 class Forecast:
     """The verdicts and outlooks of ``source``. ``seconds`` limits each search.
 

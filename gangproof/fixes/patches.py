@@ -8,9 +8,8 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.editing.edits import Addition, Edit, edited
 from gangproof.editing.text import NotEditable, as_json, as_yaml, rewritten, without_deleted
 from reference.errors import InputError
@@ -84,7 +83,3 @@ def _rewritten(path: Path, documents: Sequence[tuple[Field, object]], added: Seq
 def _lines(text: str) -> list[str]:
     *whole, last = text.split("\n")
     return [line + "\n" for line in whole] + ([last] if last else [])
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -8,9 +8,8 @@ import shlex
 import textwrap
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import provided_that
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.shell import block
@@ -259,7 +258,3 @@ def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
     """Yield each fix of a problem with the stem of its files."""
     slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
     return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.offered))
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -7,9 +7,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import Condition
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
@@ -546,7 +545,3 @@ class Trials:
         holds = self.before.cluster.on_hold().items()
         is_idle = {name for name, hold in holds if hold.code is ReasonCode.SUSPENDED}
         return {each.name for each in gangs if each.definition.task_groups} - is_idle - self.before.leaks
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.render.proof import vacuous_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.extent import covered_text, own_values_advice
@@ -162,7 +161,3 @@ def _on_fixed(found: AnySize, proof: Proof, in_python: bool) -> Iterator[str]:
     may_open = set(numbers) - found.open_parameters - proof.why_fixed.keys()
     option = "any_values=True" if in_python else "--any"
     yield f"Fixed parameters: {fixed}." + (f" To prove for every value of a number, use {option}." if may_open else "")
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.render.amounts import amount_text
 from gangproof.render.regrets import amount_in_phase, decision_text
 from gangproof.render.text import counted
@@ -100,7 +99,3 @@ def nothing_placed_hint(cluster: Cluster) -> str:
         "It probably misses that a node without `pods` takes any number of pods. "
         "Compare node.counted(group.pod_resource) with the free resources."
     )
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

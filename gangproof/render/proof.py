@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Collection, Iterator, Sequence
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.render.text import counted, paragraph
 from model.headline import what_happens
 from model.language import PropertyKind
@@ -169,6 +167,3 @@ def _induction_failure(claimed: Claimed) -> Iterator[str]:
 
 
 __all__ = ["assumed", "blocked_text", "lemmas_text"]
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

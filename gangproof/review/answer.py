@@ -8,8 +8,8 @@ from typing import Any, TypedDict
 
 from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.api.comparison.new_nodes import Launches
-from gangproof.fixes import Fix, Fixes, Problem
 from gangproof.fixes.report import attachments, named, without_fix
+from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.render.answers.lint import FINDING
 from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.render.answers.stranding import STRANDED, Stranded, stranded

@@ -22,9 +22,9 @@ from gangproof.fixes.report import write_fixes
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import release_text
 from gangproof.render.results import with_warnings
-from gangproof.review import Budget, Changes, Review, render, with_fixes
-from gangproof.review.build import build
-from gangproof.review.difference import compare_reviews
+from gangproof.review.build import Budget, Review, build, with_fixes
+from gangproof.review.difference import Changes, compare_reviews
+from gangproof.review.page import render
 from gangproof.review.subject import Subject, read, read_one_or_two
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument, moved_names
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.lasting import lasting
@@ -18,7 +17,7 @@ from gangproof.analysis.verification import Question, Result, Verdict, Verificat
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.editing.source import Source
-from gangproof.fixes import Fixes
+from gangproof.fixes.results import Fixes
 from gangproof.remedies.scope import is_small
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
@@ -124,7 +123,6 @@ def review(
     return build(subject, policy, budget, options=options, objectives=objectives)
 
 
-@ignores_released_argument("known", 3)
 def build(
     subject: Subject,
     policy: str | None = None,
@@ -311,10 +309,3 @@ def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
     if found.status is explain.Status.FITS:
         return ("there is room within all limits: only the scheduler's rules block it",)
     return tuple(", and ".join(each.steps) for each in found.corrections[:3])
-
-
-MOST_EXPLAINED = MAX_EXPLAINED  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

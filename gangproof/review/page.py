@@ -10,9 +10,7 @@ import hashlib
 import html
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof._version import __version__
 from gangproof.fixes.report import describe
 from gangproof.linting import SOURCES
@@ -121,7 +119,3 @@ def _filled(name: str, review: Review, changed: Changes | None, **more: object) 
     page = template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)
     with showing_owners({gang: html.escape(owner) for gang, owner in review.subject.display_names.items()}):
         return with_owners(page)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
 from gangproof.linting import Rule
@@ -287,7 +285,3 @@ def _first_lines(lines: list[str]) -> list[str]:
 def _is_reported(gang: Diagnosis) -> bool:
     """Without an answer of ours, the real scheduler's message is the best evidence."""
     return gang.outlook is Outlook.UNKNOWN and bool(gang.message)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -60,6 +60,3 @@ def assignments_of(parameters: Mapping[str, object]) -> list[str]:
         for name, values in parameters.items()
         for value in (values if isinstance(values, list | range) and len(values) else [values])
     ]
-
-
-MOST_POINTS = MAX_POINTS  # released name

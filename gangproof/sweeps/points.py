@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.api.specs import UnknownPropertyError, check_properties
 from gangproof.api.verification.selection import restricted
 from gangproof.sweeps.grid import assignments_of
@@ -204,7 +203,3 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         stamp.release,
         about=subject_of(machine),
     )
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.api.clusters.built_cluster import normalised
 from gangproof.render.cluster import cluster_tables
 from gangproof.render.text import counted
@@ -101,7 +100,3 @@ def what_if(result: WhatIf) -> Iterator[Block]:
     from gangproof.whatif.text import what_if_text
 
     yield report(what_if_text(result))
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

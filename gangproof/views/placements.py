@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.render.cluster import cluster_tables
 from gangproof.render.launches import resource_rows
 from gangproof.render.placement import snapshot_text
@@ -147,7 +146,3 @@ def _outcome(snapshot: Cluster, placement: Placement) -> Iterator[Block]:
     yield Table(("pending", "because"), list(placement.pending.items()))
     if incomplete := snapshot_text(snapshot, placement, ()).strip():
         yield Preformatted(incomplete)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -38,7 +38,7 @@ from reference.manifests import System
 from reference.parsing.pipes import pipes_read_once
 
 if TYPE_CHECKING:
-    from gangproof.review import Changes
+    from gangproof.review.difference import Changes
 
 __all__ = ["GangAnswer", "Moves", "Victim", "WhatIf", "what_if"]
 TIME_LIMIT = DefaultLimit(30)
@@ -103,7 +103,7 @@ def what_if(
         comparison = _compared(found, forecast, time_limit) if output or is_changed else None
     loops = comparison.after.loops if comparison else eviction_loops(forecast.analysis)
     if comparison is not None and output is not None:
-        from gangproof.review import render
+        from gangproof.review.page import render
 
         write_text(Path(output), render(comparison.after, comparison))
     warnings = tuple(map(str, found.after.collection.notices.result()))
@@ -222,7 +222,7 @@ def _one_gang(cluster: Cluster, name: str) -> str:
 
 
 def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
-    from gangproof.review import Budget as ReviewBudget
+    from gangproof.review.build import Budget as ReviewBudget
     from gangproof.review.build import build
     from gangproof.review.difference import compare_reviews
     from gangproof.review.subject import subject_of

@@ -14,7 +14,7 @@ from gangproof.whatif.timing import Prerequisites, StartTime
 from reference.cluster import Caveat, Cluster, Move
 
 if TYPE_CHECKING:
-    from gangproof.review import Changes
+    from gangproof.review.difference import Changes
 
 
 @dataclass(frozen=True, slots=True)

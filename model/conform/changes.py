@@ -135,7 +135,4 @@ def stretches(records: Sequence[Record]) -> list[list[Record]]:
     return found
 
 
-__all__ = ["MAX_MERGED", "MOST_MERGED", "Changes", "stretches"]
-
-
-MOST_MERGED = MAX_MERGED  # released name
+__all__ = ["MAX_MERGED", "Changes", "stretches"]

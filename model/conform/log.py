@@ -119,6 +119,3 @@ def groups(records: Sequence[Record]) -> list[list[Record]]:
 
 
 __all__ = ["Log", "Pattern", "Record", "Told", "groups"]
-
-
-MOST_TIED = MAX_TIED  # released name

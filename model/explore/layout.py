@@ -96,7 +96,4 @@ def layout_of(machine: Machine) -> Layout:
     return Layout(tuple(fields), len(used))
 
 
-__all__ = ["INSTANCES", "INSTANCE_BITS", "MAX_WORDS", "MOST_WORDS", "Field", "Layout", "layout_of"]
-
-
-MOST_WORDS = MAX_WORDS  # released name
+__all__ = ["INSTANCES", "INSTANCE_BITS", "MAX_WORDS", "Field", "Layout", "layout_of"]

@@ -20,7 +20,6 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from model.language.printing.statements import printed_write, wordings_of_listing
 from model.language.printing.wording import Wording
 from model.language.python.errors import SpecError, definition, where
@@ -298,7 +297,3 @@ def _update(action: Action, variable: str | Place) -> Update:
             f"{action.name} writes {variable} {len(found)} times, expected once. It writes: {names}", action.at
         )
     return found[0]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -10,9 +10,7 @@ import enum
 import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from model.language import Action, Machine, Property, PropertyKind, SpecError
 from model.language.terms.listed import argument_values
 from model.language.terms.properties import BUILT_IN
@@ -367,11 +365,8 @@ def _flat(parts: list[Node]) -> list[Node]:
 __all__ = [
     "BUILT_IN_EVENTS",
     "MAX_INSTANCES",
-    "MOST_INSTANCES",
     "MAX_IN_ALL",
-    "MOST_IN_ALL",
     "MAX_LIVE",
-    "MOST_LIVE",
     "Event",
     "EventKind",
     "Instance",
@@ -380,13 +375,3 @@ __all__ = [
     "Write",
     "lower",
 ]
-
-
-# Released names.
-MOST_INSTANCES = MAX_INSTANCES
-MOST_IN_ALL = MAX_IN_ALL
-MOST_LIVE = MAX_LIVE
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from contextvars import ContextVar
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from typing import Any, Final, TypeAlias
 
-from gangproof._aliases import moved_names
 from model.language import Machine, SpecError
 from model.language.terms.open_values import OPERATORS, summary_of
 from model.language.terms.sizes import Opaque, Size, Term
@@ -79,7 +78,3 @@ def followers(machine: Machine, other: Machine, varied: Collection[str]) -> list
         return any(isinstance(item, Size | Opaque) for item in items) or value != machine.parameters.get(name)
 
     return [name for name, value in other.parameters.items() if name not in varied and differs(name, value)]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -6,7 +6,6 @@ from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
-from gangproof._aliases import renamed_attribute
 from model.language import Machine
 from model.limits import MAX_ATOMS, MAX_K
 from model.proof import Claimed, Method
@@ -22,8 +21,6 @@ class Limits:
 
     k: int = MAX_K
     atoms: int | None = MAX_ATOMS
-
-    judged = renamed_attribute("judged", "apply_limits")
 
     def apply_limits(self, claimed: Claimed) -> Claimed:
         """``claimed``, or UNKNOWN if its proof exceeds these limits."""

@@ -123,7 +123,4 @@ def _symmetry(machine: Machine) -> Symmetry | None:
         return None
 
 
-__all__ = ["MAX_PAIRS", "MOST_PAIRS", "Orderings"]
-
-
-MOST_PAIRS = MAX_PAIRS  # released name
+__all__ = ["MAX_PAIRS", "Orderings"]

@@ -45,7 +45,6 @@ __all__ = [
     "User",
     "NOBODY",
     "InterPodConstraints",
-    "Neighbours",
     "Node",
     "NodeType",
     "Operator",
@@ -77,6 +76,3 @@ __all__ = [
     "Settings",
     "total",
 ]
-
-
-Neighbours = InterPodConstraints  # released name

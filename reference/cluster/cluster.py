@@ -311,6 +311,3 @@ def _composite_problems(app: Application, groups: set[str]) -> Iterator[str]:
         if levels > MAX_LEVELS:
             yield f": composite group {composite.name!r} is more than {MAX_LEVELS} levels deep"
             return
-
-
-MOST_LEVELS = MAX_LEVELS  # released name

@@ -5,9 +5,8 @@ from __future__ import annotations
 import enum
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster.resources import NOTHING, Resources
 
 JOB_LABELS: Final = (
@@ -215,7 +214,3 @@ class ResourceQuota:
     def refuses_replacement(self, usage: Resources) -> bool:
         """Return whether a pod with this usage could not be created again, as after the quota was lowered."""
         return any(amount and self.used.amount(key) > self.hard.amount(key) for key, amount in usage.items())
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -59,6 +59,3 @@ def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
 def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:
     """Remove these bound pods, inside or outside the queues."""
     return replace(without_foreign(cluster, names), running=tuple(p for p in cluster.running if p.name not in names))
-
-
-stays, leaves = is_long_running, is_expected_to_finish  # the released names

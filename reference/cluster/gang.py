@@ -11,7 +11,6 @@ import functools
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof._aliases import renamed_attribute
 from reference.cluster.neighbours import ALONE, InterPodConstraints
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.printing import print_without_defaults
@@ -74,8 +73,6 @@ class TaskGroup:
     def max_pods(self) -> int:
         """The number of pods, including those above the minimum."""
         return self.min_member if self.size is None else self.size
-
-    most = renamed_attribute("most", "max_pods")
 
     @property
     def pod_resource(self) -> Resources:

@@ -9,7 +9,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof._aliases import renamed_attribute
 from reference.cluster.node import Requirement
 
 Selector = tuple[Requirement, ...]
@@ -106,10 +105,5 @@ class InterPodConstraints:
         """Whether the pod has a required rule about other pods."""
         return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
 
-    minds_others = renamed_attribute("minds_others", "has_required_rules")
-
 
 ALONE = InterPodConstraints()
-
-
-Neighbours = InterPodConstraints  # released name

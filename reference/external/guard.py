@@ -9,9 +9,8 @@ import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
@@ -175,7 +174,3 @@ def save_input(cluster: Cluster) -> str:
     except OSError:
         return ""
     return file.name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -6,9 +6,8 @@ import itertools
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
 from reference.cluster.reasons import CaveatCode
 from reference.manifests.admission_policies import POLICY_KINDS, POLICY_RESOURCES
@@ -477,7 +476,3 @@ def _objects(
 
 def _version(obj: Field, inherited: str) -> str:
     return obj.optional("apiVersion", Field.string, inherited)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -14,9 +14,8 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
@@ -192,7 +191,3 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
 
 def _rows(table: Table) -> Iterator[Field]:
     return rows(table.file, table.text, header(table.text, _KNOWN), _KNOWN)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

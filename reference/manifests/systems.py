@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
 from reference.manifests.admission_policies import note_policies
 from reference.manifests.assembly.budgets import read_budgets
@@ -285,7 +284,3 @@ def _note_other_scheduler(
         text += f", and its waiting {'pods' if waiting else 'gangs'} ({waiting or groups}) are not placed"
     text += f" (see --system {name})"
     builder.notices.general_caveat(Caveat("other schedulers", text, effects=Effect.ASSUMES))
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

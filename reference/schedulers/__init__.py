@@ -6,9 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, refuse
 from reference.framework.policy import Scheduler
@@ -33,11 +32,4 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
     return chosen.schedule(cluster, **options)
 
 
-__all__ = ["SUPPORTED_FEATURES", "KNOWS", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]
-
-
-KNOWS = SUPPORTED_FEATURES  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)
+__all__ = ["SUPPORTED_FEATURES", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]

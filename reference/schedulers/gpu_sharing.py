@@ -26,7 +26,6 @@ from typing import NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from gangproof._aliases import renamed_argument, renamed_attribute
 from reference.cluster import (
     PODS,
     VCORE,
@@ -135,8 +134,6 @@ class Fleet:
         """FGD's score and device for each node, and the version of the node that they belong to."""
         self._expect()
 
-    look_of = renamed_attribute("look_of", "class_of")
-
     def _state(self, node: Node, kind: int, pods: Sequence[Resources]) -> NodeClass:
         free = node.available - node.counted(total(pods))
         amounts = (_UNLIMITED if t == PODS and t not in node.capacity else max(free.amount(t), 0) for t in self.types)
@@ -215,7 +212,6 @@ class Fleet:
         able = [free for free in devices[: len(devices) - whole] if free >= part] or [0]
         return node, self.chance.choice(able) if is_random else able[0]
 
-    @renamed_argument("look", "node_class")
     def move(self, node: int, node_class: NodeClass) -> None:
         """Set the state of ``node``."""
         self.class_of[node], devices = node_class, node_class.devices
@@ -286,7 +282,6 @@ class Fleet:
         counts: npt.NDArray[np.float64] = fits @ self._counts
         return counts
 
-    @renamed_argument("look", "node_class")
     def fragmented(self, node_class: NodeClass) -> int:
         """Return the sum of count x F_n(m) over the pod classes, for one node in this state."""
 
@@ -377,6 +372,3 @@ def policy(name: str) -> Policy:
         simulator_arguments={"rule": GpuRule(name)},
         keeps_distinct_nodes=True,
     )
-
-
-Look = NodeClass  # released name

@@ -30,6 +30,3 @@ def refuse_too_many_pods(cluster: Cluster) -> None:
 def _slots(node: Node, group: TaskGroup) -> int:
     request = node.counted(group.pod_resource)
     return min((node.capacity.amount(name) // n for name, n in request.items() if n > 0), default=MAX_PODS)
-
-
-MOST_PODS = MAX_PODS  # released name

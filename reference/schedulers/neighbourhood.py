@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import company, selects
@@ -54,7 +52,3 @@ def _needs(gangs: Iterable[Application]) -> dict[Selector, set[str]]:
 def _is_needed(app: Application, needed: Mapping[Selector, set[str]]) -> bool:
     selectors = (selector for selector, by in needed.items() if by != {app.name})
     return any(selects(selector, group.neighbours) for selector in selectors for group in app.task_groups)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

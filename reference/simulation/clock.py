@@ -10,7 +10,6 @@ import enum
 import heapq
 from dataclasses import dataclass
 
-from gangproof._aliases import renamed_argument
 from reference.framework.serial_numbers import serial_numbers
 
 MS_PER_SECOND = 1000
@@ -51,7 +50,6 @@ class EventQueue:
         self.foreground = 0
         """The number of queued events that are not background."""
 
-    @renamed_argument("happening", "event")
     def put(self, event: Event) -> None:
         heapq.heappush(self._heap, (event.time, event.rank, next(self._numbers), event))
         self.foreground += not event.background
@@ -67,6 +65,3 @@ class EventQueue:
         event = heapq.heappop(self._heap)[3]
         self.foreground -= not event.background
         return event
-
-
-Happening = Event  # released name

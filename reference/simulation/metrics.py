@@ -9,9 +9,6 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
 
 PERCENTILES = (50, 90, 95, 99)
 
@@ -116,7 +113,3 @@ class Metrics:
     """The mean of max(1, completion / max(duration, 10 s)) over the finished jobs, each rounded down to millionths."""
     preemptions: int = 0
     """How often a job was preempted and kept its progress."""
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

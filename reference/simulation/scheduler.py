@@ -1,8 +1,7 @@
 """The protocol between a simulation and a scheduler, which ``reference.framework.online`` defines."""
 
-from typing import TYPE_CHECKING, Protocol, runtime_checkable
+from typing import Protocol, runtime_checkable
 
-from gangproof._aliases import moved_names
 from reference.framework.online import (
     Bound,
     Change,
@@ -40,7 +39,3 @@ class SeesEstimates(Protocol):
     sees_estimates: bool
     reserves: bool
     """Whether it keeps a start time for the first waiting gang."""
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -7,9 +7,7 @@ import functools
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster.cards import GaveUp, assign
 
 
@@ -95,7 +93,3 @@ def _by_completion(shares: Counter[int], devices: int, size: int) -> tuple[int, 
         return None
 
     return fill(devices)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

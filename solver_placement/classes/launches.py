@@ -87,6 +87,3 @@ def size_resources(cluster: Cluster) -> list[str]:
     if MEMORY in stated and all(capacity.amount(MEMORY) for capacity in capacities if capacity.amount(VCORE)):
         found.append(MEMORY)
     return found
-
-
-MOST_LAUNCHES = MAX_LAUNCHES  # released name

@@ -10,12 +10,10 @@ import functools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 import numpy as np
 import numpy.typing as npt
 
-from gangproof._aliases import moved_names
 from reference.cluster import Cluster, InterPodConstraints, Node, TaskGroup
 from reference.cluster.features import repelling_terms
 from reference.cluster.neighbours import Selector
@@ -220,7 +218,3 @@ class Tags:
     def node(self, node: Node) -> Hashable:
         """Return the node's labels that some rule uses."""
         return frozenset(pair for pair in node.labels.items() if pair[0] in self._keys)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -72,6 +72,3 @@ def _asking(group: TaskGroup, names: Mapping[PodAffinityTerm, str]) -> TaskGroup
     request = group.min_resource + Resources({names[term]: 1 for term in terms if term in names})
     left = replace(group.neighbours, anti_affinity=tuple(term for term in terms if term not in names))
     return replace(group, min_resource=request, neighbours=left)
-
-
-MOST_RESOURCES = MAX_RESOURCES  # released name

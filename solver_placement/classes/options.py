@@ -192,6 +192,3 @@ def groups_below(app: Application, name: str) -> tuple[str, ...]:
     if name not in inner:
         return (name,)
     return tuple(group for child in inner[name].children for group in groups_below(app, child))
-
-
-MOST_WAYS = MAX_WAYS  # released name

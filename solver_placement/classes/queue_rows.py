@@ -120,6 +120,3 @@ def _forms(queue: Queue, r: str) -> list[Form]:
         (frozenset({queue.name}).union(*(names for names, _ in chosen)), sum(constant for _, constant in chosen))
         for chosen in itertools.product(*choices)
     ]
-
-
-MOST_FORMS = MAX_FORMS  # released name

@@ -24,6 +24,3 @@ def check_sizes(apps: Iterable[Application]) -> None:
         for name, found, most in (*fields, ("weight, with the weights before it", weights, LARGEST_WEIGHT)):
             if found > most:
                 raise ProblemTooLarge(f"application {app.name!r}: {name}: found {found}, expected at most {most}")
-
-
-MOST_MEMBERS = MAX_MEMBERS  # released name

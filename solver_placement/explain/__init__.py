@@ -4,9 +4,6 @@ Each constraint in ``constraints.py`` has an edit of the cluster that lifts it; 
 and ``minimal.py`` searches the subsets.
 """
 
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
 from solver_placement.explain.constraints import Constraint, Kind
 from solver_placement.explain.explain import (
     SUPPORTED_FEATURES,
@@ -20,7 +17,6 @@ from solver_placement.explain.explain import (
 
 __all__ = [
     "SUPPORTED_FEATURES",
-    "KNOWS",
     "Constraint",
     "Correction",
     "Explanation",
@@ -30,14 +26,3 @@ __all__ = [
     "settled",
     "waiting_gang",
 ]
-
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    from gangproof._aliases import analysis as _analysis
-
-    Diagnosis = _analysis.Diagnosis
-    Outlook = _analysis.Outlook
-    diagnose = _analysis.diagnose
-else:
-    __getattr__ = moved_names(__name__)
-
-KNOWS = SUPPORTED_FEATURES  # released name

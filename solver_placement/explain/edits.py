@@ -6,9 +6,7 @@ import functools
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import (
     PODS,
     Application,
@@ -238,7 +236,3 @@ def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> l
         )
         for i in range(count)
     ]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -299,8 +299,3 @@ def _placement(app: Application, nodes: Sequence[str], counts: Counts) -> Placem
         for n in counts[g].nonzero()[0].tolist()
     ]
     return Placement(tuple(sorted(assignments)), (app.name,))
-
-
-# Released names.
-KNOWS = SUPPORTED_FEATURES
-MOST_SETS = MAX_SETS

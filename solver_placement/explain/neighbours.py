@@ -7,11 +7,9 @@ removed, and lifting a node selector also lifts the spread whose domains it defi
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 import numpy as np
 
-from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, Operator, PodAffinityTerm, SpreadConstraint
 from reference.manifests.core.claimed import SHARED_VOLUME
 from reference.manifests.core.constraints import NODE_NAME
@@ -59,7 +57,3 @@ def allowed(rules: Sequence[Rule], g: int, counts: Numbers) -> Mask:
     for rule in rules:
         found &= rule.allows(g, *(counts[sorted(each)].sum(axis=0) for each in (rule.carriers, rule.selected)))
     return found
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

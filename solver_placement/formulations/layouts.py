@@ -252,6 +252,3 @@ class ByPool(Layout):
 
     def used(self, c: int) -> Expr:
         return self.nodes[c]
-
-
-MOST_POOL_CELLS = MAX_POOL_CELLS  # released name

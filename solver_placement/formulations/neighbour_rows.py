@@ -105,6 +105,3 @@ def _even(model: cp_model.CpModel, rule: Even, cells: Cells) -> None:
         row = model.add(alike.get(d, 0) + running[d] - fewest <= rule.max_skew)
         if running[d] > rule.max_skew:
             row.only_enforce_if(_any(model, count))
-
-
-MOST_PODS = MAX_PODS  # released name

@@ -245,8 +245,3 @@ class Phase:
     def _dive(self, part: Master) -> None:
         if (values := dive(part, self.score, self._rng, self.effort)) is not None:
             self.offer(part.packing(values))
-
-
-# Released names.
-MOST_ROWS = MAX_ROWS
-MOST_NODE_VARIABLES = MAX_NODE_VARIABLES

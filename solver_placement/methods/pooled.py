@@ -104,6 +104,3 @@ def _entries(rows: dict[int, Floats]) -> Entries:
     dense = np.array(list(rows.values()))
     row, column = dense.nonzero()
     return np.array(list(rows))[row], column, dense[row, column]
-
-
-MOST_ARCS = MAX_ARCS  # released name

@@ -108,6 +108,3 @@ class Fragmentation(OverNodes):
                 (layout.total(idle) - layout.total(n * self._gpus[t] for t, n in each.pods.items())) * min(never)
             )
         return layout.total(terms)
-
-
-MOST_DEVICES = MAX_DEVICES  # released name

@@ -189,8 +189,3 @@ class Moves(OverNodes):
                 hull.pop()
             hull.append((k, gone))
         return hull
-
-
-# Released names.
-MOST_CUTS = MAX_CUTS
-MOST_ON_A_NODE = MAX_ON_A_NODE

@@ -186,6 +186,3 @@ def _of_queue(question: Question, queue: Queue, whole: Mapping[str, int]) -> Sha
     names = {each.name for each in queue.walk()}
     classes = [g for g, gang in enumerate(question.problem.gangs) if gang.queue in names]
     return Share(question, classes, question.cluster.queue_usage(queue.name), whole)
-
-
-MOST = 2**61  # released name

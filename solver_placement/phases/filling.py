@@ -240,6 +240,3 @@ class Filler:
         for s, t, k in reversed(self._journal[mark:]):
             self._put(s, t, -k)
         del self._journal[mark:]
-
-
-MOST_EVICTION_TRIES = MAX_EVICTION_TRIES  # released name

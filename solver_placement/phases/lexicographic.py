@@ -272,9 +272,3 @@ class Lexicographic:
             size = min(size + 1, 200) if solved else max(size - 2, 4)
             if effort.left() < left_before - effort.left():
                 return  # building another window, which cannot be interrupted, would pass the deadline
-
-
-# Released names.
-MOST_CELLS = MAX_CELLS
-MOST_PATTERNS = MAX_PATTERNS
-MOST_IN_VAIN = MAX_IN_VAIN

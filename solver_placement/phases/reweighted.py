@@ -43,6 +43,3 @@ def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort:
     found = search(part, start, replace(effort, fewest_nodes=False, gap=effort.gap if len(goals) == 1 else Fraction(0)))
     counts = tuple(found.packing.gangs[number[g]] if g in number else 0 for g in range(len(weights)))
     return Packing(counts, found.packing.nodes), sums[-1].sign * (found.bound - earlier)
-
-
-DEARER = PHASE_WEIGHT_RATIO  # released name

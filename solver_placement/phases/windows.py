@@ -157,9 +157,3 @@ def listed_patterns(question: Question, most: int) -> dict[int, list[Pattern]] |
                         return None
         found[c] = [pattern for pattern, _ in grown]
     return found
-
-
-# Released names.
-MOST_GANGS = MAX_GANGS
-MOST_NEAR = MAX_NEAR
-MOST_KINDS = MAX_KINDS

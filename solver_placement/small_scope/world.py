@@ -7,8 +7,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, Self, TypeVar
 
-from gangproof._aliases import renamed_attribute
-
 T = TypeVar("T")
 
 
@@ -41,8 +39,6 @@ class Member:
     def has_required_rules(self) -> bool:
         """Whether it has inter-pod rules."""
         return bool(self.near or self.apart or self.spread)
-
-    minds_others = renamed_attribute("minds_others", "has_required_rules")
 
 
 @dataclass(frozen=True, slots=True, order=True)

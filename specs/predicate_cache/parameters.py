@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import enum
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from specs._support.parameters import check_size
 from specs.predicate_cache.design import Constraint, First, Workload
 
@@ -51,6 +49,3 @@ def check_parameters(
 # Released names.
 MOST_JOBS = MAX_JOBS
 MOST_PODS = MAX_PODS
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -9,9 +9,6 @@ rows are cleared by the restart and not by the crash, because they also stand fo
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
 from model.language import Expr, Machine, Variation, after, all_, implies, require, weak
 from specs.ray.design import Instance, Loop, S
 from specs.ray.edits import LIVENESS, make_mandatory, stated
@@ -100,7 +97,3 @@ def restarts(base: Machine) -> Machine:
         return ~s.alive, s.alive
 
     return new
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

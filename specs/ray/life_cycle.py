@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from specs.ray.current import CHANGED_TRANSITIONS
 from specs.ray.design import TRANSITIONS, S
 from specs.ray.design import Status as Status
@@ -35,7 +34,3 @@ def published(edition: Edition) -> dict[Status, tuple[Status, ...]]:
     """Return the successors of each state in an edition, as in ``InstanceUtil.get_valid_transitions``."""
     table = TRANSITIONS | CHANGED_TRANSITIONS if edition is Edition.CURRENT else TRANSITIONS
     return {source: table[source] for source in Status if source in table}
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

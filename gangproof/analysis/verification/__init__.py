@@ -2,12 +2,13 @@
 
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import on_first_use
+import lazy_loader
+
 from gangproof.analysis.verification.results import Event, Question, Result, Step, Verdict, Verification, Violation
 
 if TYPE_CHECKING:
     from gangproof.analysis.verification.verifier import verify
 else:  # the searches import the modules of this package
-    __getattr__ = on_first_use(__name__, {"verifier": ["verify"]})
+    __getattr__, __dir__, _ = lazy_loader.attach(__name__, submod_attrs={"verifier": ["verify"]})
 
 __all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation", "verify"]

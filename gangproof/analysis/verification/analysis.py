@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import cached_property
 from typing import Final
 
-from gangproof._aliases import retired_members
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.fates import Starts
 from gangproof.analysis.impasse import ImpasseProof
@@ -18,10 +17,6 @@ from reference.dynamics import Transitions
 _FEW_ROUNDS: Final = 4
 
 
-@retired_members(
-    "gangproof._aliases.retired.forecast:AnalysisMembers",
-    "eviction_gap", "forecast", "gap", "races", "start", "suspects", "victims",
-)  # fmt: skip
 class Analysis(Facts):
     """Each search is resumed by the next question that needs it."""
 

@@ -11,9 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import EMPTY_GROUPS_FINISH, RAYJOBS_DELETED, Condition
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
@@ -142,7 +140,3 @@ def _capabilities(queue: Queue, offered: Mapping[str, int]) -> Iterator[tuple[Qu
     for child in queue.children:
         left = {name: max(n - guaranteed.amount(name), 0) + child.guaranteed.amount(name) for name, n in own.items()}
         yield from _capabilities(child, left)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

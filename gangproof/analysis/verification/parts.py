@@ -6,9 +6,7 @@ import functools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.verification.quotas import Quota, Quotas, reserved_excess
 from reference.cluster import Constraints, InterPodConstraints, Resources, RunningPod
 from reference.dynamics import Gang, Model, State
@@ -149,7 +147,3 @@ class _Footprints:
             for term in rules.anti_affinity:
                 found |= self._domains(nodes, term.topology_key)
         return found
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

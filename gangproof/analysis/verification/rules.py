@@ -6,9 +6,8 @@ import copy
 from collections import deque
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from functools import cache, cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import EVICTED_JOBS_END, EVICTIONS_END, Condition
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
@@ -298,7 +297,3 @@ class Rules:
 def full_size(app: Application) -> Resources:
     """Return the sum of all pods of a gang, including those above its minimum."""
     return total(group.pod_resource * group.max_pods for group in app.task_groups)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

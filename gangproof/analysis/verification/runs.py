@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.analysis import strategies
 from gangproof.analysis.reductions import MAX_EXPLORED_GANGS
 from gangproof.analysis.regions import TOO_LARGE
@@ -78,7 +77,3 @@ def cause_of(state: State, gang: str) -> Reason:
     """Return why a gang lacks pods in an idle state."""
     hold = state.gangs[gang].status.hold if gang in state.gangs else None
     return state.failed.get(gang) or state.causes.get(gang) or hold or Reason("its workload waits for other pods")
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

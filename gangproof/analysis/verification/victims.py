@@ -9,9 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from functools import cache, cached_property
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from gangproof.analysis.conditions import EVICTED_JOBS_END
 from gangproof.analysis.verification.bounds import Room, slots_in
 from gangproof.analysis.verification.inventory import may_stay, needs_peers
@@ -190,7 +188,3 @@ class Victims:
         owners: list[TaskGroup | RunningPod] = [*cluster.running, *cluster.foreign]
         owners += [group for app in cluster.applications for group in app.task_groups]
         return {term for each in owners for term in each.neighbours.anti_affinity}
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

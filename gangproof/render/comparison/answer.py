@@ -7,9 +7,8 @@ the waiting ones. Only if there is no such loss does it turn to the next measure
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.api.comparison.report import Compared
 from gangproof.render.amounts import amount_text
 from gangproof.render.comparison.finding import Change, Finding, Subject, verb
@@ -245,7 +244,3 @@ def _setting_or_hint(subject: Subject, losses: Losses) -> list[Change]:
 
 def _no_packing_loss(losses: Losses) -> str:
     return "No loss by packing was found" if losses.may_have_loss else "Nothing by packing"
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

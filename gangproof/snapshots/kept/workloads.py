@@ -9,9 +9,8 @@ The rules for Jobs, Ray, Spark and Kubeflow are in modules of their own.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from gangproof.snapshots.kept import jobs, kubeflow, ray, spark
 from gangproof.snapshots.kept.pods import CLAIM, CLAIM_SPEC, METADATA, SELECTOR, TEMPLATE, conditions
 from gangproof.snapshots.rules import NAME, PRESENCE, SCHEDULER, VALUE, Map, Struct, fields, only
@@ -107,7 +106,3 @@ STATUS: Final = only(
     jobsStatus=_CHILD_JOBS,  # TrainJob
 )
 """The status of any workload. It has no message: those quote logs and command lines."""
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

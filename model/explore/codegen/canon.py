@@ -7,9 +7,7 @@ each element's fields are gathered into a key, the keys go through a sorting net
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from model.explore.codegen.translate import signed
 from model.explore.layout import Layout
 from model.explore.symmetry.canonical import Canonical, Keys
@@ -229,7 +227,3 @@ def _struct_of(words: int) -> str:
 
 
 __all__ = ["canon_text", "network"]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -9,12 +9,11 @@ import re
 import weakref
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 import llvmlite
 import llvmlite.binding as llvm
 
-from gangproof._aliases import moved_names
 from model.explore import kernels, layout
 from model.explore.codegen import cache, translate
 
@@ -120,7 +119,3 @@ def _machine() -> Any:
 
 
 __all__ = ["Code", "compile_kernels", "compile_text"]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

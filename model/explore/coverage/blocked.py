@@ -15,7 +15,6 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof._aliases import ignores_released_argument
 from model.coverage import Blocked, Conjunct
 from model.explore.codegen.native import Native
 from model.language import Action, Expr, Guard
@@ -64,7 +63,6 @@ class _Instance:
 class Blockers:
     """Explains actions that fire in none of ``count`` states. ``most_cases`` caps states times instances per action."""
 
-    @ignores_released_argument("program", 2)
     def __init__(
         self,
         semantics: Semantics,
@@ -148,8 +146,3 @@ def never_together(patterns: set[int], width: int) -> tuple[tuple[int, ...], ...
 
 
 __all__ = ["Blockers", "conjuncts_of", "never_together"]
-
-
-# Released names.
-MOST_CONDITIONS = MAX_CONDITIONS
-MOST_CONJUNCTS = MAX_CONJUNCTS

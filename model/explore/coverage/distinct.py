@@ -88,7 +88,4 @@ class DistinctStates:
         return round((_KEPT - 1) * 2.0**64 / float(self._least[-1])), False
 
 
-__all__ = ["MAX_EXACT", "MOST_EXACT", "DistinctStates", "distinct", "hashes"]
-
-
-MOST_EXACT = MAX_EXACT  # released name
+__all__ = ["MAX_EXACT", "DistinctStates", "distinct", "hashes"]

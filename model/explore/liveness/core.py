@@ -5,11 +5,10 @@ If the graph does not fit in memory, states that cannot reach a cycle are trimme
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 
-from gangproof._aliases import moved_names
 from model.explore.graph import Flags, Graphs
 from model.explore.search.budget import Budget
 from model.explore.traces.steps import Steps
@@ -56,7 +55,3 @@ def _trim(steps: Steps, alive: Flags, budget: Budget) -> None:
 
 
 __all__ = ["Core"]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

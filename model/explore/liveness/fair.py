@@ -9,12 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof._aliases import moved_names
 from model.explore.codegen.native import analysis_kernel
 from model.explore.graph import Flags, Graph, ranges_of
 from model.explore.kernels import analyses
@@ -124,7 +123,3 @@ def edges_of(offsets: Numbers, nodes: Numbers) -> Numbers:
 
 
 __all__ = ["Demanded", "FairParts", "Masks", "any_bit", "demanded_of", "edges_of", "fair_states"]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -29,7 +29,6 @@ from typing import Any, BinaryIO, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof._aliases import ignores_released_argument
 from gangproof.errors import explain_platform
 from model.errors import FileError
 from model.explore.kernels import context as c
@@ -183,7 +182,6 @@ def _header(search: Search) -> dict[str, Any]:
     }
 
 
-@ignores_released_argument("native", 1)
 def identity(program: PackedProgram) -> dict[str, Any]:
     """The header fields that must match to resume: the spec, its parameters, and their compiled form."""
     machine = program.machine
@@ -197,7 +195,6 @@ def identity(program: PackedProgram) -> dict[str, Any]:
     }
 
 
-@ignores_released_argument("native", 1)
 def short_digest(program: PackedProgram) -> str:
     """An eight-character digest of `identity`."""
     return hashlib.sha256(json.dumps(identity(program), sort_keys=True).encode()).hexdigest()[:8]

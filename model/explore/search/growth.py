@@ -267,7 +267,4 @@ class Growth:
         self.update()
 
 
-__all__ = ["MAX_BITS", "MOST_BITS", "Growth"]
-
-
-MOST_BITS = MAX_BITS  # released name
+__all__ = ["MAX_BITS", "Growth"]

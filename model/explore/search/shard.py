@@ -167,8 +167,6 @@ class Shard:
         """The number of states at which the table should grow."""
         return int(LOAD * (1 << self.bits))
 
-    limit_of_table = resize_threshold  # released name
-
     @property
     def fixed_bytes(self) -> int:
         """Memory used by everything except the states."""

@@ -160,7 +160,4 @@ def _independent(machine: Machine, sorts: Sequence[type[Sort]]) -> bool:
     return all(sum(s in sorts for s in v.sorts) <= 1 for v in machine.variables)
 
 
-__all__ = ["MAX_PERMUTATIONS", "MOST_PERMUTATIONS", "alike", "symmetry_of"]
-
-
-MOST_PERMUTATIONS = MAX_PERMUTATIONS  # released name
+__all__ = ["MAX_PERMUTATIONS", "alike", "symmetry_of"]

@@ -305,9 +305,4 @@ def _joined(marks: NDArray[np.uint64]) -> list[int]:
     return joined
 
 
-__all__ = ["FAR", "MAX_STATES", "MOST_STATES", "Level", "SimpleRun", "Simplest"]
-
-
-# Released names.
-MOST_STATES = MAX_STATES
-MOST_BEFORE_GOAL = MAX_BEFORE_GOAL
+__all__ = ["FAR", "MAX_STATES", "Level", "SimpleRun", "Simplest"]

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from model.export.promela import terms
 from model.export.promela.ground import Environment, Grounder
 from model.export.promela.terms import Term
@@ -161,7 +159,3 @@ class Steps:
 
 
 __all__ = ["Flags", "Steps"]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

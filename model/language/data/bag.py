@@ -192,6 +192,3 @@ class Bag(Store):
 
 
 __all__ = ["Bag"]
-
-
-MOST_CONTENTS = MAX_CONTENTS  # released name

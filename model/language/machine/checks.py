@@ -322,11 +322,3 @@ def _size(machine: Machine, sorts: tuple[type[Sort], ...]) -> int:
     for sort in sorts:
         size *= machine.sorts[sort].size
     return size
-
-
-# Released names.
-MOST_ELEMENTS = MAX_ELEMENTS
-MOST_CELLS = MAX_CELLS
-MOST_INSTANCES = MAX_INSTANCES
-MOST_INITIAL = MAX_INITIAL
-MOST_LEVELS = MAX_LEVELS

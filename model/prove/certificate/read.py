@@ -225,6 +225,3 @@ def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
 
 
 __all__ = ["LARGEST", "MAX_LEMMAS", "Certified", "read_certificate"]
-
-
-MOST_LEMMAS = MAX_LEMMAS  # released name

@@ -194,7 +194,4 @@ def _greedy(rows: Bits) -> list[int] | None:
     return chosen
 
 
-__all__ = ["MAX_LITERALS", "MOST_LITERALS", "Literal", "Samples"]
-
-
-MOST_LITERALS = MAX_LITERALS  # released name
+__all__ = ["MAX_LITERALS", "Literal", "Samples"]

@@ -176,7 +176,4 @@ def _free_letters(elements: Sequence[Element], taken: Set[str]) -> dict[Element,
     return found
 
 
-__all__ = ["MAX_INSTANCES", "MOST_INSTANCES", "Clause", "Schema", "Schemas"]
-
-
-MOST_INSTANCES = MAX_INSTANCES  # released name
+__all__ = ["MAX_INSTANCES", "Clause", "Schema", "Schemas"]

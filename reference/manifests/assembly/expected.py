@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import NOBODY, Application, Caveat, Effect, Node, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.node import NODE_LOSS
 from reference.cluster.reasons import CaveatCode
@@ -92,7 +91,3 @@ def _copies_of(
         is_gang=False,
         can_preempt=priorities.can_preempt(pod.spec),
     )
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

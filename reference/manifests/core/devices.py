@@ -6,9 +6,8 @@ import functools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Cluster, Effect, Node, Resources
 from reference.cluster.amounts import SELECTION
 from reference.manifests.core.device_selectors import SelectorError, selects, tests_presence
@@ -228,7 +227,3 @@ def _may_select(device_class: Object, driver: str) -> bool:
         return all(tests_presence(each) or selects(each, driver, {}) for each in _expressions(device_class.spec))
     except SelectorError:
         return True
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

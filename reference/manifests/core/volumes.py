@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Effect, Node, Operator, PodAffinityTerm, Reason, ReasonCode, Requirement, total
 from reference.manifests.core.absence import is_reported_missing
 from reference.manifests.core.amounts import amount_of
@@ -246,10 +245,6 @@ def _stays_with(pod: Pod, users: Sequence[Pod], shapes: Shapes) -> bool:
     shape, labels = shapes.stated(pod), {each.neighbours.labels for each in map(shapes.stated, users) if each}
     terms = (term for term in shape.neighbours.affinity if term.topology_key == _HOSTNAME) if shape else ()
     return any(all(rule.matches(dict(own)) for own in labels for rule in term.selector) for term in terms)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)
 
 
 def _label_users(mount: Mount, users: Sequence[Pod]) -> str:

@@ -9,9 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import (
     Application,
     Caveat,
@@ -320,7 +319,3 @@ class KaiGangs:
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
         return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from decimal import Decimal
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster.node import DEVICE
 from reference.cluster.queue import Queue
 from reference.cluster.resources import MEMORY, VCORE, Resources
@@ -100,7 +99,3 @@ def _weight(field: Field | None, notices: Notices) -> int:
     if value != int(value):
         notices.add(field, f"rounding the weight {value} down", "broken weight")
     return int(value)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Effect, Reason, ReasonCode, Resources, total
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
@@ -346,7 +345,3 @@ class _Quota(QuotaLimits):
                 reason = Reason(text, ReasonCode.QUOTA, quota=self.name, resource=key, **figures)
                 found.append((left // each, reason))
         return found
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect, Operator, Requirement
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings, Transformation, WaitForPodsReady
 from reference.manifests.core.durations import duration_seconds
@@ -176,7 +175,3 @@ def _transformation(stated: Field) -> Transformation:
         outputs.append((base_name(name), ratio.numerator, ratio.denominator))
     replaces = one_of(stated, "strategy", "Retain", "Replace") == "Replace"
     return Transformation(base_name(source), tuple(outputs), replaces, base_name(by), kubernetes_amount("1", by))
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -7,9 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import (
     Caveat,
     Effect,
@@ -605,7 +604,3 @@ def _topology_request(pod: Pod) -> Field | None:
     if "podSetSliceSize" in stated:
         values["podSetSliceSize"] = _count(stated["podSetSliceSize"], 2**31 - 1, "the pods of a slice")
     return next((Field(each.document, each.path, values) for each in stated.values()), None)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

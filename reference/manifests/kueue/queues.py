@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Reason, ReasonCode, Topology
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.queue import Queue
@@ -236,7 +235,3 @@ def _weights(specs: Mapping[str, Field | None]) -> dict[str, int]:
     if all(weight % 1000 == 0 for weight in thousandths.values()):
         return {key: weight // 1000 for key, weight in thousandths.items()}
     return thousandths
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -1,8 +1,1 @@
 """gangproof's own cluster format, cluster/v1."""
-
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

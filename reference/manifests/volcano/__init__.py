@@ -1,8 +1,6 @@
 """Volcano's queues, PodGroups and scheduler configuration."""
 
-from typing import TYPE_CHECKING, Final
-
-from gangproof._aliases import moved_names
+from typing import Final
 
 # Every input is searched for these names, but only the chosen system's readers are loaded.
 GROUP: Final = "scheduling.volcano.sh"
@@ -13,7 +11,3 @@ MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
 QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
 QUEUE_LABEL: Final = "volcano.sh/queue-name"
 TOPOLOGY_GROUP: Final = "topology.volcano.sh"
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -9,9 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster.neighbours import matches_all
 from reference.cluster.node import Node
 from reference.cluster.reasons import Caveat
@@ -163,7 +162,3 @@ def _matches(text: Field, name: str) -> bool:
         return re.search(pattern, name) is not None
     except (re.error, OverflowError, RecursionError):
         raise text.error("a regular expression") from None
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

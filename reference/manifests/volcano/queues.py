@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Caveat, Effect, Queue, Resources
 from reference.cluster.settings.volcano import PluginSettings, QueueStatus, VolcanoSettings
 from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assumed_queue, plant
@@ -139,7 +138,3 @@ def _declared(each: Object, notices: Notices) -> Declared:
         place = spec.need("deserved", "amounts")
         raise place.invalid("deserved exceeds the queue's capability")
     return Declared(each.name, settings, None if above in ("", ROOT) else above, each.field, parent)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

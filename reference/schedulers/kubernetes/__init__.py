@@ -32,7 +32,6 @@ from reference.schedulers.kubernetes.scheduler import Scheduler
 __all__ = [
     "DEFAULT_WEIGHTS",
     "SUPPORTED_FEATURES",
-    "KNOWS",
     "Code",
     "CompositePodGroup",
     "Condition",
@@ -63,6 +62,3 @@ __all__ = [
     "placement_feasible",
     "schedule",
 ]
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -10,9 +10,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
@@ -90,7 +88,6 @@ def placement_feasible(least: int, remaining: int, scheduled: int) -> Code:
 class Algorithm:
     """One root's cycle on one snapshot. Without ``explains``, a result does not say why a pod found no node."""
 
-    @ignores_released_argument("root", 4)
     def __init__(
         self,
         snapshot: Snapshot,
@@ -275,7 +272,3 @@ class Algorithm:
 def _too_few(least: int, remaining: int, scheduled: int) -> Reason:
     text = f"minCount ({least}) cannot be satisfied: {scheduled} scheduled, {remaining} remaining"
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=scheduled + remaining)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

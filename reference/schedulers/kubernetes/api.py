@@ -10,9 +10,7 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names, renamed_attribute
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
 from reference.cluster.gang import with_one_pod
 from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
@@ -158,8 +156,6 @@ class PodSpec:
         """Whether other pods affect its node beyond the resources that they use."""
         return self.has_affinity or bool(self.topology_spread_constraints or self.host_ports)
 
-    minds_others = renamed_attribute("minds_others", "has_required_rules")
-
     @cached_property
     def amounts(self) -> tuple[tuple[str, int], ...]:
         """The positive requests, and one of ``pods``."""
@@ -242,10 +238,3 @@ class Condition:
     def status(self) -> bool:
         """Whether the group has ever been scheduled."""
         return self.reason is Reason.SCHEDULED
-
-
-MOST_LEVELS = MAX_LEVELS  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -10,9 +10,8 @@ import itertools
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import (
     NOTHING,
     Application,
@@ -383,10 +382,3 @@ class _Run:
             evictions=tuple(sorted(self.evictions)),
             partial=tuple(each for each in assignments if each.application in pending),
         )
-
-
-KNOWS = SUPPORTED_FEATURES  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -7,9 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import PODS, Reason, ReasonCode
 from reference.cluster.amounts import resource_name
 from reference.framework.reasons import node_count
@@ -66,7 +64,6 @@ class Filters:
         return passes
 
 
-@ignores_released_argument("nodes", 2)
 def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Options) -> list[int]:
     """Return the weighted sum of all score plugins for each feasible node."""
     spec, profile, around = pod.spec, options.profile, snapshot.around
@@ -90,7 +87,6 @@ def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Opt
     return [sum(weight * scores[i] for weight, scores in weighted) for i in range(len(feasible))]
 
 
-@ignores_released_argument("root", 2)
 def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) -> NodeInfo | None:
     """Return the pod's nominated node if that passes, or else the feasible node with the highest score."""
     return next(iter(best_nodes(snapshot, pod, nodes, options)), None)
@@ -160,7 +156,3 @@ def _roomy_nodes(pod: Pod, left: list[NodeInfo]) -> tuple[list[NodeInfo], dict[s
             lacking[resource] = short
             left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
     return left, lacking
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -141,7 +141,6 @@ class Index:
     """The scores for the most recently added kinds of pods."""
 
     MAX_KINDS = 512
-    MOST_KINDS = MAX_KINDS  # released name
 
     def __init__(self, snapshot: Snapshot, options: Options) -> None:
         self.snapshot = snapshot

@@ -11,9 +11,8 @@ import itertools
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Hashable, Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.framework.neighbourhood import company, selects
 from reference.framework.ties import Candidate, NodeChoices
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
@@ -251,7 +250,3 @@ def _fits(
         return True
     finally:
         snapshot.rollback(mark)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

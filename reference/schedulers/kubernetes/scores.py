@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import MEMORY, VCORE
 from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
 from reference.framework.scores import allocation_score, balanced_allocation
@@ -85,7 +84,3 @@ def _interpolate(shape: Sequence[tuple[int, int]], utilization: int) -> int:
             step = 10 * abs(y1 - y0) * (utilization - x0) // (x1 - x0)  # Go's division truncates towards zero
             return 10 * y0 + (step if y1 > y0 else -step)
     return 10 * shape[0 if utilization <= shape[0][0] else -1][1]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

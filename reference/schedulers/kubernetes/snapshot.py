@@ -85,7 +85,6 @@ class Snapshot:
     """
 
     MAX_CHANGES = 1 << 16
-    MOST_CHANGES = MAX_CHANGES  # released name
     MAX_EXCLUSIONS = 512
 
     def __init__(self, seed: int | None = None) -> None:

@@ -3,6 +3,3 @@
 from reference.schedulers.kueue.policy import LEFT_OUT, POLICY, SUPPORTED_FEATURES, place, schedule
 
 __all__ = ["SUPPORTED_FEATURES", "LEFT_OUT", "POLICY", "place", "schedule"]
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -324,6 +324,3 @@ class _Units:
             if name in self._fine:
                 found[f"{name}/{_FINEST}"] = math.floor(self._exact(amount) * _FINEST)
         return found
-
-
-MOST_REQUESTS = MAX_REQUESTS  # released name

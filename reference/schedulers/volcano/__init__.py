@@ -27,7 +27,6 @@ from reference.schedulers.volcano.ties import Ties
 
 __all__ = [
     "SUPPORTED_FEATURES",
-    "KNOWS",
     "ROOT",
     "Configuration",
     "Edition",
@@ -55,6 +54,3 @@ __all__ = [
     "schedule",
     "tiers",
 ]
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Assignment, Caveat, Cluster, Effect, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
@@ -205,10 +204,3 @@ class _Run:
             return {job.name: diagnosis.reason(job) for job in sorted(waiting, key=lambda j: -j.spec.priority)}
 
         return replace(placed, pending=kept.defer({**pending, **{job.name: None for job in waiting}}, explain))
-
-
-KNOWS = SUPPORTED_FEATURES  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -12,7 +12,6 @@ import itertools
 from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import Constraints, TaintEffect
 from reference.cluster.spreading import SYSTEM_CONSTRAINTS
 from reference.framework.neighbourhood import Neighbourhood
@@ -81,7 +80,6 @@ class NodeIndex:
             known.clear()
         return [known[key] if (key := n.amounts) in known else known.setdefault(key, score(task, n)) for n in nodes]
 
-    @renamed_argument("look", "ranker")
     def ranked(
         self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, ranker: Ranker
     ) -> list[tuple[Rank, NodeInfo]]:
@@ -89,7 +87,6 @@ class NodeIndex:
         current, place = self._order(task, admits, ranker).current, self._place
         return [(rank, node) for node in nodes if (rank := current[place[node.name]]) is not None]
 
-    @renamed_argument("look", "ranker")
     def best(self, task: Task, admits: Admits, ranker: Ranker) -> NodeInfo | None:
         """Return the node of the best rank. Both callbacks must depend only on the task's shape and on the node."""
         order = self._order(task, admits, ranker)
@@ -163,6 +160,3 @@ class NodeIndex:
                 if rank is not None:
                     heapq.heappush(heap, (rank, place))
         return order
-
-
-Look = Ranker  # released name

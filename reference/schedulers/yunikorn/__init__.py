@@ -6,11 +6,10 @@ The core has one method per event, so tests can drive it with random events and 
 
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import on_first_use
+import lazy_loader
 
 __all__ = [
     "CORE_DECIDES",
-    "KNOWS",
     "SUPPORTED_FEATURES",
     "Allocation",
     "ApplicationState",
@@ -32,7 +31,7 @@ __all__ = [
 ]
 
 if TYPE_CHECKING:
-    from reference.schedulers.yunikorn.batch import KNOWS, SUPPORTED_FEATURES, schedule
+    from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
     from reference.schedulers.yunikorn.core import Core
     from reference.schedulers.yunikorn.enabled import Environment, Timers
     from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
@@ -40,16 +39,15 @@ if TYPE_CHECKING:
     from reference.schedulers.yunikorn.partition_state import NotEnabledError
     from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
 else:  # `current`, which most runs use, needs none of these
-    __getattr__ = on_first_use(
+    __getattr__, __dir__, _ = lazy_loader.attach(
         __name__,
-        {
-            "batch": ("KNOWS", "SUPPORTED_FEATURES", "schedule"),
+        submod_attrs={
+            "batch": ("SUPPORTED_FEATURES", "schedule"),
             "core": ("Core",),
             "enabled": ("Environment", "Timers"),
             "events": ("CORE_DECIDES", "Event", "EventName", "Outcome", "Record"),
             "options": ("Gate", "NodeOrder", "Options"),
             "partition_state": ("NotEnabledError",),
             "state": ("Allocation", "ApplicationState", "Ask", "GroupCount", "TrackedApplication"),
-            **dict.fromkeys(("cycle", "nodes", "queues", "reasons"), ()),
         },
     )

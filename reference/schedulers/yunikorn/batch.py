@@ -223,6 +223,3 @@ def _changes_on_nodes(core: Core, placeholders: _Placeholders) -> tuple[list[Ass
             evictions.append(Eviction(placeholder.name, preemptor="", rule=EvictionRule.PLACEHOLDER_TIMEOUT))
     assignments = [Assignment(*place, count) for place, count in sorted(new_pods.items()) if count]
     return assignments, evictions
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -15,9 +15,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import ALONE, MEMORY, VCORE, Constraints, InterPodConstraints, Node, Resources, RunningPod
 from reference.cluster.amounts import resource_name
 from reference.cluster.neighbours import Selector
@@ -442,7 +440,3 @@ class Nodes:
             del self._sorted[bisect.bisect_left(self._sorted, self._scores[i])]
             self._scores[i] = self._score(i)
             bisect.insort(self._sorted, self._scores[i])
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

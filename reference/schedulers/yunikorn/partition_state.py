@@ -172,6 +172,3 @@ class PartitionState:
             app.counted = False
             self.queues.count_gang(app, -1)
         self.epoch += 1
-
-
-Books = PartitionState  # released name

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
 from reference.framework import Policy
 from reference.schedulers.yunikorn import batch
 
@@ -16,7 +13,3 @@ DESIGN = Policy(
     simulator_flags=frozenset({"strict", "release_ms"}),
     accepts=("never_retried",),
 )
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import Cluster, Settings
 from reference.cluster.features import Feature
 from reference.errors import InputError
@@ -85,10 +84,3 @@ POLICIES: Final = RegistryView(
 """The policies with an adapter of their own, as functions of cluster, order, strict and release_ms."""
 SUPPORTED_FEATURES: Final = RegistryView(simulated_features, ("yunikorn-current", "volcano", "kubernetes"))
 """The features of the adapters that support more than plain gangs."""
-
-
-KNOWS = SUPPORTED_FEATURES  # released name
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import Cluster, Resources, TaskGroup
 from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE, gpu_resource
@@ -67,7 +65,3 @@ def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Through
         return Submission(name, gang, arrival, min(max(steps * MS_PER_SECOND // rate, 1), INT64_MAX))
 
     return convert(file, rows, read, cluster)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

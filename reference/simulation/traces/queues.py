@@ -51,6 +51,3 @@ def unknown_queues_text(names: Iterable[str], cluster: Cluster) -> str:
     leaves = leaves_for(cluster)
     fate = f"go to {leaves[0]}" if len(leaves) == 1 else f"are dealt in turn to {sample(list(leaves), 3)}"
     return f"no single queue accepts jobs under the name {sample(sorted(names), 3)}: those jobs {fate}"
-
-
-dealt = round_robin_queues  # released name

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
-from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
@@ -148,7 +147,3 @@ def convert(
 def _has_queue_rules(cluster: Cluster) -> bool:
     """Return whether it can matter to which queue a single tenant's jobs go."""
     return len(cluster.queues.leaves()) > 1 or any(queue.maximum or queue.max_applications for queue in cluster.queues)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

@@ -12,9 +12,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
 from reference.errors import InputError, InputWarning, sample, shorten
@@ -64,7 +62,6 @@ _Sources = Mapping[str, tuple[str, int]]
 """For each time and resource, its column and the size of that column's unit."""
 
 
-@ignores_released_argument("file", 0)
 def is_table(text: str) -> bool:
     """Return whether ``text`` has the header of gangproof's own CSV trace."""
     columns = tables.header(text, (*NEEDED, *_WHOLE_UNITS)).columns
@@ -312,7 +309,3 @@ def _whole(row: Row, column: str, least: int, default: int | None = None) -> int
             raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
         raise NoJob(f"{column} is not a whole number, {least} or more", text)
     return number
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

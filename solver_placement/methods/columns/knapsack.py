@@ -276,6 +276,3 @@ def knapsack(
         spent += spent > 0 or not solve
         d += solve
     return bound * (1 + MARGIN), filled, work
-
-
-MOST_WORK = MAX_WORK  # released name

@@ -2,8 +2,10 @@
 
 import pytest
 
-from gangproof.fixes import Risk, describe, find_fixes
+from gangproof.fixes.report import describe
 from gangproof.fixes.results import PendingPods
+from gangproof.fixes.search import find_fixes
+from gangproof.remedies.setting import Risk
 from gangproof.review.answer import fixes_json
 from tests.gangproof.fixes.test_fixes import EXAMPLES
 from tests.gangproof.fixes.test_rollout import PLAIN

@@ -7,7 +7,9 @@ import pytest
 
 import gangproof
 from gangproof.editing.steps import Phase
-from gangproof.fixes import Risk, find_fixes, write_fixes
+from gangproof.fixes.report import write_fixes
+from gangproof.fixes.search import find_fixes
+from gangproof.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import (
     KUEUE,
     VOLCANO,

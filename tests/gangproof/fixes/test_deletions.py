@@ -5,8 +5,7 @@ import json
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook
-from gangproof.fixes import Risk
-from gangproof.remedies.setting import Change
+from gangproof.remedies.setting import Change, Risk
 from gangproof.whatif.api import what_if
 from gangproof.whatif.cordons import CORDONED_NODE
 from tests.gangproof.fixes.test_rollout import NO_QUOTAS, PLAIN

@@ -2,7 +2,8 @@
 
 import pytest
 
-from gangproof.fixes import Risk, find_fixes
+from gangproof.fixes.search import find_fixes
+from gangproof.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import (
     VOLCANO,
     job,

@@ -8,7 +8,7 @@ import gangproof
 from gangproof.api.example import examples
 from gangproof.render.pending import pending_text
 from gangproof.render.schedule import schedule_text
-from gangproof.review import review
+from gangproof.review.build import review
 from gangproof.review.problems import problems
 from gangproof.review.summary import headline
 from gangproof.review.terminal import review_text

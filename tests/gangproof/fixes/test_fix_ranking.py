@@ -4,9 +4,9 @@ from copy import deepcopy
 from types import SimpleNamespace
 
 from gangproof.analysis.verification import Verdict
-from gangproof.fixes import find_fixes
 from gangproof.fixes.ranking import rank
 from gangproof.fixes.results import Fix
+from gangproof.fixes.search import find_fixes
 from tests.helpers.gangproof.fix_objects import kueue_queues, node, saved, stored
 from tests.helpers.gangproof.public_reports import admitted
 

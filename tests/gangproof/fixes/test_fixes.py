@@ -10,8 +10,9 @@ import yaml
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import run
 from gangproof.editing.source import Source
-from gangproof.fixes import Risk, find_fixes
 from gangproof.fixes.forecast import Forecast
+from gangproof.fixes.search import find_fixes
+from gangproof.remedies.setting import Risk
 from tests.helpers.gangproof.fix_objects import node, obj, pod
 from tests.helpers.gangproof.step_clock import step_clock
 from tests.helpers.paths import ROOT

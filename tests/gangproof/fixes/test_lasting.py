@@ -7,8 +7,9 @@ import pytest
 import gangproof
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.fixes import find_fixes
-from gangproof.review import changes, review
+from gangproof.fixes.search import find_fixes
+from gangproof.review.build import review
+from gangproof.review.difference import changes
 from tests.helpers.gangproof.fix_objects import (
     kueue_conf,
     kueue_job,

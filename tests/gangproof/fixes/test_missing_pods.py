@@ -8,7 +8,7 @@ from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.editing.edits import assign
 from gangproof.editing.source import Source
-from gangproof.fixes import find_fixes
+from gangproof.fixes.search import find_fixes
 from gangproof.whatif.api import what_if
 from reference.manifests import load
 from tests.helpers.gangproof.fix_objects import VOLCANO, job, kueue_job, kueue_queues, node, obj, pods_of, saved, stored

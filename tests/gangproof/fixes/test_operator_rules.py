@@ -9,8 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import gangproof
-from gangproof.fixes import find_fixes
-from gangproof.review import review
+from gangproof.fixes.search import find_fixes
+from gangproof.review.build import review
 from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
 from reference.cluster import ReasonCode
 from reference.manifests import load

@@ -7,12 +7,12 @@ import pytest
 import gangproof
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import main
-from gangproof.fixes import Fix, Fixes, Problem, describe
-from gangproof.fixes.report import fixes_text
+from gangproof.fixes.report import describe, fixes_text
+from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.render.pending import pending_text
 from gangproof.render.placement import caveat_lines
-from gangproof.review import review, with_fixes
 from gangproof.review.actions import actions
+from gangproof.review.build import review, with_fixes
 from gangproof.review.deadlock import deadlock_of
 from gangproof.review.effects import doubts_text
 from gangproof.review.overview import pools, queue_bars

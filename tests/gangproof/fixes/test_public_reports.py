@@ -7,9 +7,9 @@ import pytest
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.editing.source import Source
-from gangproof.fixes import find_fixes
 from gangproof.fixes.forecast import Forecast
 from gangproof.fixes.report import fixes_text
+from gangproof.fixes.search import find_fixes
 from gangproof.systems.kueue.backing import unbacked_quotas
 from tests.helpers.gangproof.fix_objects import (
     job,

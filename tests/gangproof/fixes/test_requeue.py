@@ -2,7 +2,7 @@
 
 import pytest
 
-from gangproof.fixes import find_fixes
+from gangproof.fixes.search import find_fixes
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, owned_by_job, settings
 from tests.helpers.gangproof.review_objects import written

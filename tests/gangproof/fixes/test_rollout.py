@@ -8,11 +8,12 @@ from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.analysis.verification.budget import Exhausted
 from gangproof.editing.edits import assign
-from gangproof.fixes import Risk, describe, find_fixes, write_fixes
 from gangproof.fixes.forecast import Prospect
+from gangproof.fixes.report import describe, write_fixes
 from gangproof.fixes.rollout import Rollout
+from gangproof.fixes.search import find_fixes
 from gangproof.fixes.trials import Goal
-from gangproof.remedies.setting import Change
+from gangproof.remedies.setting import Change, Risk
 from gangproof.review.answer import fixes_json
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from gangproof.whatif.api import what_if

@@ -8,15 +8,15 @@ from gangproof.analysis.verification import Question, Verdict
 from gangproof.editing.edits import assign
 from gangproof.editing.source import Source
 from gangproof.editing.steps import Phase
-from gangproof.fixes import Risk, find_fixes
 from gangproof.fixes.forecast import Forecast, Prospect
 from gangproof.fixes.plan import Plan
+from gangproof.fixes.search import find_fixes
 from gangproof.fixes.trials import Goal, Trials
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.namespaces import namespace_quotas
 from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change
+from gangproof.remedies.setting import Change, Risk
 from gangproof.systems.volcano.configuration import Configuration
 from gangproof.systems.volcano.remedies import VolcanoRemedies
 from gangproof.systems.yunikorn.remedies import YuniKornRemedies

@@ -5,7 +5,7 @@ import pytest
 from gangproof.editing.edits import edited
 from gangproof.editing.source import Source
 from gangproof.editing.work import work_of
-from gangproof.fixes import find_fixes
+from gangproof.fixes.search import find_fixes
 from tests.helpers.gangproof.fix_objects import (
     KUEUE,
     VOLCANO,

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from gangproof import explain_pending
-from gangproof.review import review
+from gangproof.review.build import review
 from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model

@@ -7,8 +7,8 @@ import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import verify
-from gangproof.fixes import find_fixes
 from gangproof.fixes.report import describe
+from gangproof.fixes.search import find_fixes
 from gangproof.snapshots import Snapshot
 from gangproof.snapshots.redact import redact
 from gangproof.systems import default_policy

@@ -13,10 +13,10 @@ from hypothesis import given, settings
 
 from gangproof.cli import run
 from gangproof.render.amounts import show_amount
-from gangproof.review import Budget, changes, review
 from gangproof.review.actions import actions
 from gangproof.review.answer import review_json
-from gangproof.review.build import build
+from gangproof.review.build import Budget, build, review
+from gangproof.review.difference import changes
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
 from gangproof.review.subject import Subject

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from gangproof.cli import run
-from gangproof.review import changes, review
+from gangproof.review.build import review
+from gangproof.review.difference import changes
 from gangproof.review.subject import read_one_or_two
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT

@@ -11,10 +11,11 @@ import pytest
 from hypothesis import given, settings
 
 from gangproof.cli import run
-from gangproof.review import Budget, changes, render, review
 from gangproof.review.advisories import advisories
 from gangproof.review.answer import review_json
-from gangproof.review.build import build
+from gangproof.review.build import Budget, build, review
+from gangproof.review.difference import changes
+from gangproof.review.page import render
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
 from gangproof.review.terminal import review_text

@@ -13,8 +13,9 @@ from gangproof import explain_pending
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.fixes import find_fixes
-from gangproof.review import changes, review, with_fixes
+from gangproof.fixes.search import find_fixes
+from gangproof.review.build import review, with_fixes
+from gangproof.review.difference import changes
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,

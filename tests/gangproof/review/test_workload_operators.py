@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from gangproof.review import review
+from gangproof.review.build import review
 from gangproof.snapshots.redact import redact
 from reference.cluster.controller import PodLoss
 from reference.manifests import load

@@ -3,7 +3,7 @@
 import pytest
 
 import gangproof
-from gangproof.fixes import find_fixes
+from gangproof.fixes.search import find_fixes
 from gangproof.whatif.text import what_if_text
 from tests.helpers.gangproof import claim_objects as claims
 from tests.helpers.gangproof.generated_clusters import SELECTORS, SYSTEMS, claiming, gang, machine, running, settings

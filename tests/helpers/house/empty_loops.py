@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.helpers.house.sources import PACKAGES, modules
 from tests.helpers.paths import ROOT
 
-FROZEN = ("specs/_released/", "gangproof/_aliases/", "model/language/released/")
+FROZEN = ("specs/_released/", "model/language/released/")
 
 
 def empty_loops(root: Path) -> Iterator[str]:

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import ANYWHERE, PODS, InterPodConstraints
 from reference.cluster.cards import short_of_cards
 from reference.framework.neighbourhood import Filter
@@ -134,7 +132,3 @@ def drawn_nodes(session: Session, names: list[str]) -> list[str]:
         return names
     first = session.ties.choices.choose(names, tuple(names))
     return [first, *(name for name in names if name != first)]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

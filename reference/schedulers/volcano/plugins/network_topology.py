@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import moved_names
 from reference.cluster import total
 from reference.framework.node_state import short_of
 from reference.framework.scores import MAX_SCORE
@@ -129,7 +128,3 @@ class NetworkTopologyAware(Plugin):
                 if leaf and scores.get(leaf) == best:
                     scores[leaf] += count / len(job.tasks)
         return [scores[leaf] for leaf in leaves]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

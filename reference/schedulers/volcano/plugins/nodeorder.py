@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from gangproof._aliases import moved_names
 from reference.cluster import MEMORY, VCORE
 from reference.framework import scores
 from reference.framework.node_state import non_zero
@@ -84,7 +83,3 @@ class NodeOrder(Plugin):
 def _normalised(raw: list[int], reverse: bool) -> list[int]:
     most = max(raw, default=0)
     return [scores.normalised(each, most, reverse) for each in raw]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

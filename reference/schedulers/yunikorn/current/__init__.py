@@ -4,9 +4,6 @@ It reproduces upstream's bugs, except where upstream crashes or corrupts its acc
 The ``repaired`` option applies the fixes that the findings suggest.
 """
 
-from typing import TYPE_CHECKING
-
-from gangproof._aliases import moved_names
 from reference.cluster import Limit
 from reference.schedulers.yunikorn.current.application import Application, PlaceholderData, Request
 from reference.schedulers.yunikorn.current.messages import (
@@ -53,7 +50,3 @@ __all__ = [
     "TerminationType",
     "UpdatedApplication",
 ]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = moved_names(__name__)

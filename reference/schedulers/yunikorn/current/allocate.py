@@ -6,13 +6,11 @@ pkg/scheduler/partition.go (UpdateAllocation).
 
 from __future__ import annotations
 
-from gangproof._aliases import renamed_argument
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 
-@renamed_argument("books", "partition")
 def add_allocation(partition: PartitionState, app: Application, request: Request, replaces: bool = False) -> None:
     """Add ``request`` to its application and update the state. The caller has updated the node and queues.
 
@@ -41,7 +39,6 @@ def _start_placeholder_timer(partition: PartitionState, app: Application) -> Non
         app.placeholder_timer = partition.now + app.timeout_ms
 
 
-@renamed_argument("books", "partition")
 def allocate(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Allocate a pending ask on ``node``. An Accepted application now counts against maxapplications."""
     partition.put_on(node, request)
@@ -53,7 +50,6 @@ def allocate(partition: PartitionState, app: Application, request: Request, node
         app.queue.set_allocating(app.id)
 
 
-@renamed_argument("books", "partition")
 def recover(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Add a pod that is already bound, ignoring quotas. A New application becomes Accepted."""
     app.queue.increase(request.resources)
@@ -65,7 +61,6 @@ def recover(partition: PartitionState, app: Application, request: Request, node:
     add_allocation(partition, app, request)
 
 
-@renamed_argument("books", "partition")
 def place(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Allocate an ask on the node that the shim chose, ignoring quotas. It must no longer be pending."""
     app.queue.increase(request.resources)
@@ -74,7 +69,6 @@ def place(partition: PartitionState, app: Application, request: Request, node: s
     add_allocation(partition, app, request)
 
 
-@renamed_argument("books", "partition")
 def park(partition: PartitionState, app: Application, request: Request, placeholder: Request, node: str) -> None:
     """Link a real ask to ``placeholder``, which must not be released or preempted, until its release is confirmed.
 

@@ -196,8 +196,6 @@ class Application:
         """Whether any ask is pending."""
         return bool(self.waiting)
 
-    pends = has_pending_asks  # released name
-
     def placeholders(self) -> list[Request]:
         """Return the allocated placeholders in allocation order. Upstream uses a map's order."""
         return [request for request in self.allocations.values() if request.placeholder]

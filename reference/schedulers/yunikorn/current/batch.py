@@ -66,6 +66,3 @@ def placement_of(run: Gangs, pending: Mapping[str, str] | None = None) -> Placem
 def _assignments(gangs: Iterable[Gang]) -> tuple[Assignment, ...]:
     cells = Counter((gang.application.name, pod.task_group, pod.node) for gang in gangs for pod in gang.new_pods())
     return tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
-
-
-KNOWS = SUPPORTED_FEATURES  # released name

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import Resources, SortPolicy
 from reference.schedulers.yunikorn.current.allocate import allocate, park
 from reference.schedulers.yunikorn.current.application import Application, Request
@@ -33,7 +32,6 @@ from reference.schedulers.yunikorn.current.states import ApplicationState
 OfLeaf = Callable[[PartitionState, QueueState], Result | None]
 
 
-@renamed_argument("books", "partition")
 def try_reserved(partition: PartitionState) -> Result | None:
     """Allocate an ask that has reserved a node."""
     epoch, queues = partition.epoch, partition.queues.values() if partition.node_reservations else ()
@@ -42,7 +40,6 @@ def try_reserved(partition: PartitionState) -> Result | None:
     return _announced(partition, _first(partition, partition.root, reserved_allocation))
 
 
-@renamed_argument("books", "partition")
 def try_placeholder(partition: PartitionState) -> Result | None:
     """Start replacing a placeholder, and ask the shim to release it."""
     if not (leaves := [queue for queue in partition.queues.values() if queue.replacing.apps]):
@@ -54,14 +51,12 @@ def try_placeholder(partition: PartitionState) -> Result | None:
     return result
 
 
-@renamed_argument("books", "partition")
 def try_normal(partition: PartitionState) -> Result | None:
     """Allocate an ask that waits for no placeholder. If it only reserves a node, return None."""
     reconsider(partition)
     return _announced(partition, _first(partition, partition.root, _allocation))
 
 
-@renamed_argument("books", "partition")
 def try_ask(partition: PartitionState, request: Request, node: str = "") -> Result | None:
     """Allocate one ask out of turn, on ``node`` or on the best node. Every limit applies."""
     app = partition.applications[request.application]

@@ -9,14 +9,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import Resources, total
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import TERMINATED, ApplicationState
 
 
-@renamed_argument("books", "partition")
 def broken_invariants(partition: PartitionState) -> list[str]:
     """Return one line for each violated invariant."""
     return [*_of_applications(partition), *_of_nodes(partition), *_of_queues(partition), *_of_users(partition)]

@@ -397,6 +397,3 @@ class PartitionState:
             each.reconfigure()
         self.configure_limits()
         self.epoch += 1
-
-
-Books = PartitionState  # released name

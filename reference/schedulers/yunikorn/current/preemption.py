@@ -15,7 +15,6 @@ from dataclasses import dataclass
 from functools import cached_property, reduce
 from typing import Final, cast
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.yunikorn import PreemptionPolicy
 from reference.framework.choices import Choices
@@ -30,7 +29,6 @@ RETRY_MS: Final = 15_000
 _ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
 
 
-@renamed_argument("books", "partition")
 def can_preempt(partition: PartitionState, leaf: QueueState) -> bool:
     """Return whether any ask of ``leaf`` can ever preempt."""
     return partition.options.preemption and leaf.limits.has_guarantee
@@ -46,7 +44,6 @@ def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
     return max(earliest + (ask.preemption_checked - earliest) % RETRY_MS, ask.preemption_checked + RETRY_MS)
 
 
-@renamed_argument("books", "partition")
 def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, nodes_tried: bool) -> Result | None:
     """Evict victims for ``ask`` if an attempt is due. The result reserves the node for it."""
     if next_attempt(leaf, ask, partition.now) != partition.now:

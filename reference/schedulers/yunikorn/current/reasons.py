@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.errors import sample
@@ -20,7 +19,6 @@ from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.reasons import exceeded, why_no_node, why_no_quota
 
 
-@renamed_argument("books", "partition")
 def why_waiting(partition: PartitionState, app: Application, ask: Request) -> Reason:
     """Return what stops ``ask``: maxapplications, a user limit, a quota, or the nodes."""
     if app.state is ApplicationState.ACCEPTED:

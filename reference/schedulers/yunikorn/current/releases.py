@@ -14,7 +14,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from gangproof._aliases import renamed_argument
 from reference.schedulers.yunikorn.current.allocate import add_allocation
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.messages import AllocationRelease, AllocationResponse, TerminationType
@@ -32,7 +31,6 @@ class Removed:
     confirmed: tuple[Request, ...] = ()
 
 
-@renamed_argument("books", "partition")
 def release(partition: PartitionState, message: AllocationRelease) -> Removed:
     """Handle a release from the shim. An unknown application is ignored.
 
@@ -136,7 +134,6 @@ def _put_in_place(partition: PartitionState, app: Application, placeholder: Requ
         app.queue.change_preempting(placeholder.resources * -1)
 
 
-@renamed_argument("books", "partition")
 def remove_asks(partition: PartitionState, app: Application, key: str = "") -> None:
     """Remove one ask, or all for an empty key. An application with nothing left completes."""
     if not app.requests:
@@ -166,7 +163,6 @@ def _remove_all(partition: PartitionState, app: Application) -> list[Request]:
     return gone
 
 
-@renamed_argument("books", "partition")
 def remove_application(partition: PartitionState, name: str) -> tuple[Request, ...]:
     """Delete an application, if it exists, and return its allocations."""
     app = partition.applications.get(name)
@@ -178,7 +174,6 @@ def remove_application(partition: PartitionState, name: str) -> tuple[Request, .
     return tuple(gone)
 
 
-@renamed_argument("books", "partition")
 def remove_node(partition: PartitionState, node: str) -> Removed:
     """Remove a node, if it exists, and release its allocations.
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current.allocate import allocate
 from reference.schedulers.yunikorn.current.application import Application, Request
@@ -24,7 +23,6 @@ RESERVATION_TIMEOUT_MS: Final = 2 * 60 * 60 * 1000
 """Upstream's timeout is 60 minutes, and it is applied twice."""
 
 
-@renamed_argument("books", "partition")
 def candidate(partition: PartitionState, app: Application, request: Request) -> str | None:
     """Return the node to reserve for an ask that fits nowhere now, or None."""
     if request.key in app.reservations or partition.now - request.created <= RESERVATION_DELAY_MS:
@@ -37,7 +35,6 @@ def candidate(partition: PartitionState, app: Application, request: Request) -> 
     return best
 
 
-@renamed_argument("books", "partition")
 def reconsider(partition: PartitionState) -> None:
     """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
     nodes: dict[Resources, str | None] = {}
@@ -55,7 +52,6 @@ def reconsider(partition: PartitionState) -> None:
                 app.queue.untried.add(app)
 
 
-@renamed_argument("books", "partition")
 def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) -> None:
     """Cancel the reservation of an ask that has waited for hours and has a lower priority than ``preemptor``."""
     for other in list(partition.node_reservations[node].values()):
@@ -64,7 +60,6 @@ def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) ->
             partition.unreserve(partition.applications[other.application], other.key)
 
 
-@renamed_argument("books", "partition")
 def required_node(partition: PartitionState, app: Application, request: Request) -> Result | None:
     """Allocate an ask on its required node, or reserve that node. Reservations of other asks there are cancelled."""
     node = request.required_node
@@ -82,7 +77,6 @@ def required_node(partition: PartitionState, app: Application, request: Request)
     return Result(ResultType.RESERVED, request, node)
 
 
-@renamed_argument("books", "partition")
 def can_take(partition: PartitionState, request: Request, node: str) -> bool:
     """Return whether ``node`` can take ``request`` now."""
     return (
@@ -92,7 +86,6 @@ def can_take(partition: PartitionState, request: Request, node: str) -> bool:
     )
 
 
-@renamed_argument("books", "partition")
 def reserved_allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     """Allocate an ask of this leaf that has a reservation, on the reserved node or another one."""
     if leaf.reserved_epoch != partition.epoch:
@@ -140,7 +133,6 @@ def _take(partition: PartitionState, app: Application, request: Request, node: s
     return Result(ResultType.ALLOCATED_RESERVED, request, node)
 
 
-@renamed_argument("books", "partition")
 def preempt_for_required_node(partition: PartitionState, request: Request, node: str) -> list[Request]:
     """Evict and return victims on ``node``, or none if they would not make room.
 

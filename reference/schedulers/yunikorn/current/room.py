@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import Resources
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
@@ -18,7 +17,6 @@ def fits(request: Request, *rooms: Resources | None) -> bool:
     return True
 
 
-@renamed_argument("books", "partition")
 def user_room(partition: PartitionState, app: Application) -> Resources | None:
     """Return the headroom of the application's user and group, or None if unlimited."""
     if not partition.users.has_limits:
@@ -26,7 +24,6 @@ def user_room(partition: PartitionState, app: Application) -> Resources | None:
     return partition.users.head_room(partition.path_names(app), app.id, app.user, app.groups)
 
 
-@renamed_argument("books", "partition")
 def may_start(partition: PartitionState, app: Application) -> bool:
     """Return whether the maxapplications of queues, user and group let an Accepted application allocate."""
     users = partition.users
@@ -35,7 +32,6 @@ def may_start(partition: PartitionState, app: Application) -> bool:
     )
 
 
-@renamed_argument("books", "partition")
 def passes(partition: PartitionState, request: Request, node: str, replaces: bool = False) -> bool:
     """Run the predicates, without resources. A pod that ``replaces`` a placeholder skips the rules between pods.
 
@@ -46,14 +42,12 @@ def passes(partition: PartitionState, request: Request, node: str, replaces: boo
     return allowed and (partition.predicates is None or partition.predicates(request, node))
 
 
-@renamed_argument("books", "partition")
 def is_kept(partition: PartitionState, request: Request, node: str) -> bool:
     """Return whether ``node`` is reserved for other asks."""
     kept = partition.node_reservations.get(node)
     return kept is not None and request.id not in kept
 
 
-@renamed_argument("books", "partition")
 def choices(partition: PartitionState, request: Request) -> Iterator[str]:
     """Yield the unreserved nodes that can take ``request``, in node order."""
     for node in partition.nodes.choices(request.resources, request.constraints, request.neighbours):
@@ -61,7 +55,6 @@ def choices(partition: PartitionState, request: Request) -> Iterator[str]:
             yield node
 
 
-@renamed_argument("books", "partition")
 def first_node(partition: PartitionState, request: Request) -> str | None:
     """Return the first of ``choices``, or None."""
     if partition.nodes.are_full(request.resources, request.constraints):

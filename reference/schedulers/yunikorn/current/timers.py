@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof._aliases import renamed_argument
 from reference.cluster import GangStyle
 from reference.schedulers.yunikorn.current.application import DEFAULT_TIMEOUT_MS, Application, Request
 from reference.schedulers.yunikorn.current.messages import AddApplication, TerminationType
@@ -22,13 +21,11 @@ def timeout_of(message: AddApplication, now: int) -> int:
     return timeout if message.created is None else max(timeout - (now - message.created), 1)
 
 
-@renamed_argument("books", "partition")
 def next_due(partition: PartitionState) -> int | None:
     """Return when the next timer fires, or None."""
     return min((due for due, _, _ in _timers(partition)), default=None)
 
 
-@renamed_argument("books", "partition")
 def first(partition: PartitionState) -> tuple[int, Application] | None:
     """Return the next timer's time and application. Ties go to the earlier arrival."""
     found = min(_timers(partition), key=lambda timer: timer[:2], default=None)
@@ -43,7 +40,6 @@ def _timers(partition: PartitionState) -> Iterator[tuple[int, int, Application]]
             yield app.state_timer.due, app.arrival, app
 
 
-@renamed_argument("books", "partition")
 def fire_due(partition: PartitionState) -> None:
     """Fire all due timers, by time and then by arrival."""
     while (due := first(partition)) is not None and due[0] <= partition.now:
@@ -55,7 +51,6 @@ def fire_due(partition: PartitionState) -> None:
         partition.settle()
 
 
-@renamed_argument("books", "partition")
 def placeholder_timeout(partition: PartitionState, app: Application) -> None:
     """Handle a placeholder timeout.
 
@@ -107,7 +102,6 @@ def _release_free(partition: PartitionState, app: Application, why: str) -> None
     partition.ask_for(free, TerminationType.TIMEOUT, why)
 
 
-@renamed_argument("books", "partition")
 def state_timeout(partition: PartitionState, app: Application) -> None:
     """Fire the state timer. A Completing application first releases its placeholders, and completes with the last."""
     timer = app.state_timer

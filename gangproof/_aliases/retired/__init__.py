@@ -1,1 +1,0 @@
-"""Released modules that the product has replaced, kept as they were for the programs that import them."""
