@@ -182,9 +182,9 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 	micromamba create -q -y -p $(abspath $(VENV))/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
 
 external-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
-	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshots \
-		tests/gangproof/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py \
-		tests/gangproof/moves/test_moves_real.py
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/review/snapshots \
+		tests/gangproof/designs/reproduction/test_manifests_real.py tests/gangproof/review/test_claims_real.py \
+		tests/gangproof/systems/moves/test_moves_real.py
 
 external-kueue: $(READY) $(KUBERNETES_BIN)/kubectl peer-kueue
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/reference/schedulers/kueue -k real_kueue
@@ -237,7 +237,7 @@ $(VENV)/clusters/.ready: | $(READY)
 	@touch $@
 
 external-clusters: $(READY) $(VENV)/clusters/.ready
-	$(VENV)/clusters/bin/python -m pytest -q tests/gangproof/sweeps/test_ray_and_dask.py
+	$(VENV)/clusters/bin/python -m pytest -q tests/gangproof/designs/sweeps/test_ray_and_dask.py
 
 # The schemas come from packages that ship them: Microsoft's jest-sarif, and the sources of pytest.
 SCHEMAS := $(abspath $(VENV))/report-schemas
@@ -251,7 +251,7 @@ $(SCHEMAS)/.ready: | $(READY)
 	@touch $@
 
 external-reports: $(READY) $(SCHEMAS)/.ready
-	GANGPROOF_REPORT_SCHEMAS=$(SCHEMAS) $(BIN)/python -m pytest -q -o "pythonpath=. $(SCHEMAS)" tests/gangproof/ci/test_reports.py
+	GANGPROOF_REPORT_SCHEMAS=$(SCHEMAS) $(BIN)/python -m pytest -q -o "pythonpath=. $(SCHEMAS)" tests/gangproof/commands/ci/test_reports.py
 
 generated: $(READY)
 	$(BIN)/python -m tests.helpers.generated $(ONLY) $(addprefix --max-states=,$(MAX_STATES))

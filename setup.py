@@ -17,7 +17,7 @@ class BuildWithExamples(build_py):
             target = Path(self.build_lib, "gangproof", name)
             shutil.rmtree(target, ignore_errors=True)
             shutil.copytree(name, target, ignore=shutil.ignore_patterns("__pycache__", ".*"))
-        include_linked_pages = runpy.run_path("gangproof/linked_pages.py")["include_linked_pages"]
+        include_linked_pages = runpy.run_path("gangproof/inputs/linked_pages.py")["include_linked_pages"]
         include_linked_pages(Path("notebooks"), Path(self.build_lib, "gangproof", "notebooks"))
 
 

@@ -7,9 +7,9 @@ import runpy
 from pathlib import Path
 
 import gangproof
-from gangproof._user_files import neighbours_in
-from gangproof.drivers.runs import Run
-from gangproof.drivers.vocabulary import Vocabulary
+from gangproof.designs.drivers.runs import Run
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from gangproof.runtime.user_files import neighbours_in
 from model.language import Machine, Sort, require
 from reference.external.drivers import connect
 

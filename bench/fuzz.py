@@ -14,7 +14,7 @@ import planted_bugs
 import planted_history
 
 import gangproof
-from gangproof.api.fuzz import DEFAULT_CLUSTERS
+from gangproof.placements.fuzz.api import DEFAULT_CLUSTERS
 from reference.framework import get_policy, policy_names
 from solver_placement.fuzzing.search import Search
 from solver_placement.fuzzing.trial import CRASH, Subject

@@ -21,6 +21,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from model.explore import explore
 from model.lowering.lower import lower
+from model.parameters.smt.solving import Deadline
 from model.prove import prove
 from model.prove.bounded import bounded
 from model.prove.certificate.check import Answer, check_certificate
@@ -28,8 +29,7 @@ from model.prove.certificate.making import write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants

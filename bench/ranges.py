@@ -18,7 +18,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 import gangproof
-from model.ranges import cover, deciding
+from model.parameters.ranges import cover, deciding
 from specs._support.loading import Instance
 
 FOLDER = Path(__file__).resolve().parent / "proposals"

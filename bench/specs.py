@@ -18,7 +18,7 @@ from types import MappingProxyType
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from model.explore import explore
-from model.verdict import Verdict
+from model.results.verdict import Verdict
 from specs._support.loading import load_spec
 from specs.registry import SHIPPED
 

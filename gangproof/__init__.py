@@ -13,45 +13,46 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
-from gangproof import _cells, _shared_names
-from gangproof.errors import UserError, explain_platform
-from gangproof.shadowing import explain_shadowing
+from gangproof.runtime import cells as _cells
+from gangproof.runtime import shared_names as _shared_names
+from gangproof.runtime.errors import UserError, explain_platform
+from gangproof.runtime.shadowing import explain_shadowing
 
 if TYPE_CHECKING:
-    from gangproof.api.check import check, simulate
-    from gangproof.api.clusters.inputs import load
-    from gangproof.api.compare import compare
-    from gangproof.api.comparison.allocation import allocation_curves
-    from gangproof.api.comparison.worst_case import worst_case
-    from gangproof.api.conform import conform
-    from gangproof.api.diff import diff
-    from gangproof.api.example import example, examples
-    from gangproof.api.explain import explain
-    from gangproof.api.export import export, state_graph
-    from gangproof.api.fuzz import fuzz
-    from gangproof.api.lint import lint
-    from gangproof.api.mutants import list_mutants, mutants
-    from gangproof.api.pending import explain_pending
-    from gangproof.api.place import place
-    from gangproof.api.prove import prove, verify_certificate
-    from gangproof.api.replay import replay
-    from gangproof.api.scenario import scenario
-    from gangproof.api.schedule import schedule
-    from gangproof.api.simulate import simulate_cluster
-    from gangproof.api.slice import check_slice
-    from gangproof.api.specs import Spec, combine, list_specs, machine, vary
-    from gangproof.api.stepping import run, show
-    from gangproof.drivers.api import fuzz_driver
-    from gangproof.rankings.api import rank
-    from gangproof.render.answers import to_json
+    from gangproof.designs.check.api import check, simulate
+    from gangproof.designs.conform.api import conform
+    from gangproof.designs.diff.api import diff
+    from gangproof.designs.drivers.api import fuzz_driver
+    from gangproof.designs.explain import explain
+    from gangproof.designs.export import export, state_graph
+    from gangproof.designs.mutants.api import list_mutants, mutants
+    from gangproof.designs.prove.api import prove, verify_certificate
+    from gangproof.designs.replay import replay
+    from gangproof.designs.slice import check_slice
+    from gangproof.designs.specs import Spec, combine, list_specs, machine, vary
+    from gangproof.designs.stepping import run, show
+    from gangproof.designs.sweeps.api import sweep
+    from gangproof.inputs.example import example, examples
+    from gangproof.inputs.loading import load
+    from gangproof.output.json import to_json
+    from gangproof.placements.allocation.api import allocation_curves
+    from gangproof.placements.compare.api import compare
+    from gangproof.placements.fuzz.api import fuzz
+    from gangproof.placements.over_time.api import compare_over_time
+    from gangproof.placements.place.api import place
+    from gangproof.placements.rankings.api import rank
+    from gangproof.placements.scenario.api import scenario
+    from gangproof.placements.schedule.api import schedule
+    from gangproof.placements.simulate.api import simulate_cluster
+    from gangproof.placements.worst_case.api import worst_case
     from gangproof.review.api import review_cluster
-    from gangproof.snapshots.api import snapshot
-    from gangproof.snapshots.snapshot_ray import snapshot_ray
-    from gangproof.sweeps.api import sweep
-    from gangproof.sweeps.over_time import compare_over_time
-    from gangproof.whatif.api import what_if
-    from model.ranges.between import Between
-    from model.verdict import Outcome
+    from gangproof.review.lint.api import lint
+    from gangproof.review.pending.api import explain_pending
+    from gangproof.review.snapshots.api import snapshot
+    from gangproof.review.snapshots.snapshot_ray import snapshot_ray
+    from gangproof.review.whatif.api import what_if
+    from model.parameters.ranges.between import Between
+    from model.results.verdict import Outcome
     from reference.cluster import (
         Application,
         Assignment,
@@ -108,40 +109,40 @@ __all__ = [
 ]  # fmt: skip
 
 _MODULES: Final = {
-    "gangproof.api.comparison.allocation": ("allocation_curves",),
-    "gangproof.api.check": ("check", "simulate"),
-    "gangproof.api.compare": ("compare",),
-    "gangproof.api.conform": ("conform",),
-    "gangproof.api.diff": ("diff",),
-    "gangproof.api.example": ("example", "examples"),
-    "gangproof.api.explain": ("explain",),
-    "gangproof.api.export": ("export", "state_graph"),
-    "gangproof.api.fuzz": ("fuzz",),
-    "gangproof.drivers.api": ("fuzz_driver",),
-    "gangproof.api.clusters.inputs": ("load",),
-    "gangproof.api.lint": ("lint",),
-    "gangproof.api.mutants": ("list_mutants", "mutants"),
-    "gangproof.sweeps.over_time": ("compare_over_time",),
-    "gangproof.api.pending": ("explain_pending",),
-    "gangproof.api.place": ("place",),
-    "gangproof.api.prove": ("prove", "verify_certificate"),
-    "gangproof.rankings.api": ("rank",),
-    "gangproof.api.replay": ("replay",),
+    "gangproof.placements.allocation.api": ("allocation_curves",),
+    "gangproof.designs.check.api": ("check", "simulate"),
+    "gangproof.placements.compare.api": ("compare",),
+    "gangproof.designs.conform.api": ("conform",),
+    "gangproof.designs.diff.api": ("diff",),
+    "gangproof.inputs.example": ("example", "examples"),
+    "gangproof.designs.explain": ("explain",),
+    "gangproof.designs.export": ("export", "state_graph"),
+    "gangproof.placements.fuzz.api": ("fuzz",),
+    "gangproof.designs.drivers.api": ("fuzz_driver",),
+    "gangproof.inputs.loading": ("load",),
+    "gangproof.review.lint.api": ("lint",),
+    "gangproof.designs.mutants.api": ("list_mutants", "mutants"),
+    "gangproof.placements.over_time.api": ("compare_over_time",),
+    "gangproof.review.pending.api": ("explain_pending",),
+    "gangproof.placements.place.api": ("place",),
+    "gangproof.designs.prove.api": ("prove", "verify_certificate"),
+    "gangproof.placements.rankings.api": ("rank",),
+    "gangproof.designs.replay": ("replay",),
     "gangproof.review.api": ("review_cluster",),
-    "gangproof.api.scenario": ("scenario",),
-    "gangproof.api.schedule": ("schedule",),
-    "gangproof.api.simulate": ("simulate_cluster",),
-    "gangproof.api.slice": ("check_slice",),
-    "gangproof.api.specs": ("Spec", "combine", "list_specs", "machine", "vary"),
-    "gangproof.api.stepping": ("run", "show"),
-    "gangproof.sweeps.api": ("sweep",),
-    "gangproof.snapshots.snapshot_ray": ("snapshot_ray",),
-    "gangproof.snapshots.api": ("snapshot",),
-    "gangproof.api.comparison.worst_case": ("worst_case",),
-    "gangproof.render.answers": ("to_json",),
-    "gangproof.whatif.api": ("what_if",),
-    "model.ranges.between": ("Between",),
-    "model.verdict": ("Outcome",),
+    "gangproof.placements.scenario.api": ("scenario",),
+    "gangproof.placements.schedule.api": ("schedule",),
+    "gangproof.placements.simulate.api": ("simulate_cluster",),
+    "gangproof.designs.slice": ("check_slice",),
+    "gangproof.designs.specs": ("Spec", "combine", "list_specs", "machine", "vary"),
+    "gangproof.designs.stepping": ("run", "show"),
+    "gangproof.designs.sweeps.api": ("sweep",),
+    "gangproof.review.snapshots.snapshot_ray": ("snapshot_ray",),
+    "gangproof.review.snapshots.api": ("snapshot",),
+    "gangproof.placements.worst_case.api": ("worst_case",),
+    "gangproof.output.json": ("to_json",),
+    "gangproof.review.whatif.api": ("what_if",),
+    "model.parameters.ranges.between": ("Between",),
+    "model.results.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",
         "Assignment", "Eviction", "EvictionRule", "Placement", "TopologyConstraint",

@@ -6,7 +6,7 @@ import os
 import sys
 from contextlib import suppress
 
-from gangproof.shadowing import prefer_our_packages
+from gangproof.runtime.shadowing import prefer_our_packages
 
 
 def main() -> None:

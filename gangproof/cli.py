@@ -22,10 +22,10 @@ from typing import Any, NamedTuple
 
 import click
 
-from gangproof._user_files import isolating
-from gangproof._version import __version__
 from gangproof.commands.messages import print_message
-from gangproof.errors import UsageError, UserError, explain_platform
+from gangproof.runtime.errors import UsageError, UserError, explain_platform
+from gangproof.runtime.user_files import isolating
+from gangproof.runtime.version import __version__
 from reference.parsing.pipes import pipes_read_once
 
 BAD_INPUT = 2
@@ -233,7 +233,7 @@ def run(arguments: list[str] | None = None) -> int:
         return UNKNOWN
     except Exception as error:  # noqa: BLE001 - anything but a user error is reported as a bug
         if isinstance(error, UserError):
-            from gangproof.api.example import missing_example_hint
+            from gangproof.inputs.example import missing_example_hint
 
             for warning in getattr(error, "warnings", ()):
                 print_message(f"warning: {warning}")

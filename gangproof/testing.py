@@ -28,20 +28,20 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 import gangproof
-from gangproof.api.options.arguments import value_text
-from gangproof.drivers.api import FuzzedDriver
-from gangproof.drivers.hypothesis_settings import fuzz_with_settings
-from gangproof.render.proof import caution_text
-from gangproof.render.verdict import headline
+from gangproof.designs.check.answer import headline
+from gangproof.designs.drivers.api import FuzzedDriver
+from gangproof.designs.drivers.hypothesis_settings import fuzz_with_settings
+from gangproof.designs.prove.proof_text import caution_text
+from gangproof.runtime.arguments import value_text
 from model.explain.evidence import with_evidence
 from model.explore import explore
 from model.language import Machine
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import NO_FAULT
-from model.main_properties import main_properties
-from model.ranges.between import is_range
-from model.trace import Value
-from model.verdict import Outcome, Verdict, leading_violation
+from model.parameters.ranges.between import is_range
+from model.results.main_properties import main_properties
+from model.results.trace import Value
+from model.results.verdict import Outcome, Verdict, leading_violation
 from specs._support.loading import find_function, load_spec
 from specs._support.own_mutants import load_mutants
 from specs._support.trials import Fate, tried
@@ -49,7 +49,7 @@ from specs._support.walking import Call, SpecWalk
 from specs.mutant import Mutant
 
 if TYPE_CHECKING:
-    from gangproof.api.prove import Proved
+    from gangproof.designs.prove.api import Proved
 
 Spec: TypeAlias = str | Machine | Callable[..., Machine]
 

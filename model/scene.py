@@ -1,4 +1,4 @@
-"""A state of a spec as a cluster. A scene has only facts about the cluster; `model.display.strips` draws it."""
+"""A state of a spec as a cluster. A scene has only facts about the cluster; `model.results.display.strips` draws it."""
 
 from __future__ import annotations
 

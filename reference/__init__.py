@@ -1,5 +1,5 @@
 """The cluster model, input readers, reference schedulers and the placement validator."""
 
-from gangproof._shared_names import share
+from gangproof.runtime.shared_names import share
 
 share(__name__)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 
 
 class InputError(UserError):

@@ -51,4 +51,4 @@ jobs:
         run: >-
           .venv/bin/python -m pytest -q -m "not slow"
           tests/model/explore/test_spill.py tests/model/explore/test_macos.py
-          tests/gangproof/commands/test_policy_files.py
+          tests/gangproof/placements/test_policy_files.py

@@ -21,7 +21,7 @@ from bench.live.client import Client, Object, collection, make, path_of, until
 from bench.live.kubelet import Kubelet
 from bench.live.situation import NAMESPACES, PRIORITIES, Situation, Work
 from bench.peers.kubernetes.control_plane import GANG_GATES, LOOPBACK, ControlPlane
-from gangproof.snapshots.kubectl import Kubectl
+from gangproof.review.snapshots.kubectl import Kubectl
 
 CONTROLLER = "system:serviceaccount:kube-system:controller"
 """YuniKorn's admission controller lets only such users create pods for others."""

@@ -16,9 +16,9 @@ from bench.live.client import Object, path_of
 from bench.live.cluster import LiveCluster
 from bench.live.play import Run, UnusableError
 from bench.live.score import ask_about
-from gangproof.fixes.results import Problem
-from gangproof.fixes.search import _Search
-from gangproof.fixes.trials import Goal
+from gangproof.review.fixes.results import Problem
+from gangproof.review.fixes.search import _Search
+from gangproof.review.fixes.trials import Goal
 from reference.parsing.pruning import REMOVED
 
 _STEP = re.compile(r"^  (?:(To your files|By hand): +| +(?=kubectl |sleep ))(.*)", re.MULTILINE)

@@ -22,8 +22,8 @@ from gangproof.commands.options import (
     without_default_limits,
 )
 from gangproof.commands.terminal import Bar, print_result
-from gangproof.errors import UsageError
-from gangproof.files import check_file, write_text
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import check_file, write_text
 
 UNPROVED = 3
 
@@ -125,15 +125,15 @@ def command(
         if placements or page:
             raise UsageError("--placements and --html cannot be combined with --worst-case; use them on its file")
         return _search_worst_case(paths, output, as_json, **options)
-    from gangproof.api.comparison.report import ComparisonReport
-    from gangproof.render.comparison.screen import shown_warnings
+    from gangproof.placements.compare.answer.screen import shown_warnings
+    from gangproof.placements.compare.report import ComparisonReport
 
     if page is not None:
         check_file(page, [Path(path) for path in paths])
     shows_witness = verbose or (not placements and (as_json or page is not None))
     result = gangproof.compare(paths, **options, witness=shows_witness)
     if page is not None:
-        from gangproof.views.page import result_page
+        from gangproof.designs.page import result_page
 
         write_text(page, result_page(result, "Greedy against optimal"))
     if isinstance(result, ComparisonReport):
@@ -159,7 +159,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
             paths, **options, progress=lambda done, total, things: bar.show(f"{done:,} of {total:,} {things}")
         )
     if page is not None:
-        from gangproof.views.page import result_page
+        from gangproof.designs.page import result_page
 
         write_text(page, result_page(result, "Policies against the optimum"))
     print_result(result, as_json, verbose=verbose)

@@ -7,11 +7,11 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.api.conform import FORMATS
-from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_conformance
+from gangproof.commands.ci.options import Reports, with_reports
+from gangproof.commands.ci.suites import of_conformance
 from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_result
+from gangproof.designs.conform.api import FORMATS
 
 _STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
 
@@ -53,7 +53,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     Exit status: 0 conforms, 1 diverges or violates a property, 2 bad input, 3 unknown (a limit was reached), 4 vacuous
     (no record could have been rejected).
     """
-    from gangproof.api.specs import Instance
+    from gangproof.designs.specs import Instance
 
     *parameters, log = more
     instance = Instance.parse(spec, parameters)

@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.ci.options import Reports, with_reports
+from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.options import Count, Seconds, assume_option, only_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer
 
@@ -76,7 +76,7 @@ def command(
     Exit status: 0 nothing got worse, 1 a new violation or no refinement, 2 bad input, 3 unknown, 4 a property became
     vacuous or disappeared, or a part of the change never runs.
     """
-    from gangproof.api.specs import check_properties
+    from gangproof.designs.specs import check_properties
 
     shared = [each for each in words if re.match(r"\w+=", each) and not re.search(r"\.py(:\w+)?$", each)]
     specs = [each for each in words if each not in shared]
@@ -111,7 +111,7 @@ def command(
     else:
         click.echo(found.markdown(shown).rstrip() if form else found.text(shown))
     if reports:
-        from gangproof.ci.suites import of_diff
+        from gangproof.commands.ci.suites import of_diff
 
         reports.write(lambda: of_diff(" ".join(words), found))
     return found.outcome.exit_status

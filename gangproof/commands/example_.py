@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import click
 
-from gangproof.api.example import example, examples_by_use
-from gangproof.render.text import paragraph
+from gangproof.inputs.example import example, examples_by_use
+from gangproof.output.text import paragraph
 
 
 @click.command("example")

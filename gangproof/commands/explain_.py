@@ -36,7 +36,7 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
 
     Exit status: 0 answered, 2 bad input, 3 unknown (a limit was reached), 4 no reachable state matches.
     """
-    from gangproof.api.specs import Instance, check_properties
+    from gangproof.designs.specs import Instance, check_properties
 
     instance = Instance.parse(spec, [word for word in parameters if "=" in word])
     names = [word for word in parameters if "=" not in word]

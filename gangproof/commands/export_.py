@@ -8,8 +8,8 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.api.export import FORMATS
 from gangproof.commands.terminal import Bar, warn
+from gangproof.designs.export import FORMATS
 
 
 @click.command("export")
@@ -48,8 +48,8 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
 
     Exit status: 0 written, 2 bad input or an unsupported construct.
     """
-    from gangproof.api.specs import Instance
-    from gangproof.render.verdict import heading
+    from gangproof.designs.check.answer import heading
+    from gangproof.designs.specs import Instance
     from specs._support.subjects import subject_of
 
     instance = Instance.parse(spec, parameters)

@@ -15,7 +15,7 @@ import click
 import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options, single_option, tested_option
 from gangproof.commands.terminal import Bar, print_answer, print_result, warn
-from gangproof.errors import FileError, UsageError
+from gangproof.runtime.errors import FileError, UsageError
 
 _STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
 _OF_POLICY = ("policy", "clusters", "exhaustive", "resources_only", "properties")
@@ -97,9 +97,9 @@ def _guessed(spec: str | None, words: tuple[str, ...]) -> str:
 
 
 def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: str, **options: Any) -> int:
-    from gangproof.api.options.arguments import value_text
-    from gangproof.api.specs import Instance
-    from gangproof.drivers.api import with_saved_failure
+    from gangproof.designs.drivers.api import with_saved_failure
+    from gangproof.designs.specs import Instance
+    from gangproof.runtime.arguments import value_text
 
     instance = Instance.parse(spec, parameters)
     with Bar() as bar:
@@ -121,9 +121,9 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
 
 
 def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
-    from gangproof.api.fuzz import contents, saved
-    from gangproof.api.options.policy_grid import one_setting
-    from gangproof.render.fuzz import fuzz_text
+    from gangproof.placements.fuzz.answer import fuzz_text
+    from gangproof.placements.fuzz.api import contents, saved
+    from gangproof.placements.policy_grid import one_setting
 
     options["policy"], options["options"] = one_setting(options["policy"], options["options"])
     with Bar() as bar:

@@ -6,7 +6,7 @@ import click
 
 import gangproof
 from gangproof.commands.terminal import print_answer
-from gangproof.render.catalogue import overview_text, spec_text
+from gangproof.designs.catalogue import overview_text, spec_text
 
 _LISTED_BY = {"policies": "schedule --help", "schedulers": "schedule --help", "examples": "example"}
 

@@ -7,7 +7,7 @@ import sys
 
 import click
 
-from gangproof.render.text import WIDTH, paragraph
+from gangproof.output.text import WIDTH, paragraph
 
 
 def print_message(text: str) -> None:

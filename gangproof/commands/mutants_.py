@@ -7,8 +7,8 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_generated_mutants, of_mutants
+from gangproof.commands.ci.options import Reports, with_reports
+from gangproof.commands.ci.suites import of_generated_mutants, of_mutants
 from gangproof.commands.options import Count, Seconds, single_option
 from gangproof.commands.terminal import Bar, print_result
 
@@ -52,7 +52,7 @@ def command(
 
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
-    from gangproof.render.mutants import listed_text
+    from gangproof.designs.mutants.answer import listed_text
     from specs._support.trials import Fate
 
     if generated:
@@ -78,7 +78,7 @@ def command(
 
 
 def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any]) -> int:
-    from gangproof.api.specs import Instance
+    from gangproof.designs.specs import Instance
 
     with Bar() as bar:
         result = gangproof.mutants(

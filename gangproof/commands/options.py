@@ -10,8 +10,8 @@ from typing import Any, TypeVar
 
 import click
 
-from gangproof.api.options.arguments import option_value, value_text
 from gangproof.commands.terminal import warn
+from gangproof.runtime.arguments import option_value, value_text
 
 Command = TypeVar("Command", bound=Callable[..., Any])
 

@@ -23,7 +23,7 @@ from gangproof.commands.options import (
 from gangproof.commands.terminal import Bar, Interrupts, print_result
 
 if TYPE_CHECKING:
-    from gangproof.api.place import Placed
+    from gangproof.placements.place.api import Placed
 
 UNPROVED = 3
 
@@ -77,8 +77,8 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
 def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:
     """Solve in another thread, so that this one can handle Ctrl-C and show progress."""
-    from gangproof.api.clusters.inputs import JobTable, asks_ray, recognising_ray
-    from gangproof.api.clusters.job_table import with_table
+    from gangproof.inputs.job_table import with_table
+    from gangproof.inputs.loading import JobTable, asks_ray, recognising_ray
     from solver_placement import Watch
 
     # Read here, where Ctrl-C still ends the command: there is no best placement yet.

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from gangproof.commands.terminal import warn
-from model.proof import EarlyVerdict, Notice
+from model.results.proof import EarlyVerdict, Notice
 
 _REFRESH_SECONDS: Final = 0.5
 _CLEAR_LINE: Final = "\r\x1b[K"

@@ -33,7 +33,7 @@ def command(spec: str, parameters: tuple[str, ...], trace: Path, as_json: bool) 
 
     Exit status: 0 a valid run, 1 not a run, 2 bad input.
     """
-    from gangproof.api.specs import Instance
+    from gangproof.designs.specs import Instance
 
     result = gangproof.replay(Instance.parse(spec, parameters), trace)
     print_result(result, as_json)

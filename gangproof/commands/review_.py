@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.ci.options import Reports, with_reports
+from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.options import (
     Seconds,
     cluster_input,
@@ -20,7 +20,7 @@ from gangproof.commands.options import (
     without_default_limits,
 )
 from gangproof.commands.terminal import print_answer, warn
-from gangproof.render.text import paragraph
+from gangproof.output.text import paragraph
 
 UNDECIDED = 3
 
@@ -116,7 +116,7 @@ def command(
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
         click.echo(paragraph(f"The page is in {output}{'' if verbose else '; --verbose has details'}.{hint}"))
     if changed and reports:
-        from gangproof.ci.suites import of_changes
+        from gangproof.commands.ci.suites import of_changes
 
         reports.write(lambda: of_changes(changed))
     warn(result.all_refusals)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import click
 
 import gangproof
-from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_scenarios
+from gangproof.commands.ci.options import Reports, with_reports
+from gangproof.commands.ci.suites import of_scenarios
 from gangproof.commands.terminal import print_result
 
 

@@ -45,7 +45,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
     Exit status: 0 answered, 1 the placement failed validation or a check, 2 bad input.
     """
-    from gangproof.api.schedule import Scheduled
+    from gangproof.placements.schedule.api import Scheduled
 
     result = gangproof.schedule(paths, **options)
     if not isinstance(result, Scheduled):

@@ -20,7 +20,7 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool) -> int:
 
     Exit status: 0 printed, 2 bad input.
     """
-    from gangproof.api.specs import Instance
+    from gangproof.designs.specs import Instance
 
     listing = gangproof.show(Instance.parse(spec, parameters))
     if as_json:

@@ -11,11 +11,11 @@ from click.core import ParameterSource
 import gangproof
 from gangproof.commands.options import Count, Seconds, column_option, policy_options, single_option, system_option
 from gangproof.commands.terminal import Bar, print_result
-from gangproof.errors import UsageError
+from gangproof.runtime.errors import UsageError
 from specs.registry import SHIPPED
 
 if TYPE_CHECKING:
-    from gangproof.api.options.policy_grid import Setting
+    from gangproof.placements.policy_grid import Setting
 
 _UNKNOWN = 3
 _OF_WALKS = ("walks", "steps", "shown")
@@ -125,7 +125,7 @@ def command(
             raise UsageError(f"`{name}` cannot be combined with {'--policy' if policies else 'a cluster'}")
     if target is not None and is_spec:
         return _walk(target, more, as_json, **options)
-    from gangproof.api.options.policy_grid import settings_of
+    from gangproof.placements.policy_grid import settings_of
 
     paths = None if target is None else (target, *more)
     grid = [setting for each in dict.fromkeys(policies or [None]) for setting in settings_of(each)]
@@ -139,8 +139,8 @@ def _is_input(target: str) -> bool:
 
 
 def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **options: Any) -> int:
-    from gangproof.api.simulate import Choice
-    from gangproof.sweeps.over_time import with_own_options
+    from gangproof.placements.over_time.api import with_own_options
+    from gangproof.placements.simulate.api import Choice
 
     own = with_own_options(Choice(str(setting[0]), options["options"], options["order"], options["strict"]), setting)
     options.update(options=own.options, order=own.order, strict=own.strict)
@@ -169,7 +169,7 @@ def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: 
 
 
 def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:
-    from gangproof.api.specs import Instance, check_properties
+    from gangproof.designs.specs import Instance, check_properties
 
     instance = Instance.parse(spec, parameters)
     check_properties(instance.machine, [shown])

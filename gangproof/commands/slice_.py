@@ -31,7 +31,7 @@ def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bo
 
     Exit status: 0 refines, 1 a step does not refine, 2 bad input.
     """
-    from gangproof.api.specs import Instance
+    from gangproof.designs.specs import Instance
 
     with Bar() as bar:
         result = gangproof.check_slice(Instance.parse(spec, parameters), max_states=max_states, progress=bar.update)

@@ -12,10 +12,10 @@ import click
 import gangproof
 from gangproof.commands.options import Count
 from gangproof.commands.terminal import warn
-from gangproof.render.text import paragraph, table
+from gangproof.output.text import paragraph, table
 
 if TYPE_CHECKING:
-    from gangproof.snapshots.snapshot_ray import RaySnapshot
+    from gangproof.review.snapshots.snapshot_ray import RaySnapshot
 
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -53,7 +53,7 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
 
     Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
     """
-    from gangproof.snapshots.snapshot_ray import RaySnapshot
+    from gangproof.review.snapshots.snapshot_ray import RaySnapshot
 
     to_stdout = output == Path("-")
     snapshot = gangproof.snapshot(None if to_stdout else output, ray=ray, **options)

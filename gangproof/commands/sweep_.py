@@ -8,8 +8,8 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_sweep
+from gangproof.commands.ci.options import Reports, with_reports
+from gangproof.commands.ci.suites import of_sweep
 from gangproof.commands.options import Count, Seconds, only_option
 from gangproof.commands.terminal import Bar, print_result
 
@@ -49,7 +49,7 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
     Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
     hold.
     """
-    from gangproof.sweeps.points import EXIT_STATUS
+    from gangproof.designs.sweeps.points import EXIT_STATUS
 
     with Bar() as bar:
         result = gangproof.sweep(spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} sets"))

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof._interrupts import Interrupts as Interrupts
-from gangproof._progress import states
 from gangproof.commands.messages import print_message
-from gangproof.render.answers import to_json
-from gangproof.render.notices import faults_of, warnings_of
-from gangproof.render.results import command_text
+from gangproof.output.json import to_json
+from gangproof.output.notices import faults_of, warnings_of
+from gangproof.output.results import command_text
+from gangproof.runtime.interrupts import Interrupts as Interrupts
+from gangproof.runtime.progress import states
 
 if TYPE_CHECKING:
     from model.explore import Progress

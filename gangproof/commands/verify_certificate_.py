@@ -6,8 +6,8 @@ from pathlib import Path
 
 import click
 
-from gangproof.ci.options import Reports, with_reports
-from gangproof.ci.suites import of_certificate
+from gangproof.commands.ci.options import Reports, with_reports
+from gangproof.commands.ci.suites import of_certificate
 from gangproof.commands.options import Seconds
 from gangproof.commands.terminal import Bar, print_answer, warn
 
@@ -32,10 +32,10 @@ def command(
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
-    from gangproof.api.specs import Instance
-    from gangproof.api.verification.rechecking import verify_certificate
-    from gangproof.render.certificate import certificate_text
-    from gangproof.render.proof import assumed
+    from gangproof.designs.prove.certificate_text import certificate_text
+    from gangproof.designs.prove.proof_text import assumed
+    from gangproof.designs.prove.rechecking import verify_certificate
+    from gangproof.designs.specs import Instance
     from model.prove.certificate.check import Answer
 
     instance = None if spec is None else Instance.parse(spec, parameters)

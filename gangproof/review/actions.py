@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Event, Question, Violation
-from gangproof.fixes.results import Problem
-from gangproof.render.loops import loop_ending, loop_title
 from gangproof.review.build import Review
+from gangproof.review.fixes.results import Problem
+from gangproof.review.loops import loop_ending, loop_title
 from gangproof.review.overview import main_resource, with_unit
 from gangproof.review.problems import at_risk
 from reference.cluster import Cluster, ReasonCode

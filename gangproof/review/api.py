@@ -9,23 +9,23 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from gangproof._progress import shows_progress
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
-from gangproof.api.clusters.inputs import RAY, check_system, paths_of, policy_name
-from gangproof.api.clusters.setups import without_config
-from gangproof.api.options.arguments import StrPath, with_checked_limits
-from gangproof.api.options.policy_grid import one_setting, setting_text
-from gangproof.api.place import objectives_of
-from gangproof.errors import FileError, UsageError
-from gangproof.files import check_file, make_directory, write_text
-from gangproof.fixes.report import write_fixes
-from gangproof.render.owners import showing_owners
-from gangproof.render.placement import release_text
-from gangproof.render.results import with_warnings
+from gangproof.inputs.loading import RAY, check_system, paths_of, policy_name
+from gangproof.inputs.setups import without_config
+from gangproof.output.owners import showing_owners
+from gangproof.output.results import with_warnings
+from gangproof.placements.place.api import objectives_of
+from gangproof.placements.policy_grid import one_setting, setting_text
+from gangproof.placements.wording.placement import release_text
 from gangproof.review.build import Budget, Review, build, with_fixes
 from gangproof.review.difference import Changes, compare_reviews
+from gangproof.review.fixes.report import write_fixes
 from gangproof.review.page import render
 from gangproof.review.subject import Subject, read, read_one_or_two
+from gangproof.runtime.arguments import StrPath, with_checked_limits
+from gangproof.runtime.errors import FileError, UsageError
+from gangproof.runtime.files import check_file, make_directory, write_text
+from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.manifests import System
@@ -84,9 +84,9 @@ class Reviewed:
         printer.text(str(self))
 
     def _repr_html_(self) -> str:
+        from gangproof.output.blocks import caveats, to_html, warnings
         from gangproof.review.problems import problems
         from gangproof.review.summary import headline
-        from gangproof.views.blocks import caveats, to_html, warnings
 
         opening = "" if self.changes else to_html([headline(self.review, len(problems(self.review)))])
         notices = to_html([*caveats(self.caveats), warnings(self, "")])

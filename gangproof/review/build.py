@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
+from gangproof.analysis.editing.source import Source
 from gangproof.analysis.eviction_loops import EvictionLoop, eviction_loops
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.samples import PoolSamples
@@ -16,16 +17,15 @@ from gangproof.analysis.start_status import doubts_of
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
-from gangproof.editing.source import Source
-from gangproof.fixes.results import Fixes
-from gangproof.remedies.scope import is_small
+from gangproof.output.notebook import Displayed
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
+from gangproof.review.fixes.results import Fixes
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
 from gangproof.systems import default_policy, stand_in_caveats
-from model.notebook import Displayed
-from model.verdict import Outcome
+from gangproof.systems.remedies.scope import is_small
+from model.results.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.features import RULES, features
 from reference.cluster.reasons import CaveatCode
@@ -203,7 +203,7 @@ def with_fixes(
         if not is_small(subject.question) or not any(each.result.violations for each in review.checks):
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
-    from gangproof.fixes.search import fixes_of
+    from gangproof.review.fixes.search import fixes_of
 
     try:
         source = Source.read(subject.inputs, subject.system)

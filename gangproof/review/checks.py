@@ -9,8 +9,8 @@ from functools import cached_property
 from typing import Final, NamedTuple
 
 from gangproof.analysis.verification import Event, Result, Violation
-from model.trace import Step, Trace, Value
-from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
+from model.results.trace import Step, Trace, Value
+from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
 from reference.dynamics.events import Step as ClusterStep
 from reference.errors import sample

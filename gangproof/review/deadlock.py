@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.verification import Violation
-from gangproof.render.causes import cause_key
+from gangproof.review.causes import cause_key
 from gangproof.review.overview import with_unit
 from reference.cluster import PODS, Reason, ReasonCode
 

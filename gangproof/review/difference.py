@@ -12,13 +12,13 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Verdict, Violation, verify
 from gangproof.analysis.verification.budget import current_deadline, time_share
 from gangproof.analysis.verification.inventory import Inventory
-from gangproof.render.amounts import show_limit
-from gangproof.render.change import Change as Change
-from gangproof.render.witness import members
+from gangproof.output.notebook import Displayed
+from gangproof.placements.wording.amounts import show_limit
+from gangproof.placements.wording.witness import members
 from gangproof.review.build import Review
+from gangproof.review.change import Change as Change
 from gangproof.review.checks import Check
-from model.notebook import Displayed
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
 

@@ -7,10 +7,10 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question
-from gangproof.render.causes import about, cause_key
-from gangproof.render.change import Change
-from gangproof.render.placement import caveats_text
-from gangproof.render.text import counted, paragraph
+from gangproof.output.text import counted, paragraph
+from gangproof.placements.wording.placement import caveats_text
+from gangproof.review.causes import about, cause_key
+from gangproof.review.change import Change
 from gangproof.review.difference import Changes
 from reference.cluster import Reason
 from reference.errors import one_line, series

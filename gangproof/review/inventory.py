@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from gangproof.render.amounts import show_amount, show_resources
+from gangproof.placements.wording.amounts import show_amount, show_resources
 from reference.cluster import NOTHING, Application, Caveat, Cluster, Placement, Resources, total
 from reference.cluster.amounts import APART, resource_name
 

@@ -11,25 +11,25 @@ import html
 from functools import partial
 from pathlib import Path
 
-from gangproof._version import __version__
-from gangproof.fixes.report import describe
-from gangproof.linting import SOURCES
-from gangproof.render.amounts import show_resources
-from gangproof.render.causes import samples_in_words
-from gangproof.render.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
-from gangproof.render.owners import showing_owners, with_owners
-from gangproof.render.placement import lacking
-from gangproof.render.text import percent
-from gangproof.render.witness import free, reasons, whole_request
+from gangproof.output.owners import showing_owners, with_owners
+from gangproof.output.text import percent
+from gangproof.placements.compare.answer.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
+from gangproof.placements.wording.amounts import show_resources
+from gangproof.placements.wording.placement import lacking
+from gangproof.placements.wording.witness import free, reasons, whole_request
 from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, PROBLEM_CAVEATS, Review
+from gangproof.review.causes import samples_in_words
 from gangproof.review.difference import Changes
+from gangproof.review.fixes.report import describe
 from gangproof.review.inventory import gang_table, node_table, queue_table
+from gangproof.review.lint.rules import SOURCES
 from gangproof.review.overview import pools, queue_bars, queue_resource
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.problems import Problem, open_questions, problems, remedies
 from gangproof.review.summary import answers, lasting_summary, placement_summary, problem_count, system_name
-from model.display import environment
+from gangproof.runtime.version import __version__
+from model.results.display import environment
 from reference.cluster import Cluster, Placement
 from reference.cluster.amounts import resource_name
 from reference.cluster.progress import below_minimum, partly_placed

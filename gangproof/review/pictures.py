@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from gangproof.render.amounts import show_amount
+from gangproof.placements.wording.amounts import show_amount
 from gangproof.review.inventory import queue_usage
-from model.display.charts import COLOURS
+from model.results.display.charts import COLOURS
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
 from reference.cluster.amounts import APART, show
 from reference.validate.evictions import after_evictions

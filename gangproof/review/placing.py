@@ -7,16 +7,16 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from gangproof.api.compare import compare_policies
-from gangproof.api.comparison.dropped_rules import DroppedRule
-from gangproof.api.comparison.report import Compared
-from gangproof.moves.results import AdvisedPlan
-from gangproof.render import launches
-from gangproof.render.comparison.answer import answer
-from gangproof.render.comparison.finding import Finding, Subject, verb
-from gangproof.render.gap import GapJson, gap_json, gap_text, open_preferences, preference_losses
-from gangproof.render.losses import loss_clause, loss_lines
-from gangproof.render.text import percent
+from gangproof.output.text import percent
+from gangproof.placements.compare.answer.finding import Finding, Subject, verb
+from gangproof.placements.compare.answer.gap import GapJson, gap_json, gap_text, open_preferences, preference_losses
+from gangproof.placements.compare.answer.losses import loss_clause, loss_lines
+from gangproof.placements.compare.answer.questions import answer
+from gangproof.placements.compare.api import compare_policies
+from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.compare.report import Compared
+from gangproof.placements.launches import answer as launches
+from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError, sample
 from reference.framework import PolicyRun, policy_names
@@ -27,7 +27,7 @@ from solver_placement.answer import gap
 from solver_placement.comparison.compare import PolicyResult
 
 if TYPE_CHECKING:
-    from gangproof.api.comparison.launches import LaunchComparison
+    from gangproof.placements.launches.api import LaunchComparison
     from reference.schedulers.ray import SchedulingRequest
 
 MAX_DETAILED_NODES = 64
@@ -195,7 +195,7 @@ def place(
 
 
 def _launches(request: SchedulingRequest, seconds: float) -> Placed:
-    from gangproof.api.comparison.launches import compare_launches
+    from gangproof.placements.launches.api import compare_launches
 
     found = compare_launches(request, seconds / 2)
     return Placed(

@@ -9,12 +9,12 @@ from typing import Final
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Verdict, Violation
-from gangproof.fixes.report import without_fix
-from gangproof.fixes.results import Fix, Fixes
-from gangproof.render.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
-from gangproof.render.loops import loop_ending, loop_title
 from gangproof.review.build import Review
+from gangproof.review.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
 from gangproof.review.deadlock import Deadlock, deadlock_of
+from gangproof.review.fixes.report import without_fix
+from gangproof.review.fixes.results import Fix, Fixes
+from gangproof.review.loops import loop_ending, loop_title
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.events import Step, listed

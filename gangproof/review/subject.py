@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.api.clusters.inputs import is_ray_input
-from gangproof.linting import Finding, cluster_findings, ray_findings
+from gangproof.inputs.loading import is_ray_input
+from gangproof.review.lint.rules import Finding, cluster_findings, ray_findings
 from gangproof.systems import release_of
 from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Effect
@@ -18,7 +18,7 @@ from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 
 if TYPE_CHECKING:
-    from gangproof.editing.source import Source
+    from gangproof.analysis.editing.source import Source
     from reference.schedulers.ray import SchedulingRequest
 
 

@@ -7,21 +7,21 @@ from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
-from gangproof.linting import Rule
-from gangproof.render.launches import shortfall_text
-from gangproof.render.launches import summary as launch_summary
-from gangproof.render.loops import loops_clause
-from gangproof.render.messages import evidence
-from gangproof.render.moves import plan_details
-from gangproof.render.placement import snapshot_text
-from gangproof.render.text import paragraph, percent, table
+from gangproof.output.text import paragraph, percent, table
+from gangproof.placements.compare.answer.moves import plan_details
+from gangproof.placements.launches.answer import shortfall_text
+from gangproof.placements.launches.answer import summary as launch_summary
+from gangproof.placements.wording.placement import snapshot_text
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
 from gangproof.review.effects import doubts_text, effects_text
+from gangproof.review.lint.rules import Rule
+from gangproof.review.loops import loops_clause
+from gangproof.review.messages import evidence
 from gangproof.review.placing import Placed
 from gangproof.review.problems import open_questions
-from model.display import counted
-from model.verdict import Outcome
+from model.results.display import counted
+from model.results.verdict import Outcome
 from reference.cluster import EvictionRule
 from reference.errors import series
 from reference.manifests import System

@@ -7,12 +7,12 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Result, Verdict
-from gangproof.fixes.report import describe, fixes_text
-from gangproof.render.causes import by_outlook, outlook_in_words, samples_in_words
-from gangproof.render.comparison.screen import finding_text
-from gangproof.render.placement import caveat_lines, doubts_first
-from gangproof.render.text import counted, paragraph
+from gangproof.output.text import counted, paragraph
+from gangproof.placements.compare.answer.screen import finding_text
+from gangproof.placements.wording.placement import caveat_lines, doubts_first
 from gangproof.review.build import PROBLEM_CAVEATS, Review
+from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
+from gangproof.review.fixes.report import describe, fixes_text
 from gangproof.review.problems import Problem, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.summary import details_text, headline, placement_summary

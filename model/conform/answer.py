@@ -6,8 +6,8 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from model.json_types import DivergenceJson
-from model.trace import NamedState, Trace
+from model.results.json_types import DivergenceJson
+from model.results.trace import NamedState, Trace
 
 
 class Ending(enum.Enum):

@@ -15,8 +15,8 @@ from numpy.typing import NDArray
 
 from model.explore.layout import Layout
 from model.explore.walks.stepper import Packed, Stepper
+from model.results.trace import Trace, named_state
 from model.semantics import Semantics
-from model.trace import Trace, named_state
 
 NO_STEP: Final = -1
 

@@ -17,8 +17,8 @@ from model.conform.candidates import NO_STEP, Layer, Steps, both
 from model.conform.diverging import Place
 from model.conform.follower import Follower, Work
 from model.conform.log import Record, Told
-from model.errors import FileError
 from model.language import Property
+from model.results.errors import FileError
 
 MAX_MERGED: Final = 16
 """The most records that one step can consume."""

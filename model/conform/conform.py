@@ -16,8 +16,8 @@ from model.explore.codegen.native import Native
 from model.explore.packing import pack
 from model.language import Machine, Property
 from model.lowering.lower import EventKind
+from model.results.trace import named_state
 from model.semantics import Semantics
-from model.trace import named_state
 
 _SAMPLES: Final = 10
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Final, TypeVar
 
-from model.errors import FileError
+from model.results.errors import FileError
 
 _T = TypeVar("_T")
 _MISSING: Final = "required field is missing"

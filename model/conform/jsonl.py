@@ -24,7 +24,7 @@ from typing import Any, Final
 
 from model.conform.log import Log, Pattern, Record
 from model.conform.stream import no_half_characters, whole_number
-from model.errors import FileError
+from model.results.errors import FileError
 
 _HEADER: Final = {"unobserved", "observed", "names", "ties"}
 _RECORD: Final = {"action", "args", "state", "time", "gap", "forget", "end", "transient"}

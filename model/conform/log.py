@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, TypeAlias
 
-from model.errors import FileError
-from model.trace import Value
+from model.results.errors import FileError
+from model.results.trace import Value
 
 Told: TypeAlias = "Value | list[object] | dict[str, object] | None"
 """A logged value, as in the JSON of traces: sets and channels are lists. None means unknown."""

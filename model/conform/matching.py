@@ -10,7 +10,6 @@ from numpy.typing import NDArray
 
 from model.conform.log import Pattern, Record, Told
 from model.conform.naming import Naming, World
-from model.errors import FileError
 from model.explore.layout import Field, Layout
 from model.explore.packing import PackedProgram
 from model.explore.walks.stepper import Packed
@@ -18,8 +17,9 @@ from model.language import Action, Machine
 from model.language.data.shown import SetText, in_json
 from model.language.terms.listed import listed
 from model.language.terms.types import BOOL, INT, SortType, domain_type
+from model.results.errors import FileError
+from model.results.trace import named_state
 from model.semantics import Semantics
-from model.trace import named_state
 
 
 class Steps:

@@ -12,11 +12,11 @@ from typing import Final
 
 from model.conform.log import Log, Pattern, Record, Told
 from model.conform.value_names import Key, ValueNames
-from model.errors import FileError
 from model.explore.symmetry import symmetry_of
 from model.explore.symmetry.classes import alike
 from model.language import Machine, Sort, SpecError
 from model.language.terms.types import SortType, domain_type
+from model.results.errors import FileError
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from model.errors import FileError
+from model.results.errors import FileError
 
 _MAX_DIGITS: Final = 4000
 _HALF: Final = re.compile(r"\\u[dD][89a-fA-F]")

@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from typing import Final, TypeAlias
 
 from model.conform.log import Told
-from model.errors import FileError
 from model.language import Machine
 from model.language.terms.types import SortType, domain_type
+from model.results.errors import FileError
 
 Key: TypeAlias = tuple[str, str]
 """A sort and a name."""

@@ -29,10 +29,10 @@ from model.language.printing.helpers import HelperWording, enabled_text
 from model.language.printing.statements import Part, behaviour, claims
 from model.language.printing.wording import Wording
 from model.language.terms.walking import walk
+from model.results.trace import Trace
+from model.results.verdict import Outcome, PropertyVerdict, Verdict
+from model.results.wording import typed
 from model.semantics import Semantics
-from model.trace import Trace
-from model.verdict import Outcome, PropertyVerdict, Verdict
-from model.wording import typed
 
 MAX_PAIRS = 20_000_000
 """The default limit of the search for a run, which takes about 100 bytes for each pair of states."""

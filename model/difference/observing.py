@@ -13,12 +13,12 @@ from typing import TypeAlias
 
 import numpy as np
 
-from model.errors import QueryError
+from model.explain.query import parsed, read_query
 from model.export.columns import Column, Columns
 from model.language import Cell, Expr, Machine, Operand, Sort
 from model.language.terms.expressions import lift
 from model.language.terms.types import BOOL, EnumType, Type, domain_type
-from model.query import parsed, read_query
+from model.results.errors import QueryError
 
 RefinementMapping: TypeAlias = Mapping[str, str | Callable[..., Operand]]
 Reader: TypeAlias = Callable[[Column], Column]

@@ -8,13 +8,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Final, NamedTuple
 
-from gangproof.errors import UnknownKeyError, UsageError
+from gangproof.output.notebook import Displayed
+from gangproof.runtime.errors import UnknownKeyError, UsageError
 from model.language import Machine
 from model.language.terms.components import Scope
-from model.main_properties import main_properties
-from model.notebook import Displayed
-from model.trace import Trace, in_steps
-from model.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_rank
+from model.results.main_properties import main_properties
+from model.results.trace import Trace, in_steps
+from model.results.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_rank
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
@@ -202,7 +202,7 @@ class Difference(Displayed):
     """
 
     _renderer = "model.difference.views:html"
-    _writer: ClassVar[str] = "gangproof.render.diff:difference_text"
+    _writer: ClassVar[str] = "gangproof.designs.diff.answer:difference_text"
 
     old: Verdict
     new: Verdict
@@ -416,7 +416,7 @@ class Difference(Displayed):
 
     def markdown(self, name: str | None = None) -> str:
         """Return the answer as a comment that is fit to post. It has the run of the property ``name``, or the first."""
-        text: str = pkgutil.resolve_name("gangproof.render.diff_markdown:difference_markdown")(self, name)
+        text: str = pkgutil.resolve_name("gangproof.designs.diff.markdown:difference_markdown")(self, name)
         return text
 
     @property

@@ -13,8 +13,8 @@ from model.difference.result import NO_EFFECT, Difference, Edited, Inclusion, Pr
 from model.explore.explorer import unexplored
 from model.language import Machine, PropertyKind
 from model.language.terms.components import Scope
-from model.merging import deciding, merged
-from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, trace_rank
+from model.results.merging import deciding, merged
+from model.results.verdict import Outcome, PropertyVerdict, ScopeVerdict, trace_rank
 
 
 def difference_in_scopes(

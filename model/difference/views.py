@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING
 
-from model.display import environment
-from model.display.strips import side_by_side
-from model.errors import QueryError
 from model.explain.scenes import illustrated
 from model.explain.stepping import Run
-from model.trace import Trace
+from model.results.display import environment
+from model.results.display.strips import side_by_side
+from model.results.errors import QueryError
+from model.results.trace import Trace
 
 if TYPE_CHECKING:
     from model.difference.result import Difference

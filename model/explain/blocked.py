@@ -28,8 +28,8 @@ from model.language import Action, Guard
 from model.language.terms.definitions import stage_of
 from model.language.terms.enabling import EnabledToward
 from model.language.terms.walking import operands, walk
+from model.results.story import Reason, marked
 from model.semantics import Instance, Semantics
-from model.story import Reason, marked
 
 Elements: TypeAlias = Collection[tuple[object, int]]
 """The sort and the raw value of each."""

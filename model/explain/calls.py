@@ -5,10 +5,10 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from model.errors import QueryError
+from model.explain.query import parsed
 from model.language import Action, Machine
 from model.language.terms.listed import argument_values
-from model.query import parsed
+from model.results.errors import QueryError
 from model.semantics import Instance, Semantics
 
 

@@ -10,8 +10,8 @@ from model.language import Machine
 from model.language.data.mappings import MappingTable
 from model.language.data.named import NamingTable
 from model.language.terms.variables import BooleanTable, Table
-from model.story import Constants
-from model.trace import show
+from model.results.story import Constants
+from model.results.trace import show
 
 _MAX_COLUMNS: Final = 3
 """Of one table. More values share a column."""

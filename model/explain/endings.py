@@ -29,11 +29,11 @@ from model.language import Const, Expr, Op, Property, PropertyKind, Read
 from model.language.printing.statements import doc_summary
 from model.language.terms.enabling import Enabled
 from model.language.terms.walking import children
+from model.results.story import Reason, marked
+from model.results.trace import Evidence, Trace
+from model.results.verdict import BUILT_IN_CLAIMS
 from model.semantics import Environment, Instance
 from model.semantics.liveness import arguments
-from model.story import Reason, marked
-from model.trace import Evidence, Trace
-from model.verdict import BUILT_IN_CLAIMS
 
 _MAX_REASONS: Final = 16
 """Lines of the evidence, which is mostly read by programs."""

@@ -9,20 +9,20 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from model.errors import QueryError
 from model.explain.blocked import false_guards, obstacle_lines, stopped
 from model.explain.calls import instances_of, read_call
 from model.explain.naming import Naming
 from model.explain.reasons import OPPOSITE, Fact, Kind, Ordering, Reasoner
 from model.explain.terms import terms_of
-from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Machine, Op, Symbol
 from model.language.printing.wording import Wording
 from model.language.terms.definitions import as_written
 from model.language.terms.walking import operands
+from model.results.errors import QueryError
+from model.results.json_types import EnablingJson, PartJson
+from model.results.story import Reason
+from model.results.trace import Value, named_state, show
 from model.semantics import Environment, Fault, Instance, Semantics, State
-from model.story import Reason
-from model.trace import Value, named_state, show
 
 _MAX_PARTS: Final = 12
 

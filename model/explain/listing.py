@@ -9,7 +9,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from gangproof.errors import UnknownKeyError
+from gangproof.output.notebook import Displayed
+from gangproof.runtime.errors import UnknownKeyError
 from model.language import Machine, VariableBase
 from model.language.data.base import View
 from model.language.data.mappings import MappingTable
@@ -17,10 +18,9 @@ from model.language.printing.helpers import HelperWording
 from model.language.printing.statements import Part, behaviour, doc_summary
 from model.language.terms.types import describe_domain
 from model.language.terms.variables import BooleanTable
-from model.notebook import Displayed
-from model.trace import show
-from model.verdict import with_subject
-from model.wording import assignment
+from model.results.trace import show
+from model.results.verdict import with_subject
+from model.results.wording import assignment
 
 _INDENT = "  "
 

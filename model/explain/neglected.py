@@ -13,9 +13,9 @@ from typing import Final
 
 from model.language import Property, PropertyKind
 from model.language.printing.statements import fairness_text
+from model.results.trace import Assumptions
 from model.semantics import Instance, Semantics, State
 from model.semantics.liveness import counted_instances, moves
-from model.trace import Assumptions
 
 _MAX_TRIES: Final = 50_000
 """Instances times states of the loop. The interpreter needs about a second for as many."""

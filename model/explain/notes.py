@@ -20,9 +20,9 @@ from model.explain.edits import CHANGED
 from model.explain.reasons import Fact
 from model.language import Action
 from model.language.terms.components import Cell
+from model.results.story import Reason, marked
+from model.results.trace import NamedState, named_state, show
 from model.semantics import Instance, Semantics
-from model.story import Reason, marked
-from model.trace import NamedState, named_state, show
 
 _MAX_FACTS: Final = 4
 """Of one pass. With the next two limits, a step takes at most a screen."""

@@ -18,8 +18,8 @@ from model.language.terms.expressions import Let
 from model.language.terms.types import INT
 from model.language.terms.walking import free_symbols
 from model.language.vocabulary.shares import ShareComparison
+from model.results.trace import show
 from model.semantics import Environment, Semantics
-from model.trace import show
 
 Evaluate = Callable[[Expr, Environment], int]
 

@@ -11,9 +11,9 @@ from model.explain.naming import Naming
 from model.explain.notes import few_changes, section
 from model.explain.reasons import Reasoner
 from model.language import Machine
+from model.results.story import Reason
+from model.results.trace import Step, named_state, show
 from model.semantics import Fault, Semantics, State
-from model.story import Reason
-from model.trace import Step, named_state, show
 
 
 class Original:

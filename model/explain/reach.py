@@ -6,6 +6,7 @@ import copy
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from model.explain.query import Query
 from model.explore.codegen.native import Native
 from model.explore.packing import pack
 from model.explore.search.budget import Budget
@@ -14,9 +15,8 @@ from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
 from model.language import Location, Machine, Property, PropertyKind
 from model.lowering.lower import Event, EventKind
-from model.query import Query
-from model.trace import Trace, in_steps
-from model.verdict import Outcome
+from model.results.trace import Trace, in_steps
+from model.results.verdict import Outcome
 
 _GOAL = "asked_for"
 

@@ -28,9 +28,9 @@ from model.language.terms.variables import Table
 from model.language.terms.walking import free_symbols, walk
 from model.language.vocabulary.ranking import Ranked
 from model.language.vocabulary.shares import ShareComparison
+from model.results.story import Reason, marked
+from model.results.trace import show
 from model.semantics import Environment, Semantics, State
-from model.story import Reason, marked
-from model.trace import show
 
 OPPOSITE: Final = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
 Ordering: TypeAlias = ShareComparison | Ranked

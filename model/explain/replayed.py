@@ -12,8 +12,8 @@ from model.explain.reasons import Fact, Reasoner, elements_in, leaves
 from model.explain.terms import terms_of
 from model.language import After, Expr, Machine, Op
 from model.language.terms.walking import walk
+from model.results.trace import Quantity, Trace
 from model.semantics import Instance, Semantics, State
-from model.trace import Quantity, Trace
 
 _MAX_MARKED: Final = 500
 """Facts that are read for the marks of a picture."""

@@ -14,8 +14,8 @@ from model.language.data.mappings import MappingTable
 from model.language.data.shown import BagText, QueueText, SetText
 from model.language.terms.walking import children
 from model.language.variations.inheritance import Inheritance
+from model.results.trace import NamedState, Trace, Value, summary
 from model.scene import Illustration, Scene
-from model.trace import NamedState, Trace, Value, summary
 
 _MAX_CELLS: Final = 1_000_000
 """In all states of a run together."""

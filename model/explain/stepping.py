@@ -9,24 +9,24 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from gangproof.errors import UnmetExpectationError
-from model.errors import QueryError
+from gangproof.output.notebook import Displayed
+from gangproof.runtime.errors import UnmetExpectationError
 from model.explain.blocked import false_guards
 from model.explain.calls import instances_of, read_call
 from model.explain.evidence import with_evidence
 from model.explain.guards import Conjunct, explain_guards
 from model.explain.listing import wrapped
 from model.explain.naming import Naming
+from model.explain.query import read_condition, read_query
 from model.explain.reasons import Reasoner, reasons
 from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.printing.helpers import HelperWording
 from model.language.terms.partial import definedness
-from model.notebook import Displayed
-from model.query import read_condition, read_query
+from model.results.errors import QueryError
+from model.results.trace import NamedState, Step, Trace, Value, named_state, show
+from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Fault, Instance, Semantics, State
-from model.trace import NamedState, Step, Trace, Value, named_state, show
-from model.verdict import Outcome, PropertyVerdict
 
 if TYPE_CHECKING:
     from model.explain.widget import Explorer

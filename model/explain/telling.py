@@ -33,8 +33,8 @@ from model.language import Action, Read
 from model.language.printing.statements import doc_summary
 from model.language.terms.types import BOOL, INT, domain_type
 from model.language.terms.walking import walk
-from model.story import Reason, Row, Story
-from model.trace import show, summary
+from model.results.story import Reason, Row, Story
+from model.results.trace import show, summary
 
 _MAX_ROWS: Final = 20
 """With the headline and the ending, so many still fit on a screen or two. In a longer run, some steps are folded."""

@@ -1,8 +1,8 @@
-"""Listings and runs as HTML for notebooks. Like `model.display`, it has no scripts and shows no times."""
+"""Listings and runs as HTML for notebooks. Like `model.results.display`, it has no scripts and shows no times."""
 
 from __future__ import annotations
 
-from model.display import environment
+from model.results.display import environment
 
 
 def html(subject: object) -> str:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import ipywidgets as widgets
 
-from model.errors import QueryError
+from model.results.errors import QueryError
 
 if TYPE_CHECKING:
     from model.explain.stepping import Run

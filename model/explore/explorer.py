@@ -11,7 +11,6 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
-from model.coverage import Unseen
 from model.explore.codegen.native import Native
 from model.explore.coverage.audit import audited
 from model.explore.coverage.unseen import unseen
@@ -31,8 +30,9 @@ from model.language.printing.helpers import premise_text
 from model.language.terms.expressions import Expr
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind, Program, lower
-from model.trace import in_steps
-from model.verdict import NOT_REACHED, Coverage, Outcome, PropertyVerdict, Verdict, doubted
+from model.results.coverage import Unseen
+from model.results.trace import in_steps
+from model.results.verdict import NOT_REACHED, Coverage, Outcome, PropertyVerdict, Verdict, doubted
 
 _SHORT_RUN = 1_000  # witness traces up to this length are built even after the time limit
 

@@ -21,8 +21,8 @@ from model.explore.search.search import INTERRUPTED
 from model.language import Const, Expr, Machine, Property, PropertyKind, Read, SpecError, Variation
 from model.language.terms.walking import walk
 from model.language.variations.generic_mutants import GenericMutant, generic_mutants, paired_guards
-from model.vacuity import Broken, Vacuity
-from model.verdict import CHECKS_NOTHING, Outcome, Verdict
+from model.results.vacuity import Broken, Vacuity
+from model.results.verdict import CHECKS_NOTHING, Outcome, Verdict
 
 _DEADLOCK = "deadlock_free"
 _TIMES, _MORE = 4, 50_000

@@ -13,7 +13,7 @@ from typing import Any
 from model.language import Machine
 from model.language.data.shown import BagText, Compound, Message, QueueText, SetText
 from model.language.released.carried import pack_machine
-from model.trace import NamedState, Step, Trace, Value
+from model.results.trace import NamedState, Step, Trace, Value
 
 _UNKNOWN = "?"  # becomes a type variable
 _FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html"

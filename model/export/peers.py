@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
 
-from model.errors import FileError
 from model.export.promela import Model
 from model.export.tla import Module
+from model.results.errors import FileError
 
 
 @dataclass(frozen=True, slots=True)

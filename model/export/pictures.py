@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 
 from model.export.graph import Edge, Merged, Node
-from model.trace import show
+from model.results.trace import show
 
 _SPECIAL = re.compile(r"[#;\"<>]")
 

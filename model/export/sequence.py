@@ -10,7 +10,7 @@ import re
 
 from model.language import Action, Machine
 from model.language.terms.types import SortType, domain_type
-from model.trace import Step, Trace, Value, show, summary
+from model.results.trace import Step, Trace, Value, show, summary
 
 _SPECIAL = re.compile(r"[#;\"<>]|\bend\b", re.IGNORECASE)
 

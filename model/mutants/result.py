@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
-from model.trace import Trace
+from model.results.trace import Trace
 
 
 class MutationKind(enum.Enum):

@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from types import CodeType, FunctionType
 from typing import Any, Final
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from model.language.python.source import source_of
 
 _FUNCTIONS: Final = ("abs", "all", "any", "enumerate", "len", "max", "min", "range", "set", "sorted", "sum", "zip")

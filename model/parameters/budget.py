@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from model.deadline import Deadline
+from gangproof.runtime.deadline import Deadline
 from model.explore.search.memory import default_budget
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from model.deadline import OutOfTime
+from gangproof.runtime.deadline import OutOfTime
 from model.language import Machine, SpecError
 from model.parameters.assumption import AssumptionError
 from model.parameters.budget import Budget

@@ -1,7 +1,7 @@
 """Turns the comparisons that an assumption makes on open numbers into one, for a check of ranges.
 
 Each way through ``all(low < s or s == 1 for s in size)`` would be a path of its own, with its own build and program.
-Five elements have 32, and `model.ranges` would then go value by value. So the assumption alone is first run for every
+Five elements have 32, and ranges would then go value by value. So the assumption alone is first run for every
 outcome of its comparisons, which takes no build. The spec then has two paths: the union of those that accept, and the
 rest. Each item of ``all`` or ``any`` is joined in the same way first, so that their runs grow only with their number.
 """

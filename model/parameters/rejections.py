@@ -8,8 +8,8 @@ import linecache
 from collections.abc import Sequence
 from types import TracebackType
 
-from gangproof._owners import Owner, owner_of
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
+from gangproof.runtime.owners import Owner, owner_of
 from model.language import SpecError
 from model.language.python.errors import Location, is_language, nodes_at
 from model.language.terms.sizes import Record, Size, Use

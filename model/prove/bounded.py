@@ -12,13 +12,13 @@ from typing import Final
 
 import z3
 
+from model.parameters.smt.solving import Deadline, OutOfTime, ask, ask_also
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
 from model.prove.replayed import assert_violated
-from model.prove.solving import Deadline, OutOfTime, ask, ask_also
 from model.prove.unrolling import Unrolling
+from model.results.trace import Trace
 from model.semantics import Semantics
-from model.trace import Trace
 
 
 @dataclass(slots=True)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from model.language import PropertyKind
 from model.lowering.ground import Node
 from model.lowering.lower import Event, EventKind, Program
-from model.prove.arithmetic import Formula
+from model.parameters.smt.arithmetic import Formula
 from model.prove.encoding import Encoding, View
 
 NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO, PropertyKind.FINITELY_OFTEN)

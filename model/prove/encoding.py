@@ -17,7 +17,7 @@ from model.language import Const
 from model.language.terms.types import Domain
 from model.lowering.ground import Node
 from model.lowering.lower import Instance, Program
-from model.prove.arithmetic import Formula, Integers, Words, words_for
+from model.parameters.smt.arithmetic import Formula, Integers, Words, words_for
 
 State = Sequence[Formula]
 

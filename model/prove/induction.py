@@ -13,12 +13,12 @@ from typing import Final
 
 import z3
 
-from model.prove.arithmetic import Formula, Integers
+from model.parameters.smt.arithmetic import Formula, Integers
+from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, limited_work
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
-from model.prove.solving import Deadline, OutOfTime, ask_also, limited_work
 from model.prove.unrolling import Unrolling
-from model.trace import NamedState, named_state
+from model.results.trace import NamedState, named_state
 
 _FIRST_WORK: Final = 10_000_000
 """z3's resource units: a few seconds."""

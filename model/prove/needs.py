@@ -7,10 +7,10 @@ from dataclasses import dataclass, replace
 from typing import Final, TypeVar
 
 from model.language import Machine
-from model.limits import MAX_ATOMS, MAX_K
-from model.proof import Claimed, Method
 from model.prove.any_size.printing import atoms_in
-from model.verdict import Outcome
+from model.prove.limits import MAX_ATOMS, MAX_K
+from model.results.proof import Claimed, Method
+from model.results.verdict import Outcome
 
 T = TypeVar("T", bound=Hashable)
 

@@ -21,7 +21,7 @@ from model.language import Machine, SpecError
 from model.language.terms.types import SortType, domain_type
 from model.lowering.ground import parts
 from model.lowering.lower import Instance, Program
-from model.prove.arithmetic import Formula
+from model.parameters.smt.arithmetic import Formula
 from model.prove.encoding import Encoding
 from model.semantics import Semantics
 

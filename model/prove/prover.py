@@ -19,27 +19,27 @@ from model.language import Machine, PropertyKind, SpecError
 from model.language.printing.helpers import premise_text
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import BUILT_IN, NO_FAULT, ONE_WRITE
-from model.limits import LENGTH, MAX_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
-from model.lowering.trivial import unless_trivial
-from model.main_properties import why_unprovable
-from model.proof import Blocked, Claimed, Lemma, Method, Proof
+from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.bounded import Search
 from model.prove.claims import Claim, claims, premises
 from model.prove.encoding import Encoding
 from model.prove.horn.prove import LONGEST, TURNS, BySpacer
 from model.prove.induction import Blocked as BlockedStep
 from model.prove.induction import Induction, Inductive
+from model.prove.limits import LENGTH, MAX_K, SAMPLES
 from model.prove.needs import USUAL, Limits, claim_atoms
 from model.prove.sightings import Sightings
-from model.prove.solving import Deadline, OutOfTime
 from model.prove.strengthen.infer import Inference
 from model.prove.strengthen.learn import Learned
 from model.prove.unbounded import Repeated, Unbounded
 from model.prove.words import Words
+from model.results.main_properties import why_unprovable
+from model.results.proof import Blocked, Claimed, Lemma, Method, Proof
+from model.results.trace import Trace, in_steps, named_state
+from model.results.trivial import unless_trivial
+from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Semantics
-from model.trace import Trace, in_steps, named_state
-from model.verdict import Outcome, PropertyVerdict
 
 _PREMISE_LEMMAS = 48
 """Lemmas tried to show that premises are never true: a count, so that the verdict is the same on a busy machine."""

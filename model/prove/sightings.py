@@ -9,8 +9,8 @@ from typing import Final
 from model.explore import Exploration, simulate
 from model.language import Machine
 from model.lowering.lower import Event, EventKind
-from model.proof import Proof
-from model.prove.solving import Deadline
+from model.parameters.smt.solving import Deadline
+from model.results.proof import Proof
 
 # Enough to finish several gangs, and about as costly as compiling the machine.
 _WALKS: Final = 200

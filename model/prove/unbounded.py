@@ -11,19 +11,19 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from model.argument import End
 from model.language import Machine
 from model.language.terms.properties import IN_RANGE, ONE_WRITE
 from model.lowering.ground import Node, parts
 from model.lowering.grounding import Grounder
 from model.lowering.lower import lower_without_ranges
-from model.proof import Claimed, Lemma
-from model.prove.arithmetic import Integers
+from model.parameters.smt.arithmetic import Integers
+from model.parameters.smt.solving import Deadline, ask_also
 from model.prove.claims import Claim, claims
 from model.prove.encoding import Encoding
 from model.prove.induction import Induction
-from model.prove.solving import Deadline, ask_also
 from model.prove.unrolling import Unrolling
+from model.results.argument import End
+from model.results.proof import Claimed, Lemma
 from model.semantics import Semantics
 
 _MAX_WORK: Final = 50_000_000

@@ -7,7 +7,7 @@ from typing import Final
 
 import z3
 
-from model.prove.arithmetic import LOGIC, Formula, Words
+from model.parameters.smt.arithmetic import LOGIC, Formula, Words
 from model.prove.claims import Claim, violated_by, violated_in
 from model.prove.encoding import Encoding, State, View
 from model.prove.orderings import Orderings

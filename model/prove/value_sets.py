@@ -12,9 +12,9 @@ from typing import Final
 import z3
 
 from model.lowering.lower import Program
-from model.prove.arithmetic import LOGIC, Formula
+from model.parameters.smt.arithmetic import LOGIC, Formula
+from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, limited_work, work_done
 from model.prove.encoding import Encoding, State, View
-from model.prove.solving import Deadline, OutOfTime, ask_also, limited_work, work_done
 
 _MOST_VALUES: Final = 12
 """A variable with more values, such as a counter, is taken to have all of its domain."""

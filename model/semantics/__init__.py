@@ -34,9 +34,9 @@ from model.language.terms.components import Cell
 from model.language.terms.definitions import Definition
 from model.language.terms.listed import argument_values
 from model.language.terms.properties import NO_FAULT
+from model.results.trace import NamedState, Step, Trace, named_state
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
-from model.trace import NamedState, Step, Trace, named_state
 
 
 @dataclass(frozen=True, slots=True)

@@ -26,7 +26,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeAlias
 
 from model.language import Fairness, Machine, Property, PropertyKind
-from model.trace import Trace
+from model.results.trace import Trace
 
 if TYPE_CHECKING:
     from model.semantics import Instance, Semantics, State

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from types import FrameType
 from typing import Any, TextIO, TypeVar
 
-from gangproof._streams import redirected
+from gangproof.runtime.streams import redirected
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Self
 
-from gangproof._owners import owner_of
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
+from gangproof.runtime.owners import owner_of
 from reference.errors import one_line, shorten
 
 if TYPE_CHECKING:

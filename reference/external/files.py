@@ -14,7 +14,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final, Generic, TypeVar
 
-from gangproof.errors import require_posix
+from gangproof.runtime.errors import require_posix
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout
 from reference.external.imports import LOAD_HINT, LocalFile, load_seconds

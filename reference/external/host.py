@@ -26,7 +26,7 @@ from typing import Any, Final
 
 import psutil
 
-from gangproof._user_files import neighbours_in
+from gangproof.runtime.user_files import neighbours_in
 from reference.errors import InputError
 from reference.external.errors import PolicyError, describe, user_line
 from reference.external.imports import import_file

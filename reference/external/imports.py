@@ -14,7 +14,7 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final, TypeVar
 
-from gangproof._user_files import SourceOnly, neighbours_in
+from gangproof.runtime.user_files import SourceOnly, neighbours_in
 from reference.errors import InputError
 from reference.external.calls import load_user_code
 

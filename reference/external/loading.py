@@ -10,7 +10,7 @@ from operator import methodcaller
 from types import ModuleType
 from typing import Any, Final
 
-from gangproof._user_files import is_isolating
+from gangproof.runtime.user_files import is_isolating
 from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.external.files import Hosted, UserFile

@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Final
 
 import cloudpickle
 
-from gangproof._owners import PACKAGES
+from gangproof.runtime.owners import PACKAGES
 
 _LENGTH: Final = struct.Struct("Q")
 NO_SIGPIPE: Final = getattr(socket, "MSG_NOSIGNAL", 0)

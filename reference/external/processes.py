@@ -27,7 +27,7 @@ _EXIT_SECONDS: Final = 10
 _PROGRAM: Final = """
 import json, sys
 sys.path[:], descriptors = json.loads(sys.argv[1])
-from gangproof.shadowing import prefer_our_packages
+from gangproof.runtime.shadowing import prefer_our_packages
 prefer_our_packages()
 from reference.external.host import main
 main(*descriptors)

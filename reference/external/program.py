@@ -19,7 +19,7 @@ from typing import IO, Final
 import msgspec
 import psutil
 
-from gangproof.errors import require_posix
+from gangproof.runtime.errors import require_posix
 from reference.cluster import Cluster, Placement
 from reference.errors import InputError, one_line, shorten
 from reference.external.results import BadOutput, from_json

@@ -13,7 +13,7 @@ from operator import attrgetter
 from types import ModuleType
 from typing import Any
 
-from gangproof._user_files import is_isolating
+from gangproof.runtime.user_files import is_isolating
 from reference.errors import InputError, one_line
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, user_line

@@ -13,7 +13,7 @@ import functools
 import re
 from typing import Final
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from reference.cluster.resources import VCORE
 
 INT64_MAX: Final = 2**63 - 1

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from reference.cluster import Application, Cluster, Node, Resources
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError

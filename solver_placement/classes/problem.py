@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from reference.cluster import Application, Assignment, Placement, TaskGroup
 from reference.cluster.flavor_quota import FlavorResource
 from reference.cluster.placement import FlavorAssignment

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from functools import cache, partial
 
-from gangproof._interrupts import interruptible
+from gangproof.runtime.interrupts import interruptible
 from reference.cluster import NOTHING, Cluster, Placement, Resources
 from reference.placement_metrics import PlacementMetrics, idle_resources, measure
 from reference.validate import validate

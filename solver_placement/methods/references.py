@@ -14,7 +14,7 @@ import numba
 from numba import types
 from numba.extending import infer_getattr, lower_builtin, lower_getattr_generic, models, register_model, type_callable
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 
 try:
     from numba.core.cgutils import alloca_once_value, gep_inbounds, voidptr_t

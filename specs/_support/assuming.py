@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final, NoReturn
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from model.language import Machine
 from model.language.python.errors import explained
 from model.language.terms.open_values import BOUNDS, Open, repeated, unrecorded
@@ -30,7 +30,7 @@ from model.parameters.points import Build, Point, built, value_of
 from model.parameters.rejections import is_crash
 from model.parameters.shape import Shape
 from model.parameters.tuples import changed, fitted, is_numeric, items_of
-from model.wording import format_values, typed
+from model.results.wording import format_values, typed
 from specs._support.editions import of_edition
 from specs._support.forwarding import may_derive_defaults
 from specs._support.loading import Instance

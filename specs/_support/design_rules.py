@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 
 RULES: Final[Mapping[str, str]] = {
     "Y1": "The originator pod starts only after it and all placeholders are allocated.",

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from typing import Any, Final, TypeAlias
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language import Machine, SpecError
 from model.language.python import bytecode
 from model.language.python.errors import definition, raised_at

@@ -12,7 +12,7 @@ from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from model.errors import FileError
+from model.results.errors import FileError
 
 if TYPE_CHECKING:
     from model.conform import Conformance, Log

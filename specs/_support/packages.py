@@ -8,7 +8,7 @@ import itertools
 import os
 from pathlib import Path
 
-from gangproof._owners import PACKAGES, holds_gangproof, is_installed
+from gangproof.runtime.owners import PACKAGES, holds_gangproof, is_installed
 
 
 def file_of_module(name: str) -> Path | None:

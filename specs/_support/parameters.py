@@ -12,12 +12,12 @@ from dataclasses import dataclass, field
 from math import prod
 from typing import Any
 
-from gangproof.errors import UsageError, UserError
+from gangproof.runtime.errors import UsageError, UserError
 from model.language import Machine
 from model.language.terms.open_values import Open, is_open
 from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of
 from model.language.terms.sizes import Size, number_of, within
-from model.ranges.between import Range, as_range, is_range
+from model.parameters.ranges.between import Range, as_range, is_range
 from specs._support.editions import ByEdition, default_edition
 
 

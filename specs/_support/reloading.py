@@ -11,8 +11,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, Final
 
-from gangproof._owners import owner_of
-from gangproof._streams import redirected
+from gangproof.runtime.owners import owner_of
+from gangproof.runtime.streams import redirected
 from model.language.terms.environments import Environment, spec_frames
 from specs.registry import SpecFunction
 

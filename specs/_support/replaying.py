@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias, TypeVar
 
 from model.language import Machine
+from model.results.trace import NamedState, Value
 from model.semantics import State
-from model.trace import NamedState, Value
 from specs._support.walking import Call, Divergence, walked
 
 Subject = TypeVar("Subject")

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
 from model.language import Machine
-from model.trace import Value
+from model.results.trace import Value
 from specs._support.walking import Call, Divergence, SpecWalk
 
 

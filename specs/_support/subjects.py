@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from gangproof._cells import cell_label
-from gangproof._owners import owner_of
+from gangproof.runtime.cells import cell_label
+from gangproof.runtime.owners import owner_of
 from model.language import Machine, Variation
 from model.language.machine.versions import EARLIER
 from model.language.variations.inheritance import unchanged

@@ -15,12 +15,12 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from dataclasses import dataclass, field, replace
 
-from gangproof._shared_names import names_in_use
-from gangproof._workers import end_with, start_worker
+from gangproof.runtime.shared_names import names_in_use
+from gangproof.runtime.workers import end_with, start_worker
 from model.explore import explore
-from model.json_types import TrialJson
 from model.language import PropertyKind
-from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
+from model.results.json_types import TrialJson
+from model.results.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
 from specs._support.own_mutants import load_mutants
 from specs._support.subjects import subject_of
 from specs.mutant import Mutant

@@ -13,8 +13,8 @@ from collections.abc import Callable, Mapping
 from types import CodeType
 from typing import Final
 
-from gangproof._cells import CellRun, current_notebook
-from gangproof._owners import owner_of
+from gangproof.runtime.cells import CellRun, current_notebook
+from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
 from specs._support.editions import EDITION

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from typing import ClassVar
 
 from model.language import Machine
+from model.results.trace import NamedState, Value, named_state
 from model.semantics import Fault, Semantics, State
-from model.trace import NamedState, Value, named_state
 
 Call = tuple[str, tuple[str, ...]]
 """An action's name and the names of its arguments."""

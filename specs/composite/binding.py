@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from model.language import Machine
-from model.trace import Value
+from model.results.trace import Value
 from reference.cluster import Node, Resources
 from reference.schedulers import kubernetes as code
 from reference.schedulers.kubernetes import Outcome, Phase, Place, Plugin, Pod, PodGroup, PodSpec, Record, Scheduler

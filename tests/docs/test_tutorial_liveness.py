@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from tests.helpers.docs.console_blocks import ROOT, File, blocks
 

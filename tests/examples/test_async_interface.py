@@ -10,9 +10,9 @@ import pytest
 from model.explore import explore
 from model.language import Machine
 from model.language.mutation import disabled, drop_guard, mutated, without_update
+from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
 from model.semantics import explore as explore_slowly
-from model.verdict import Outcome, Verdict
 from specs._support.loading import load_spec
 from tests.helpers.paths import ROOT
 

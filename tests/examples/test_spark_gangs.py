@@ -8,7 +8,7 @@ import pytest
 
 from gangproof.analysis.verification import Question, verify
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from reference.cluster import Cluster
 from reference.manifests import LoadResult, load
 from reference.schedulers import schedule

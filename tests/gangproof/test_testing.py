@@ -10,7 +10,7 @@ from hypothesis import settings
 
 from gangproof.testing import CaughtBy, assert_caught, assert_holds, mutants_of, state_machine
 from model.language import after, all_
-from model.trace import Value
+from model.results.trace import Value
 from specs._support.walking import Divergence
 from specs.gang.machine import gang
 from specs.gang.mutants import MUTANTS

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import gangproof
-from gangproof._owners import CHECKSUMS
-from gangproof.rankings.figure import dot_plot
-from gangproof.render.answers.schemas import schemas
+from gangproof.commands.schemas import schemas
+from gangproof.placements.rankings.figure import dot_plot
+from gangproof.runtime.owners import CHECKSUMS
 from specs.registry import SLICED
 from tests.helpers.docs import console_blocks
 from tests.helpers.model import language_page

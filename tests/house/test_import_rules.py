@@ -37,18 +37,18 @@ BOUND_FOLDERS = {("conformance",), ("seed",), ("current",), ("reclaim",)}
 # These import nothing else of the project, so every package may use them.
 LEAVES = {
     "gangproof._aliases",
-    "gangproof._cells",
-    "gangproof._imports",
-    "gangproof._interrupts",
-    "gangproof._notebook",
-    "gangproof._owners",
-    "gangproof._progress",
-    "gangproof._shared_names",
-    "gangproof._workers",
-    "gangproof._streams",
-    "gangproof._user_files",
-    "gangproof._version",
-    "gangproof.errors",
+    "gangproof.runtime.cells",
+    "gangproof.runtime.imports",
+    "gangproof.runtime.interrupts",
+    "gangproof.output.answer",
+    "gangproof.runtime.owners",
+    "gangproof.runtime.progress",
+    "gangproof.runtime.shared_names",
+    "gangproof.runtime.workers",
+    "gangproof.runtime.streams",
+    "gangproof.runtime.user_files",
+    "gangproof.runtime.version",
+    "gangproof.runtime.errors",
 }
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 

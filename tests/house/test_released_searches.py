@@ -96,10 +96,10 @@ def test_a_gang_that_one_run_leaves_waiting(pods, is_blocked, budget):
 
 
 def test_the_forecast_of_a_fix():
-    from gangproof.editing.source import Source
-    from gangproof.fixes.forecast import Forecast, remedies_of
-    from gangproof.fixes.plan import Plan
-    from gangproof.fixes.trials import Race, Trial
+    from gangproof.analysis.editing.source import Source
+    from gangproof.review.fixes.forecast import Forecast, remedies_of
+    from gangproof.review.fixes.plan import Plan
+    from gangproof.review.fixes.trials import Race, Trial
 
     source = Source.read([str(ROOT / "examples/spark-gangs")], None)
     after, gang = Forecast(source, 60), "nightly-etl"

@@ -11,14 +11,14 @@ from xml.etree import ElementTree
 import pytest
 
 import gangproof
-from gangproof.views.figures import gaps
-from model.display.drawing import RED
-from model.display.strips import MAX_FRAMES, key_steps
+from gangproof.placements.figures import gaps
 from model.explain.evidence import with_evidence
 from model.export.itf import itf
 from model.language import Machine, Sort, SpecError, Variation, all_, require, sum_
 from model.language.storage.digest import digest
-from model.trace import Step, Trace
+from model.results.display.drawing import RED
+from model.results.display.strips import MAX_FRAMES, key_steps
+from model.results.trace import Step, Trace
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
 from tests.helpers.paths import ROOT
 

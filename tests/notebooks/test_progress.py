@@ -8,7 +8,7 @@ from tests.helpers.notebooks.executed import kernel
 
 pytestmark = pytest.mark.extended
 
-SETUP = "import gangproof, gangproof._progress as bar; bar._QUIET_SECONDS = bar._REFRESH_SECONDS = 0.02"
+SETUP = "import gangproof, gangproof.runtime.progress as bar; bar._QUIET_SECONDS = bar._REFRESH_SECONDS = 0.02"
 CHECK = "gangproof.check('gang', apps=9, size=4, nodes=5, capacity=6, quota=20, {})"
 
 
@@ -76,7 +76,7 @@ def test_an_interrupt_raises_and_removes_the_bar(running):
 
 
 def test_a_script_stays_silent(monkeypatch, capfd):
-    monkeypatch.setattr("gangproof._progress._QUIET_SECONDS", 0)
+    monkeypatch.setattr("gangproof.runtime.progress._QUIET_SECONDS", 0)
     gangproof.check("gang")
     assert capfd.readouterr() == ("", "")
 

@@ -10,8 +10,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import gangproof
-from model.display.charts import SYSTEM, gantt, sequence
-from model.trace import Step, Trace
+from model.results.display.charts import SYSTEM, gantt, sequence
+from model.results.trace import Step, Trace
 from reference.cluster import Assignment, Placement
 from specs._support.loading import SpecLoadError
 from specs.registry import SHIPPED

@@ -15,13 +15,13 @@ from IPython.core.formatters import DisplayFormatter
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
-from gangproof._notebook import Viewed
 from gangproof.cli import run
-from gangproof.render.answers import WRITERS
-from gangproof.render.results import TEXTS
-from gangproof.views import VIEWS, view_at
-from gangproof.views.figures.timelines import history
-from model.trace import Step, Trace
+from gangproof.output.answer import Viewed
+from gangproof.output.json import WRITERS
+from gangproof.output.results import TEXTS
+from gangproof.output.views import VIEWS, view_at
+from gangproof.placements.figures.timelines import history
+from model.results.trace import Step, Trace
 from tests.helpers.paths import ROOT
 
 EXAMPLES = ROOT / "examples"

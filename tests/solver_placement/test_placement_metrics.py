@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 
 import gangproof
-from gangproof.plots import write_plots
+from gangproof.placements.compare.plots import write_plots
 from reference.cluster import (
     PODS,
     VCORE,

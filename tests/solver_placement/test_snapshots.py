@@ -9,8 +9,8 @@ from fractions import Fraction
 
 import pytest
 
-from gangproof.api.compare import compare_policies
-from gangproof.render.gap import gap_json
+from gangproof.placements.compare.answer.gap import gap_json
+from gangproof.placements.compare.api import compare_policies
 from reference.cluster import (
     Application,
     Assignment,

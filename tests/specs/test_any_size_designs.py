@@ -9,7 +9,7 @@ import pytest
 
 import gangproof
 from model.language import Machine, count_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.yunikorn.design import design
 
 pytestmark = [pytest.mark.slow, pytest.mark.no_cover]

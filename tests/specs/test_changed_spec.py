@@ -9,9 +9,9 @@ import pytest
 
 import gangproof
 import specs.gang
-from model.errors import FileError
 from model.export.itf import itf
 from model.language import Variation, all_
+from model.results.errors import FileError
 from specs._support.legacy import versioned
 
 pytestmark = pytest.mark.extended

@@ -5,7 +5,7 @@ import pytest
 import gangproof
 from model.explore import explore
 from model.language import PropertyKind, all_, implies
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.specs.tables import load, violated
 
 pytestmark = pytest.mark.extended

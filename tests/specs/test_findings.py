@@ -11,7 +11,7 @@ import pytest
 
 import gangproof
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from tests.helpers.paths import ROOT
 from tests.helpers.specs.samples import one_in

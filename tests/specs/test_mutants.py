@@ -23,8 +23,8 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
+from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
-from model.verdict import Outcome, Verdict
 from specs._support import trials
 from specs._support.trials import Fate, run_trials, scopes, tried
 from specs.gang import gang

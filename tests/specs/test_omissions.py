@@ -5,11 +5,11 @@ from dataclasses import replace
 import pytest
 
 import gangproof
-from gangproof.api.specs import Instance
-from gangproof.drivers.reference import reference_driver
-from gangproof.drivers.reference.scopes import SCOPES, scopes_of
-from gangproof.drivers.runs import Kind, Run
-from gangproof.drivers.vocabulary import Vocabulary
+from gangproof.designs.drivers.reference import reference_driver
+from gangproof.designs.drivers.reference.scopes import SCOPES, scopes_of
+from gangproof.designs.drivers.runs import Kind, Run
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from gangproof.designs.specs import Instance
 from reference.external.drivers import connect
 from reference.schedulers.ray import Autoscaler
 from reference.schedulers.ray.instance_manager.subscribers import RayInstaller, RayStopper

@@ -5,7 +5,7 @@ import pytest
 import gangproof
 from model.language import SpecError, Variation, require
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 pytestmark = pytest.mark.extended
 

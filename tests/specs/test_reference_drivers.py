@@ -7,11 +7,11 @@ from hypothesis import Phase, find, given, settings
 from hypothesis import strategies as st
 
 import gangproof
-from gangproof.drivers.reference.kubernetes import KubernetesDriver
-from gangproof.drivers.reference.kueue import KueueDriver
-from gangproof.drivers.reference.ray import RayDriver
-from gangproof.drivers.reference.volcano import PredicateCacheDriver, VolcanoDriver
-from gangproof.drivers.reference.yunikorn import YuniKornDriver
+from gangproof.designs.drivers.reference.kubernetes import KubernetesDriver
+from gangproof.designs.drivers.reference.kueue import KueueDriver
+from gangproof.designs.drivers.reference.ray import RayDriver
+from gangproof.designs.drivers.reference.volcano import PredicateCacheDriver, VolcanoDriver
+from gangproof.designs.drivers.reference.yunikorn import YuniKornDriver
 from specs.predicate_cache import Annotation, Constraint, First, Workload
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers

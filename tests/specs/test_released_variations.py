@@ -5,10 +5,10 @@ from importlib import import_module
 import pytest
 
 import gangproof
-from gangproof.ci.suites import of_check
+from gangproof.commands.ci.suites import of_check
 from gangproof.testing import assert_holds
 from model.language import PropertyKind
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._released import frozen_function, function_of_third
 from specs.ray.design import design as ray_design
 from specs.registry import SOURCE_DESIGNS

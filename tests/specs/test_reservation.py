@@ -5,8 +5,8 @@ import inspect
 import pytest
 
 import gangproof
-from gangproof.errors import UserError
-from model.main_properties import theorem_of
+from gangproof.runtime.errors import UserError
+from model.results.main_properties import theorem_of
 from specs._support.loading import load_spec
 from specs.reservation import design
 from specs.reservation.picture import picture

@@ -7,7 +7,7 @@ import pytest
 
 from model.explore import explore
 from model.language import Variation, all_, any_, sum_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.kubernetes.design import design as kubernetes
 from specs.predicate_cache.design import design as predicate_cache
 from specs.ray.design import design as ray

@@ -5,7 +5,7 @@ import pytest
 import gangproof
 from model.explore import explore
 from model.language import Variation, any_, ite, max_, min_, require, sum_, when
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.composite import composite
 from specs.kubernetes.design import design as kubernetes
 from specs.predicate_cache.design import design as predicate_cache

@@ -8,11 +8,11 @@ from click.testing import CliRunner
 
 import gangproof
 from gangproof.cli import cli
-from model.errors import FileError
 from model.explore import explore
 from model.language.machine.versions import Release
 from model.language.released.history import earlier_versions
 from model.language.storage.digest import digest
+from model.results.errors import FileError
 from specs._released import frozen_function
 from specs._support.legacy import rebuild
 from specs._support.loading import find_function, load_spec, spec_builder

@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from gangproof.api.specs import Instance
-from gangproof.api.verification.scopes import in_scopes
+from gangproof.designs.scopes import in_scopes
+from gangproof.designs.specs import Instance
 from model.mutants.judging import Jury
 from model.mutants.result import MutantFate
 from tests.helpers.paths import ROOT

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from gangproof.analysis.editing.edits import Edit, assign, remove
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import Edit, assign, remove
-from gangproof.remedies.base import Remedies
-from gangproof.remedies.setting import Remedy, Risk, Setting, one_of
-from gangproof.remedies.workloads import creation, missing_names, recreated
+from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.setting import Remedy, Risk, Setting, one_of
+from gangproof.systems.remedies.workloads import creation, missing_names, recreated
 from reference.cluster import ReasonCode
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.remedies.base import Objects
+from gangproof.systems.remedies.base import Objects
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import section, text_at
 from reference.parsing.document import value_field

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Final
 
-from gangproof.editing.edits import END, Edit, assign
-from gangproof.editing.steps import Phase, Step, restart, retries
-from gangproof.editing.text import as_yaml
-from gangproof.remedies.namespaces import selected_by
-from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.analysis.editing.edits import END, Edit, assign
+from gangproof.analysis.editing.steps import Phase, Step, restart, retries
+from gangproof.analysis.editing.text import as_yaml
+from gangproof.systems.remedies.namespaces import selected_by
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
 from reference.cluster import ReasonCode
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.templates import section, text_at

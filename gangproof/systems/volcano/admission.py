@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from gangproof.remedies.base import Objects
+from gangproof.systems.remedies.base import Objects
 from reference.cluster import Resources, total
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.templates import at, section, text_at

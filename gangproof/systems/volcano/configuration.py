@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.editing.edits import END, Edit, assign, put
-from gangproof.editing.source import Source
-from gangproof.editing.steps import Phase, Step, kubectl, restart
-from gangproof.editing.text import as_json, as_yaml
-from gangproof.remedies.pods import intended
-from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
+from gangproof.analysis.editing.edits import END, Edit, assign, put
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.editing.steps import Phase, Step, kubectl, restart
+from gangproof.analysis.editing.text import as_json, as_yaml
+from gangproof.systems.remedies.pods import intended
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import plural
 from reference.manifests.core.objects import CORE

@@ -8,14 +8,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from gangproof.analysis.editing.edits import END, Edit, assign, remove
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.editing.steps import Phase, create, kubectl, target
+from gangproof.analysis.editing.work import Work, mappings, outsiders
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import END, Edit, assign, remove
-from gangproof.editing.source import Source
-from gangproof.editing.steps import Phase, create, kubectl, target
-from gangproof.editing.work import Work, mappings, outsiders
-from gangproof.remedies.base import Remedies
-from gangproof.remedies.pods import intended
-from gangproof.remedies.setting import (
+from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.pods import intended
+from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
     Change,
     Remedy,
@@ -28,7 +28,7 @@ from gangproof.remedies.setting import (
     quantity,
     switch,
 )
-from gangproof.remedies.workloads import SPARK_FLAG, creation, minimum_fields, missing_names, renamed
+from gangproof.systems.remedies.workloads import SPARK_FLAG, creation, minimum_fields, missing_names, renamed
 from gangproof.systems.volcano import admission
 from gangproof.systems.volcano.configuration import Configuration, completed, reload
 from reference.cluster import Node, ReasonCode, total

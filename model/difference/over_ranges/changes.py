@@ -7,13 +7,13 @@ from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass, field
 from typing import Final
 
-from model.covered import Covered, in_sets
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.over_ranges.pair import other_than_defaults
 from model.difference.over_ranges.plain import Example
 from model.parameters.points import Point
-from model.ranges.one_set import Rejection
-from model.wording import format_values, listed
+from model.parameters.ranges.one_set import Rejection
+from model.results.covered import Covered, in_sets
+from model.results.wording import format_values, listed
 
 OF_PROPERTIES: Final = (
     Kind.HEALED,

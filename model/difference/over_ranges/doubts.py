@@ -20,11 +20,11 @@ from typing import Final
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.over_ranges.plain import Example
 from model.parameters.budget import OutOfRoom
-from model.ranges.box import Numbers
-from model.ranges.cases import set_to_try
-from model.ranges.chart import Chart
-from model.ranges.program import OpenProgram
-from model.verdict import Outcome
+from model.parameters.ranges.box import Numbers
+from model.parameters.ranges.cases import set_to_try
+from model.parameters.ranges.chart import Chart
+from model.parameters.ranges.program import OpenProgram
+from model.results.verdict import Outcome
 
 _MAX_TRIED: Final = 500
 """Plain diffs for one property. For a small spec, they take half a minute."""

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, fields, replace
 
-from gangproof.errors import UsageError
+from gangproof.runtime.errors import UsageError
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import HINTS, ONE_SIDED, Fact, Kind, columns
 from model.difference.over_ranges.pair import Pair
@@ -20,12 +20,12 @@ from model.language import Machine
 from model.language.terms.components import Scope
 from model.parameters.budget import Budget
 from model.parameters.points import Point
-from model.ranges.census import Census
-from model.ranges.chart import Chart
-from model.ranges.rows import Checked, rows_of
-from model.ranges.set_counts import SetCounts
-from model.verdict import Outcome, PropertyVerdict
-from model.wording import format_values
+from model.parameters.ranges.census import Census
+from model.parameters.ranges.chart import Chart
+from model.parameters.ranges.rows import Checked, rows_of
+from model.parameters.ranges.set_counts import SetCounts
+from model.results.verdict import Outcome, PropertyVerdict
+from model.results.wording import format_values
 
 
 def difference_in_ranges(

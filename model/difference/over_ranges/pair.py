@@ -7,12 +7,12 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from model.deadline import Deadline
+from gangproof.runtime.deadline import Deadline
 from model.language import Machine
 from model.parameters.points import Point
+from model.parameters.ranges.lengths import lengths_of
+from model.parameters.ranges.question import Question
 from model.parameters.tuples import items_of
-from model.ranges.lengths import lengths_of
-from model.ranges.question import Question
 
 
 @dataclass(frozen=True)

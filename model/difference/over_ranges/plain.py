@@ -14,11 +14,11 @@ from model.language import Machine, PropertyKind
 from model.language.terms.components import DEFAULT_SCOPE
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.points import Point, sizes_of
-from model.ranges.cases import exercised_by
-from model.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
-from model.ranges.outcomes import outcome_of
-from model.ranges.set_counts import ValuesSeen
-from model.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
+from model.parameters.ranges.cases import exercised_by
+from model.parameters.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
+from model.parameters.ranges.outcomes import outcome_of
+from model.parameters.ranges.set_counts import ValuesSeen
+from model.results.verdict import CHECKS_NOTHING, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, ScopeVerdict
 
 Compare: TypeAlias = Callable[[Machine, Machine, Budget], Difference]
 """The plain diff of an old and a new machine, within the limits of the budget."""

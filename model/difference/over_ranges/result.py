@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, Final
 
-from model.covered import ExcludedSets, in_sets
 from model.difference.over_ranges.changes import Changes
 from model.difference.over_ranges.facts import Fact, Kind
 from model.difference.result import HOLLOW, NO_EFFECT, Change, Difference
-from model.headline import advice_on_rule
-from model.verdict import Outcome, Verdict
-from model.wording import listed, listed_briefly
+from model.results.covered import ExcludedSets, in_sets
+from model.results.headline import advice_on_rule
+from model.results.verdict import Outcome, Verdict
+from model.results.wording import listed, listed_briefly
 
 NOT_ACCEPTED: Final = "the old spec rejects this set"
 
@@ -24,7 +24,7 @@ class DifferenceInRanges(Difference):
     ``ranges`` has the counts, and ``scopes`` the sets that were compared plainly.
     """
 
-    _writer = "gangproof.render.diff_ranges:ranges_text"
+    _writer = "gangproof.designs.diff.ranges_answer:ranges_text"
 
     ranges: Changes
     find_rows: Callable[[float | None], list[dict[str, object]]] = field(compare=False)

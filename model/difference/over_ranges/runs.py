@@ -15,8 +15,8 @@ from typing import Final, TypeAlias
 
 from model.language import Cell
 from model.language.terms.types import domain_type
-from model.ranges.circuit import Sets
-from model.ranges.outcomes import Outcomes
+from model.parameters.ranges.circuit import Sets
+from model.parameters.ranges.outcomes import Outcomes
 from model.semantics import Semantics
 
 _Options: TypeAlias = "Sequence[tuple[int, Sets]]"

@@ -18,11 +18,11 @@ from model.language import Machine
 from model.language.terms.properties import BUILT_IN
 from model.parameters.budget import Budget
 from model.parameters.points import Point, built
-from model.ranges.box import Box, Numbers
-from model.ranges.chart import Chart
-from model.ranges.opening import Opened, open_or_narrow
-from model.ranges.program import OpenProgram
-from model.ranges.question import Question
+from model.parameters.ranges.box import Box, Numbers
+from model.parameters.ranges.chart import Chart
+from model.parameters.ranges.opening import Opened, open_or_narrow
+from model.parameters.ranges.program import OpenProgram
+from model.parameters.ranges.question import Question
 
 
 @dataclass(frozen=True, slots=True)

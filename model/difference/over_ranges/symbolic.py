@@ -12,13 +12,13 @@ from model.difference.over_ranges.runs import Observed, RunSearch
 from model.difference.restating import former
 from model.language import PropertyKind
 from model.parameters.budget import Budget
-from model.ranges.box import Box
-from model.ranges.chart import Chart, inhabited
-from model.ranges.circuit import Sets
-from model.ranges.diagrams import Diagrams
-from model.ranges.outcomes import Outcomes
-from model.ranges.program import OpenProgram
-from model.verdict import Outcome
+from model.parameters.ranges.box import Box
+from model.parameters.ranges.chart import Chart, inhabited
+from model.parameters.ranges.circuit import Sets
+from model.parameters.ranges.diagrams import Diagrams
+from model.parameters.ranges.outcomes import Outcomes
+from model.parameters.ranges.program import OpenProgram
+from model.results.verdict import Outcome
 
 _Facts: TypeAlias = "Iterator[tuple[Fact, Sets]]"
 _ByOutcome: TypeAlias = "Mapping[Outcome, Sets]"

@@ -23,9 +23,9 @@ from model.lowering.effects import Effect
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
-from model.lowering.trivial import is_audited, unless_trivial
+from model.results.trivial import is_audited, unless_trivial
+from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.semantics import Semantics
-from model.verdict import Outcome, PropertyVerdict, Verdict
 
 Key = TypeVar("Key")
 

@@ -15,13 +15,13 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.coverage import Blocked, Conjunct
 from model.explore.codegen.native import Native
 from model.language import Action, Expr, Guard
 from model.language.terms.walking import conjunction, in_text
 from model.language.variations.guards import conditions_of, shown_guard
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
+from model.results.coverage import Blocked, Conjunct
 from model.semantics import Semantics
 
 MAX_CONDITIONS: Final = 2_048

@@ -1,4 +1,4 @@
-"""Computes the coverage report of `model.coverage` from the states of a finished search.
+"""Computes the coverage report of `model.results.coverage` from the states of a finished search.
 
 Idle steps, which leave the state unchanged, are found without expanding states. Each instance has a condition for being
 idle. Most fold to false, and the others are evaluated in every state, so the counts are exact.
@@ -12,7 +12,6 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.coverage import Blocked, Idle, Stuck, Unseen
 from model.explore.coverage.blocked import Blockers
 from model.explore.coverage.values import Values
 from model.explore.search.budget import Budget, OutOfTime
@@ -21,6 +20,7 @@ from model.explore.traces.recover import Recovery
 from model.lowering.ground import Node, fixed_cells
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
+from model.results.coverage import Blocked, Idle, Stuck, Unseen
 from model.semantics import Semantics
 
 _SAMPLE: Final = 4_000

@@ -11,11 +11,11 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.coverage import Taken
 from model.explore.codegen.native import analysis_kernel
 from model.explore.kernels import analyses
 from model.explore.layout import Field, Layout
 from model.language import Machine, VariableBase, describe_domain
+from model.results.coverage import Taken
 
 _WINDOW_BITS = 12
 _MAX_BITS = 16

@@ -32,10 +32,10 @@ from model.language import Property, PropertyKind
 from model.language.printing.helpers import premise_text
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.lowering.lower import EventKind, LiveClaim
+from model.results.trace import Trace, in_steps
+from model.results.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict
 from model.semantics import Semantics
 from model.semantics.liveness import counted_instances, demands
-from model.trace import Trace, in_steps
-from model.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict
 
 _MAX_CLAIMS = 32  # two conditions each, in one word
 _FEW_CLAIMS = 4  # in one byte

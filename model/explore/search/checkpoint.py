@@ -29,8 +29,7 @@ from typing import Any, BinaryIO, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof.errors import explain_platform
-from model.errors import FileError
+from gangproof.runtime.errors import explain_platform
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram, pack
 from model.explore.search.initial import initial_batches
@@ -42,6 +41,7 @@ from model.language.released.carried import pack_machine, stored_forms, was_unpa
 from model.language.storage import digest as digests
 from model.language.terms.listed import listed
 from model.language.variations.variation import as_in_release_0_8
+from model.results.errors import FileError
 
 with explain_platform("the model checker"):
     import fcntl

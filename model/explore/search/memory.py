@@ -19,7 +19,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from gangproof.errors import explain_platform
+from gangproof.runtime.errors import explain_platform
 
 with explain_platform("the model checker"):
     import resource

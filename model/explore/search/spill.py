@@ -16,8 +16,8 @@ from typing import Final
 
 import numpy as np
 
-from model.errors import FileError
 from model.explore.search.shard import Shard
+from model.results.errors import FileError
 
 _PIECE: Final = 1 << 24
 

@@ -20,8 +20,8 @@ from model.explore.traces.endings import Endings
 from model.explore.traces.simplest import MAX_STATES, Level, SimpleRun, Simplest
 from model.explore.traces.steps import Steps
 from model.lowering.lower import Event
+from model.results.trace import Step, Trace, named_state
 from model.semantics import Fault, Semantics, State
-from model.trace import Step, Trace, named_state
 
 _MAX_KNOWN = 1 << 18
 _LEVELS = 1 << 9

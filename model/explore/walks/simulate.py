@@ -23,10 +23,10 @@ from model.explore.walks.shorten import Shortener
 from model.explore.walks.walks import BatchResult, Sighting, Walker, batch_size
 from model.language import Machine, Property, PropertyKind
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
+from model.results.simulation import Seen, Simulation
+from model.results.trace import Trace, in_steps
+from model.results.verdict import Outcome, PropertyVerdict, doubted
 from model.semantics import Semantics
-from model.simulation import Seen, Simulation
-from model.trace import Trace, in_steps
-from model.verdict import Outcome, PropertyVerdict, doubted
 
 _INITIAL: Final = 1 << 14
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType
 
-from gangproof._cells import CellRun, Notebook
+from gangproof.runtime.cells import CellRun, Notebook
 from model.language.python import bytecode
 from model.language.python.bindings import Captured
 from model.language.python.redirection import code_of

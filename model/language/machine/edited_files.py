@@ -17,9 +17,9 @@ from pathlib import Path
 from types import CodeType
 from typing import TypeAlias
 
-from gangproof._cells import Notebook
-from gangproof._imports import Import, Imports, Moment, is_editable, source_in
-from gangproof._user_files import SourceOnly
+from gangproof.runtime.cells import Notebook
+from gangproof.runtime.imports import Import, Imports, Moment, is_editable, source_in
+from gangproof.runtime.user_files import SourceOnly
 from model.language.python.source import remember
 
 Scopes: TypeAlias = Iterable[tuple[CodeType, Mapping[str, object]]]

@@ -25,7 +25,7 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterable, Iterator
 
-from gangproof._cells import CellRun, Notebook, current_notebook
+from gangproof.runtime.cells import CellRun, Notebook, current_notebook
 from model.language.machine.edited_files import Scopes, edited_files
 from model.language.machine.provenance import Contribution, Provenance, keys_of, names_of
 

@@ -9,8 +9,8 @@ import itertools
 from dataclasses import dataclass
 from types import FrameType
 
-from gangproof._cells import CellRun, Notebook, current_notebook
-from gangproof._imports import Moment
+from gangproof.runtime.cells import CellRun, Notebook, current_notebook
+from gangproof.runtime.imports import Moment
 from model.language.machine.cell_definitions import CellDefinition, definitions_used_by
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location

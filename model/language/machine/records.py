@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.machine.out_of_date import OutOfDate, cause_of_error, out_of_date
 from model.language.machine.provenance import Provenance
 from model.language.machine.traps import check_code

@@ -12,7 +12,7 @@ import itertools
 from collections.abc import Collection, Iterator, Mapping
 from types import CodeType, FunctionType
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.data.base import Handle
 from model.language.data.elements import ElementArray
 from model.language.data.records import Record

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import TYPE_CHECKING
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Machine

@@ -1,6 +1,6 @@
 """Formats expressions with element names and minimal parentheses.
 
-`model.query` can parse the result if the names are identifiers, and no value is named by ``let``.
+`model.explain.query` can parse the result if the names are identifiers, and no value is named by ``let``.
 """
 
 from __future__ import annotations

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType, TracebackType
 
-from gangproof._cells import cell_label
-from gangproof._owners import Owner, owner_of
-from gangproof.errors import UserError
+from gangproof.runtime.cells import shown_file
+from gangproof.runtime.errors import UserError
+from gangproof.runtime.owners import Owner, owner_of
 
 LANGUAGE = str(Path(__file__).parents[1]) + os.sep
 INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
@@ -42,14 +42,7 @@ class Location:
     @property
     def shown_file(self) -> str:
         """The file's path, relative to the working directory if it is below it. For a cell, its prompt."""
-        if (label := cell_label(self.file)) is not None:
-            return label
-        path = Path(self.file)
-        try:
-            here = Path.cwd()
-        except FileNotFoundError:  # the working directory was deleted
-            return self.file
-        return str(path.relative_to(here)) if path.is_relative_to(here) else self.file
+        return shown_file(self.file)
 
 
 _location = functools.lru_cache(maxsize=4096)(Location)

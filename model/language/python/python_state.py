@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import CellType, CodeType, FunctionType
 from typing import NamedTuple
 
-from gangproof._owners import Owner, owner_of
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.python import bytecode
 
 Namespace = Mapping[str, object]

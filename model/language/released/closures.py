@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from types import CellType, CodeType, FunctionType, MethodType
 from typing import Any
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 
 
 @dataclass(eq=False)

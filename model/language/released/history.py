@@ -17,8 +17,8 @@ from dataclasses import dataclass, field, replace
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from gangproof._owners import owner_of
-from gangproof.errors import check_call
+from gangproof.runtime.errors import check_call
+from gangproof.runtime.owners import owner_of
 from model.language.machine.versions import Release
 from model.language.python.errors import SpecError
 from model.language.released.closures import held, identity, restored

@@ -18,7 +18,7 @@ from collections.abc import Iterator, Mapping
 from types import BuiltinFunctionType, CodeType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, Final
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.data.base import Derived
 from model.language.machine.machine import Machine
 from model.language.python.source import source_of

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field, replace
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import is_module_code, line_at
 from model.language.python.errors import Location, SpecError
 from model.language.python.marks import HOW_TO_MARK, INTENDED

@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, MappingView
 from types import CodeType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
 
-from gangproof._owners import Owner, owner_of
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.data.base import Handle
 from model.language.machine.traps import operand_before, static_attribute
 from model.language.python import bytecode

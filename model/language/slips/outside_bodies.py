@@ -17,7 +17,7 @@ from collections.abc import Collection, Iterator
 from types import FunctionType
 from typing import TYPE_CHECKING, Final
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
 from model.language.python.source import source_of

@@ -15,7 +15,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Set
 from types import FunctionType
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.data.elements import ElementArray
 from model.language.data.mappings import FixedMapping
 from model.language.machine.machine import Machine

@@ -17,7 +17,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from gangproof._version import __version__
+from gangproof.runtime.version import __version__
 from model.language.machine.machine import Machine
 from model.language.storage.serializing import NodeWriter
 from model.language.terms.components import Action

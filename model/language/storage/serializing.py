@@ -11,7 +11,7 @@ import os
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.machine.machine import Machine
 from model.language.python.errors import LANGUAGE, Location, standing_at
 from model.language.terms.components import Action, SortDeclaration

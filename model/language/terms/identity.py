@@ -14,7 +14,7 @@ from collections.abc import Callable
 from types import CodeType, FrameType, FunctionType
 from typing import Any, Final, TypeVar
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode, stack
 from model.language.python.errors import LANGUAGE, Location, SpecError, definition, line_of, nodes_at
 from model.language.python.redirection import BORROWING, code_of

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from types import FrameType, FunctionType
 
-from gangproof._owners import Owner, owner_of
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.python import bytecode
 from model.language.python.errors import Location, SpecError, is_diagnostic, line_of
 from model.language.python.origins import ORIGINS

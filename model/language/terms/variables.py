@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeAlias, TypeVar
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python.errors import Location, SpecError, where
 from model.language.terms.expressions import Const, Expr, Ite, Lookup, Op, Operand, Read, Symbol, integer, lift
 from model.language.terms.indexing import ComputedElement, Selection

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from gangproof._owners import Owner, owner_of
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.machine.machine import Machine
 from model.language.python.bindings import Captured
 from model.language.storage.digest import digest

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, FunctionType, MappingProxyType
 from typing import Any, cast
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
 from model.language.python.errors import SpecError, is_language, where
 from model.language.python.redirection import code_of

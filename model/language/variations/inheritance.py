@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.machine.machine import Machine
 from model.language.python.errors import Location
 from model.language.terms.components import Action

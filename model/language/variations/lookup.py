@@ -6,7 +6,7 @@ from collections import ChainMap
 from types import FunctionType, MethodType
 from typing import Any, NoReturn
 
-from gangproof.errors import UnknownAttributeError
+from gangproof.runtime.errors import UnknownAttributeError
 from model.language.data.base import Derived
 from model.language.machine.machine import Machine
 from model.language.machine.traps import Namespace

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from types import GeneratorType
 from typing import Any, TypeVar
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python.errors import SpecError, where
 from model.language.terms.expressions import (
     Const,

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from types import CodeType, TracebackType
 from typing import Any, TypeVar, overload
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python import bytecode
 from model.language.python.blocks import Names
 from model.language.python.errors import SpecError, line_of, user_frame, where

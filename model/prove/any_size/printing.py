@@ -12,9 +12,9 @@ from model.language.terms.expressions import Let
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.variables import Parameter
 from model.language.terms.walking import children
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.terms import replaced
 from model.prove.any_size.logic.ground import Ground
-from model.prove.any_size.logic.terms import replaced
-from model.prove.arithmetic import Formula
 
 _MAX_VALUES = 40
 

@@ -11,19 +11,19 @@ import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from gangproof._notebook import Viewed
-from model.errors import FileError
-from model.json_types import CertificateJson
+from gangproof.output.answer import Viewed
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
-from model.proof import AnySize, assumptions
+from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.certificate.process import NoAnswer, Solver
 from model.prove.certificate.read import Certified, check_order
 from model.prove.certificate.syntax import one_line
 from model.prove.certificate.write import Part, certificate, text_of
 from model.prove.claims import claims
-from model.prove.solving import Deadline, OutOfTime
-from model.wording import typed
+from model.results.errors import FileError
+from model.results.json_types import CertificateJson
+from model.results.proof import AnySize, assumptions
+from model.results.wording import typed
 
 Tell = Callable[[str], None]
 

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from model.errors import FileError
 from model.language import Machine
 from model.language.machine.versions import EARLIER, earlier_spec_warning
 from model.language.released.history import earlier_versions
 from model.language.storage.lineage import present_release
 from model.lowering.lower import lower
+from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import (
     Answer,
     Checked,
@@ -26,7 +26,7 @@ from model.prove.certificate.check import (
 from model.prove.certificate.read import Certified
 from model.prove.certificate.write import certificate, lineage_of
 from model.prove.claims import claims
-from model.prove.solving import Deadline
+from model.results.errors import FileError
 
 
 def check_in_any_release(

@@ -6,11 +6,10 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from model.errors import FileError
 from model.language import Machine
 from model.language.terms.properties import NO_FAULT
 from model.lowering.lower import lower
-from model.proof import Claimed, Lemma, Proof
+from model.parameters.smt.solving import Deadline
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.check import Answer, solve
 from model.prove.certificate.contents import NotCertified, Refuted, Written
@@ -20,9 +19,10 @@ from model.prove.certificate.terms import Terms
 from model.prove.certificate.write import Invariant, OfAll, certificate, renamed, text_of
 from model.prove.needs import all_below
 from model.prove.prover import prove
-from model.prove.solving import Deadline
 from model.prove.words import Words
-from model.verdict import Outcome
+from model.results.errors import FileError
+from model.results.proof import Claimed, Lemma, Proof
+from model.results.verdict import Outcome
 
 _CVC5_SECONDS = 20
 _HEAD = 65_536

@@ -12,8 +12,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
+from model.parameters.smt.solving import Deadline
 from model.prove.certificate import run_cvc5
-from model.prove.solving import Deadline
 
 # One check can take minutes, and Ctrl-C must not wait for it.
 _POLL_SECONDS: Final = 0.1

@@ -8,14 +8,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
-from model.errors import FileError
 from model.language import Machine
 from model.language.storage.lineage import Stamp
 from model.language.terms.properties import ONE_WRITE
-from model.limits import LONGEST_K
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one_line, symbol, symbols_in, unquoted
 from model.prove.certificate.write import VERSION, Invariant, Lineage, OfAll
+from model.prove.limits import LONGEST_K
+from model.results.errors import FileError
 
 LARGEST: Final = 16 * 2**20
 """The largest file that is read, in bytes."""

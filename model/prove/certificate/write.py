@@ -18,7 +18,7 @@ from model.prove.certificate.definitions import Definitions
 from model.prove.certificate.obligations import proof_obligations
 from model.prove.certificate.syntax import printed, quoted
 from model.prove.claims import claims
-from model.wording import typed
+from model.results.wording import typed
 
 VERSION = "1"
 

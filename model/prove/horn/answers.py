@@ -8,8 +8,8 @@ import z3
 
 from model.lowering.ground import Graph, Node
 from model.lowering.lower import Program
-from model.prove.arithmetic import Formula
-from model.prove.solving import OutOfTime
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.solving import OutOfTime
 
 
 def nodes_of(program: Program, answer: Formula) -> list[Node]:

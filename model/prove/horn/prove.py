@@ -7,18 +7,18 @@ from typing import Final
 
 from model.language import Machine
 from model.lowering.ground import Node, parts
-from model.proof import Claimed, Lemma, Method
-from model.prove.arithmetic import Words as Bits
-from model.prove.arithmetic import words_for
+from model.parameters.smt.arithmetic import Words as Bits
+from model.parameters.smt.arithmetic import words_for
+from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
 from model.prove.horn.answers import clause_of
 from model.prove.horn.checked import Invariants
 from model.prove.horn.clauses import Horn
 from model.prove.needs import claim_atoms
-from model.prove.solving import INTERRUPTED, Deadline, OutOfTime
 from model.prove.words import Words, atoms_of
-from model.verdict import Outcome, PropertyVerdict
+from model.results.proof import Claimed, Lemma, Method
+from model.results.verdict import Outcome, PropertyVerdict
 
 LONGEST = 1000
 """The longest run searched when Spacer reports a violation."""

@@ -15,9 +15,9 @@ from typing import Final, TypeAlias
 import z3
 
 from model.lowering.ground import Node
-from model.prove.arithmetic import LOGIC, Formula
+from model.parameters.smt.arithmetic import LOGIC, Formula
+from model.parameters.smt.solving import Deadline, ask
 from model.prove.encoding import Encoding, View
-from model.prove.solving import Deadline, ask
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Core, Name
 

@@ -15,9 +15,9 @@ from typing import Final
 import numpy as np
 
 from model.lowering.lower import Program
+from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding
-from model.prove.solving import Deadline, OutOfTime
 from model.prove.strengthen.cover import Samples
 from model.prove.strengthen.equalities import equalities
 from model.prove.strengthen.learn import Learned, Learner

@@ -13,18 +13,18 @@ from collections.abc import Callable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from model.proof import Schema
-from model.prove.arithmetic import LOGIC
+from model.parameters.smt.arithmetic import LOGIC
+from model.parameters.smt.solving import Deadline, OutOfTime, ask_also, work_done
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
 from model.prove.needs import all_below, claim_atoms
-from model.prove.solving import Deadline, OutOfTime, ask_also, work_done
 from model.prove.strengthen.consecution import Consecution, State
 from model.prove.strengthen.cover import Samples
 from model.prove.strengthen.schema import Clause, Schemas
 from model.prove.strengthen.shrink import Core, Name, Shrinker
 from model.prove.strengthen.steps import Steps
 from model.prove.words import atoms_of
+from model.results.proof import Schema
 
 _FIRST_SHARE: Final = 24
 """New lemmas."""

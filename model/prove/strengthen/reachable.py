@@ -18,10 +18,10 @@ import z3
 from numpy.typing import NDArray
 
 from model.lowering.ground import Node
-from model.prove.arithmetic import LOGIC, Formula
+from model.parameters.smt.arithmetic import LOGIC, Formula
+from model.parameters.smt.solving import Deadline, ask
 from model.prove.claims import Claim
 from model.prove.encoding import Encoding, View
-from model.prove.solving import Deadline, ask
 from model.prove.strengthen.learn import Learned, Lemma
 from model.prove.strengthen.samples import States, Values, truth
 from model.prove.strengthen.schema import Clause

@@ -17,8 +17,8 @@ from model.language import Machine, Sort
 from model.language.terms.types import SortType, domain_type
 from model.lowering.ground import Node, parts
 from model.lowering.lower import Program
-from model.proof import Schema
 from model.prove.strengthen.samples import States, truth
+from model.results.proof import Schema
 
 Clause: TypeAlias = tuple[Node, ...]
 Element: TypeAlias = tuple[type[Sort], int]

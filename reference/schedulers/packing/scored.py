@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from fractions import Fraction
 from typing import Any, ClassVar, Final
 
-from gangproof.errors import UsageError
+from gangproof.runtime.errors import UsageError
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Placement
 from reference.cluster.features import Feature
 from reference.framework.policy import Policy

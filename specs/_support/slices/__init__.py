@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypeAlias
 
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from model.language import Expr, Machine, Sort
 from specs._support.editions import of_edition
 

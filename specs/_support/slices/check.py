@@ -10,17 +10,17 @@ from typing import Any, Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.errors import GraphTooLarge
 from model.explore.search.limits import Progress
 from model.explore.traces.steps import Steps
 from model.export.graph import whole_search
-from model.json_types import BadStepJson, RefinementJson
 from model.language import Machine
 from model.language.terms.walking import in_text
-from model.prove.solving import Deadline
+from model.parameters.smt.solving import Deadline
+from model.results.errors import GraphTooLarge
+from model.results.json_types import BadStepJson, RefinementJson
+from model.results.trace import NamedState, named_state, show, summary
 from model.semantics import Fault, Instance, Semantics
 from model.semantics import State as Raw
-from model.trace import NamedState, named_state, show, summary
 from specs._support.slices import Slice, SliceError
 from specs._support.slices.follows import check_follows
 from specs._support.slices.view import Projection, projection_of

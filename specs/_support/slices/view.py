@@ -15,8 +15,8 @@ from model.language.machine.machine import Cell
 from model.language.terms.expressions import lift
 from model.language.terms.types import domain_type
 from model.language.terms.walking import walk
+from model.results.trace import NamedState, named_state
 from model.semantics import State as Raw
-from model.trace import NamedState, named_state
 from specs._support.slices import Slice, SliceError
 
 

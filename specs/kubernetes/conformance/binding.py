@@ -23,8 +23,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from model.language import Machine
+from model.results.trace import Value
 from model.semantics import Fault
-from model.trace import Value
 from reference.cluster import Node, Resources
 from reference.schedulers import kubernetes as code
 from reference.schedulers.kubernetes import Outcome, Phase, Place, Pod, PodGroup, PodSpec, Record, Scheduler

@@ -18,8 +18,8 @@ import yaml
 from model.conform import Conformance, Log, Pattern, Record
 from model.conform.audit import refuse
 from model.conform.stream import values
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.kubernetes.conformance.audit import Entry, History, Key, Member, check
 
 _ASSIGNED: Final = re.compile(r"Successfully assigned (?P<pod>\S+) to (?P<node>\S+)$")

@@ -13,8 +13,8 @@ from functools import cached_property
 from typing import ClassVar, Generic, Protocol, Self, TypeVar
 
 from model.language import Machine
+from model.results.trace import NamedState, Value
 from model.semantics import State
-from model.trace import NamedState, Value
 from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence, walked
 from specs.kubernetes.conformance.binding import Subject

@@ -15,7 +15,7 @@ from types import MappingProxyType
 from typing import Any, Final
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources
 from reference.schedulers.volcano import (
     Configuration,

@@ -17,7 +17,7 @@ from types import MappingProxyType
 from typing import Any, Final
 
 from model.language import Machine
-from model.trace import Value
+from model.results.trace import Value
 from reference.schedulers.ray import Autoscaler, AutoscalingConfig, NodeTypeConfig, ReconcileConfig, ResourceRequest
 from reference.schedulers.ray import Edition as Release
 from reference.schedulers.ray.fake import FakeCloud, FakeGcs, FakeInstaller

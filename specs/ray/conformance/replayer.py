@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Final
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence
 from specs.ray.conformance.binding import scope_of

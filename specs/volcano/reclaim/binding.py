@@ -14,7 +14,7 @@ from types import MappingProxyType
 from typing import Any, Final
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from reference.cluster import Node, Resources
 from reference.schedulers.volcano import (
     Configuration,

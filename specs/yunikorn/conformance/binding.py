@@ -16,8 +16,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from model.language import Machine
+from model.results.trace import Value
 from model.semantics import State
-from model.trace import Value
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, SortPolicy, TaskGroup
 from reference.schedulers.yunikorn import (
     ApplicationState,

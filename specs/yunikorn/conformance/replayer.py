@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import ClassVar, Final
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from reference.cluster import Application, Cluster, Constraints, Node, Queue, Resources
 from reference.schedulers.yunikorn import ApplicationState, Core, Options, Outcome, Record
 from reference.schedulers.yunikorn.partition_state import NotEnabledError

@@ -17,7 +17,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from reference.cluster import GangStyle, Node, Resources
 from reference.schedulers.yunikorn.current import (
     AddApplication,

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import ClassVar, Final
 
 from model.language import Machine
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from reference.cluster import Constraints, Node, Resources
 from reference.schedulers.yunikorn.current import (
     AddApplication,

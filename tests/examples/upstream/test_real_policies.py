@@ -11,7 +11,7 @@ from hypothesis import Phase, given, seed, settings
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, Resources, TaskGroup
-from gangproof.api.comparison.tie_outcomes import THOROUGH, TieSearch
+from gangproof.placements.compare.tie_outcomes import THOROUGH, TieSearch
 from reference.cluster import QueueTree, Settings, total
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.framework import get_policy

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.api.clusters.placement_settings import placement_settings, settings_to_try, with_setting
-from gangproof.api.comparison.tie_outcomes import THOROUGH, TieSearch
+from gangproof.inputs.placement_settings import placement_settings, settings_to_try, with_setting
+from gangproof.placements.compare.tie_outcomes import THOROUGH, TieSearch
 from reference.external.real.program import ask
 from reference.framework import get_policy
 from reference.manifests import System

@@ -3,7 +3,7 @@
 import pytest
 
 import gangproof
-from gangproof.api.specs import Instance
+from gangproof.designs.specs import Instance
 from tests.helpers.paths import ROOT
 from tests.helpers.upstream import SCALE, SEED, program_options, replayed
 

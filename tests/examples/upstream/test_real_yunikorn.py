@@ -13,7 +13,7 @@ from typing import NamedTuple
 import pytest
 
 import gangproof
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from model.language import Variation
 from model.language.mutation import without_update
 from tests.helpers.paths import ROOT

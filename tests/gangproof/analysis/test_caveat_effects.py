@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from gangproof.analysis.support import Support
-from gangproof.render.answers.views import plain
+from gangproof.output.json_views import plain
 from reference.cluster import Application, Caveat, Cluster, Effect, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.errors import InputError
 from reference.manifests import load, to_native

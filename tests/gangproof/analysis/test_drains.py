@@ -10,11 +10,11 @@ from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.regions import before_timeouts
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.fixes.forecast import Forecast
-from gangproof.fixes.rollout import Rollout, Version
-from gangproof.whatif.changes import Changed
-from gangproof.whatif.cordons import with_cordon_caveats
-from gangproof.whatif.drains import drain_nodes
+from gangproof.review.fixes.forecast import Forecast
+from gangproof.review.fixes.rollout import Rollout, Version
+from gangproof.review.whatif.changes import Changed
+from gangproof.review.whatif.cordons import with_cordon_caveats
+from gangproof.review.whatif.drains import drain_nodes
 from reference.dynamics import Transitions
 from tests.helpers.gangproof.small_clusters import snapshot
 

@@ -10,9 +10,9 @@ import pytest
 from click.testing import CliRunner
 
 import gangproof
-from gangproof.api.clusters.inputs import RayInputError
-from gangproof.api.schedule import Autoscaled
 from gangproof.cli import cli
+from gangproof.inputs.loading import RayInputError
+from gangproof.placements.schedule.api import Autoscaled
 from gangproof.review.build import review
 from reference.errors import InputError
 

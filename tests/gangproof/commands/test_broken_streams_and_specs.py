@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from gangproof.cli import run
-from gangproof.files import write_text
+from gangproof.runtime.files import write_text
 from tests.helpers.paths import ROOT
 
 EXAMPLE = ROOT / "examples" / "spark-gangs"

@@ -243,7 +243,10 @@ def test_a_common_mistake_gets_a_hint(arguments: list[str], hint: str, capsys: p
     ("arguments", "unused"),
     [
         (["--help"], "llvmlite numba numpy ortools yaml z3"),
-        (["check", "gang", "--json"], "gangproof.ci.cases jinja2 msgspec numba ortools reference.cluster yaml z3"),
+        (
+            ["check", "gang", "--json"],
+            "gangproof.commands.ci.cases jinja2 msgspec numba ortools reference.cluster yaml z3",
+        ),
         (["simulate", "gang", "--walks", "1"], "numba ortools z3"),
         (["schedule", str(EXAMPLE)], "jinja2 model numpy ortools reference.schedulers.volcano specs"),
     ],

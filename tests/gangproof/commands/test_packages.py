@@ -57,7 +57,7 @@ def test_it_imports_its_package(tmp_path, name, package, spec):
 
 
 def test_a_sweep_takes_the_package_along(tmp_path):
-    from gangproof.sweeps.source import source_of
+    from gangproof.designs.sweeps.source import source_of
 
     write(tmp_path, "lab", "..")
     source = source_of(str(tmp_path / "lab" / "designs" / "counter.py"))

@@ -9,7 +9,7 @@ import pytest
 import gangproof
 from gangproof.commands import proof_progress
 from model.language import all_
-from model.proof import EarlyVerdict
+from model.results.proof import EarlyVerdict
 from tests.helpers.model.pools import Job, pool
 
 

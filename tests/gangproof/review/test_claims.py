@@ -9,8 +9,8 @@ import yaml
 
 import gangproof
 from gangproof.cli import run
-from gangproof.snapshots.anonymize import anonymize
-from gangproof.snapshots.redact import redact, redacting
+from gangproof.review.snapshots.anonymize import anonymize
+from gangproof.review.snapshots.redact import redact, redacting
 from reference.manifests import load, to_native
 from reference.parsing.pruning import REMOVED
 from tests.helpers.gangproof.claim_objects import (

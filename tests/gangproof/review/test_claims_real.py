@@ -20,7 +20,7 @@ import gangproof
 from bench.live.client import Client, collection
 from bench.live.record import require_isolation, run_isolated
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
-from gangproof.snapshots.redact import redact
+from gangproof.review.snapshots.redact import redact
 from reference.cluster import Effect
 from reference.manifests import load
 from reference.manifests.core.storage import SELECTED_NODE

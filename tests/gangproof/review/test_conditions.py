@@ -7,8 +7,8 @@ import pytest
 from gangproof.analysis.conditions import ConditionCode
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.review.answer import review_json
 from gangproof.review.build import review
+from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.problems import open_questions, problems
 from gangproof.review.terminal import review_text

@@ -8,7 +8,7 @@ import pytest
 
 from gangproof import compare, explain_pending, schedule, simulate_cluster, what_if
 from gangproof.analysis.verification import Question, verify
-from gangproof.fixes.search import find_fixes
+from gangproof.review.fixes.search import find_fixes
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,

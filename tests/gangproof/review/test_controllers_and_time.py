@@ -10,8 +10,8 @@ import pytest
 from gangproof import explain_pending, schedule, simulate_cluster, to_json
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, verify
-from gangproof.fixes.search import find_fixes
 from gangproof.review.build import review
+from gangproof.review.fixes.search import find_fixes
 from gangproof.systems import scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model

@@ -8,7 +8,7 @@ import pytest
 
 from gangproof import explain_pending, simulate_cluster
 from gangproof.analysis.verification import Question, verify
-from gangproof.snapshots.redact import redact
+from gangproof.review.snapshots.redact import redact
 from reference.manifests import load
 from tests.gangproof.review.test_controllers_and_time import YUNIKORN, owned
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues

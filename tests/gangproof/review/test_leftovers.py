@@ -4,7 +4,7 @@ import pytest
 
 import gangproof
 from gangproof.analysis.diagnosis import Outlook
-from gangproof.fixes.search import find_fixes
+from gangproof.review.fixes.search import find_fixes
 from reference.cluster.reasons import CaveatCode
 from tests.helpers.gangproof.claim_objects import machine
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, created_gang, owned_by_job, settings

@@ -7,10 +7,10 @@ import re
 import pytest
 
 from gangproof import explain_pending, review_cluster, schedule, simulate_cluster
-from gangproof.render.cluster_simulation import cluster_simulation_text
-from gangproof.render.pending import pending_text
-from gangproof.render.schedule import schedule_text
+from gangproof.placements.schedule.answer import schedule_text
+from gangproof.placements.simulate.answer import cluster_simulation_text
 from gangproof.review.build import review
+from gangproof.review.pending.answer import pending_text
 from reference.errors import InputError
 from tests.gangproof.review.test_controllers_and_time import (
     STORED,

@@ -4,7 +4,7 @@ import pytest
 
 import gangproof
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.fixes.search import find_fixes
+from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from reference.dynamics import Action, Event
 from reference.manifests import load

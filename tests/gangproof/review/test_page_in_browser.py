@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page
 
-from gangproof.linting import cluster_findings
 from gangproof.review.build import Review, build, review
 from gangproof.review.difference import changes
+from gangproof.review.lint.rules import cluster_findings
 from gangproof.review.page import render
 from gangproof.review.subject import Subject
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup

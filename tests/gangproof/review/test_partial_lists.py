@@ -5,8 +5,8 @@ import json
 import pytest
 
 import gangproof
-from gangproof.editing.edits import delete
-from gangproof.editing.source import Source
+from gangproof.analysis.editing.edits import delete
+from gangproof.analysis.editing.source import Source
 from reference.manifests.collect import NOT_COLLECTED
 from tests.helpers.gangproof.review_objects import (
     VOLCANO,

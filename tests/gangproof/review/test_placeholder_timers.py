@@ -6,9 +6,9 @@ import pytest
 import yaml
 
 from gangproof import explain_pending
+from gangproof.analysis.editing.steps import restart
 from gangproof.analysis.verification import Question, verify
-from gangproof.editing.steps import restart
-from gangproof.remedies.setting import Change, Risk
+from gangproof.systems.remedies.setting import Change, Risk
 from gangproof.systems.yunikorn.remedies import YuniKornRemedies
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import node, obj, written, yunikorn_pod

@@ -7,10 +7,10 @@ import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import verify
-from gangproof.fixes.report import describe
-from gangproof.fixes.search import find_fixes
-from gangproof.snapshots import Snapshot
-from gangproof.snapshots.redact import redact
+from gangproof.review.fixes.report import describe
+from gangproof.review.fixes.search import find_fixes
+from gangproof.review.snapshots import Snapshot
+from gangproof.review.snapshots.redact import redact
 from gangproof.systems import default_policy
 from reference.manifests import System
 from tests.helpers.gangproof.claim_objects import machine

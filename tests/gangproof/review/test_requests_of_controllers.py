@@ -3,8 +3,8 @@
 import pytest
 
 from gangproof.analysis.diagnosis import Outlook, prospects
-from gangproof.snapshots import Snapshot
-from gangproof.snapshots.redact import redact
+from gangproof.review.snapshots import Snapshot
+from gangproof.review.snapshots.redact import redact
 from gangproof.systems import default_policy
 from reference.manifests import System
 from tests.helpers.gangproof.claim_objects import machine

@@ -12,16 +12,16 @@ import pytest
 from hypothesis import given, settings
 
 from gangproof.cli import run
-from gangproof.render.amounts import show_amount
+from gangproof.placements.wording.amounts import show_amount
 from gangproof.review.actions import actions
-from gangproof.review.answer import review_json
 from gangproof.review.build import Budget, build, review
 from gangproof.review.difference import changes
+from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
 from gangproof.review.subject import Subject
 from gangproof.review.terminal import review_text
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from reference.cluster import (
     Application,
     Caveat,

@@ -12,15 +12,15 @@ from hypothesis import given, settings
 
 from gangproof.cli import run
 from gangproof.review.advisories import advisories
-from gangproof.review.answer import review_json
 from gangproof.review.build import Budget, build, review
 from gangproof.review.difference import changes
+from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
 from gangproof.review.terminal import review_text
 from gangproof.systems import SYSTEMS
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.features import Feature
 from reference.cluster.settings import Settings

@@ -13,9 +13,9 @@ from gangproof import explain_pending
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.fixes.search import find_fixes
 from gangproof.review.build import review, with_fixes
 from gangproof.review.difference import changes
+from gangproof.review.fixes.search import find_fixes
 from reference.manifests import load
 from tests.helpers.gangproof.review_objects import (
     node,
@@ -454,7 +454,7 @@ def test_elastic_jobs_below_their_placeholder_minimum_are_not_called_deadlocked(
 
 def test_a_failed_automatic_search_for_fixes_keeps_the_review(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = review(written(tmp_path / "cluster.json", [node(1), pod_group("g", 2, 2)]))
-    monkeypatch.setattr("gangproof.remedies.base.Remedies.all", lambda self: {}["missing"])
+    monkeypatch.setattr("gangproof.systems.remedies.base.Remedies.all", lambda self: {}["missing"])
     with pytest.raises(KeyError):
         with_fixes(found, quick=True)
     monkeypatch.delenv("GANGPROOF_DEBUG")

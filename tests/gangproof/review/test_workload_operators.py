@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from gangproof.review.build import review
-from gangproof.snapshots.redact import redact
+from gangproof.review.snapshots.redact import redact
 from reference.cluster.controller import PodLoss
 from reference.manifests import load
 from tests.gangproof.review.test_controllers_and_time import (

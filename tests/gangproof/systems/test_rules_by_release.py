@@ -3,7 +3,7 @@
 import pytest
 
 import gangproof
-from gangproof.fixes.search import find_fixes
+from gangproof.review.fixes.search import find_fixes
 from tests.helpers.gangproof.review_objects import node, obj, spec, written
 from tests.reference.manifests.test_places_of_settings import (
     IN_KUEUE,

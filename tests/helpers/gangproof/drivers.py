@@ -2,7 +2,7 @@
 
 import runpy
 
-from gangproof._user_files import neighbours_in
+from gangproof.runtime.user_files import neighbours_in
 from tests.helpers.paths import ROOT
 
 EXAMPLE = ROOT / "examples" / "own-driver"

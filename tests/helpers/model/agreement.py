@@ -5,8 +5,8 @@ from __future__ import annotations
 from model import semantics
 from model.explore import Exploration
 from model.language import Machine, PropertyKind
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 
 
 def assert_agrees(machine: Machine) -> Exploration:

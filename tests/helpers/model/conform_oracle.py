@@ -9,8 +9,8 @@ from model.conform import Log, Pattern, Record
 from model.conform.changes import MAX_MERGED
 from model.conform.log import groups
 from model.language import Machine, Property, PropertyKind
+from model.results.trace import named_state
 from model.semantics import Fault, Instance, Semantics, State
-from model.trace import named_state
 
 
 class Oracle:

@@ -15,7 +15,7 @@ from model.language import (
     require,
     when,
 )
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.agreement import assert_agrees
 
 

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from hypothesis import strategies as st
 
 from model.language import Machine
-from model.prove.any_size.family.sizes import resized, uniform_start
-from model.prove.any_size.logic.terms import Unreadable
+from model.parameters.family.sizes import resized, uniform_start
+from model.parameters.smt.terms import Unreadable
 from model.strategies import machines
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from model.explore import Exploration
 from model.language import Machine
+from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Explored, Semantics, explore
 from model.semantics.liveness import refutes
-from model.verdict import Outcome, PropertyVerdict
 
 
 def check_liveness(machine: Machine) -> tuple[Explored, dict[str, PropertyVerdict]]:

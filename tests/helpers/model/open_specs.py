@@ -16,9 +16,9 @@ from typing import Any
 from model.explore import Exploration
 from model.language import Machine
 from model.parameters.points import built
-from model.proof import Proof
 from model.prove.any_size import prove_any_size
-from model.verdict import Outcome
+from model.results.proof import Proof
+from model.results.verdict import Outcome
 
 DEFAULTS = {"jobs": 2, "size": 3, "quota": 4}
 

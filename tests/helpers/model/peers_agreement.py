@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from model.export.peers import Found
 from model.language import Machine, PropertyKind
 from model.lowering.lower import lower
+from model.parameters.smt.solving import Deadline
 from model.prove.bounded import bounded
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
-from model.prove.solving import Deadline
+from model.results.verdict import Outcome, Verdict
 from model.semantics import Fault, Semantics, State
-from model.verdict import Outcome, Verdict
 from specs.registry import SHIPPED, mutants
 
 _SAFETY = ("always", "step", "deadlock", "range", "write")

@@ -7,10 +7,10 @@ import random
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from model.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 from model.language import Ite, Machine, Op, Read
 from model.language.terms.types import BOOL
-from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, minus, no, replaced, same
+from model.parameters.smt.terms import ONE, TRUE, ZERO, minus, no, replaced, same
+from model.results.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 from model.semantics import Semantics, liveness
 from tests.helpers.model.stuck_specs import compiled
 

@@ -20,7 +20,7 @@ from model.language import (
     weak,
     when,
 )
-from model.ranges.box import Box
+from model.parameters.ranges.box import Box
 
 BOX = Box.of({}, {"size": (range(1, 3), range(-1, 2)), "limit": range(1, 4)}, {"size": (1, 1), "limit": 2})
 ARITHMETIC = {

@@ -18,14 +18,14 @@ from model.language import Machine, Read, SpecError
 from model.language.terms.definitions import stage_of
 from model.language.terms.properties import BUILT_IN
 from model.language.terms.walking import walk
+from model.parameters.smt.solving import Deadline
 from model.prove import prove
 from model.prove.any_size import prove_any_size
 from model.prove.certificate.check import Answer
 from model.prove.certificate.making import certificate_of
-from model.prove.solving import Deadline
+from model.results.verdict import Outcome
 from model.semantics import Semantics
 from model.strategies import wide_machines
-from model.verdict import Outcome
 from tests.helpers.model.certificates import checked
 from tests.helpers.model.families import at_size, is_family
 from tests.helpers.model.peers_agreement import disagreement_of_spin, disagreement_of_tlc, expected

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from model.language import Machine
+from model.results.trace import Step, Trace, named_state
 from model.semantics import Fault, Instance, Semantics, State
-from model.trace import Step, Trace, named_state
 
 
 def instance(semantics: Semantics, call: str) -> Instance:

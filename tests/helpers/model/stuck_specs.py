@@ -16,10 +16,10 @@ from unittest import mock
 from model.explore import Exploration
 from model.language import Machine
 from model.parameters.points import built
-from model.proof import Proof
 from model.prove.any_size import prove_any_size, prover
 from model.prove.any_size.search.refutation import Refuter
-from model.verdict import Outcome
+from model.results.proof import Proof
+from model.results.verdict import Outcome
 
 DEFAULTS = {"jobs": 2, "size": 2, "quota": 3}
 DEADLOCK_FREE, ENDS = CLAIMS = ("deadlock_free", "every_job_ends")

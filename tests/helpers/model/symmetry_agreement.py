@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from model.explore import Exploration
 from model.explore.symmetry.canonical import Canonical
 from model.language import Machine, Sort
+from model.results.verdict import Outcome
 from model.semantics import Explored, Semantics, State, explore
-from model.verdict import Outcome
 
 
 def check_symmetric_agreement(machine: Machine) -> Explored:

@@ -7,10 +7,10 @@ import itertools
 import json
 import re
 
-from gangproof._owners import CHECKSUMS, checksum
+from gangproof.runtime.owners import CHECKSUMS, checksum
+from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
-from model.query import read_query
 from specs._support.loading import load_sliced
 from specs._support.slices.check import compare
 from tests.helpers.paths import ROOT

@@ -13,7 +13,7 @@ from typing import Final
 from model.explore import explore
 from model.language import Machine, PropertyKind
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from specs._support.editions import editions
 from specs._support.loading import load_spec
 from specs.registry import SHIPPED, spec_function

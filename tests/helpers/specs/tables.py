@@ -9,7 +9,7 @@ from pathlib import Path
 from model import semantics
 from model.explore import explore
 from model.language import Machine
-from model.verdict import Outcome, Verdict
+from model.results.verdict import Outcome, Verdict
 from specs._support.loading import load_spec
 
 _ROW = re.compile(

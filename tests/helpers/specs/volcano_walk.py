@@ -6,7 +6,7 @@ import functools
 from collections.abc import Callable
 from typing import Any
 
-from gangproof.drivers.reference.volcano_events import Environment, Move
+from gangproof.designs.drivers.reference.volcano_events import Environment, Move
 from model.language import Machine
 from specs._support.loading import build_spec
 from specs.volcano import Edition, Layout

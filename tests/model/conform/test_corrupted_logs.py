@@ -20,10 +20,10 @@ from typing import Any
 import pytest
 
 import gangproof
-from gangproof import simulated_logs
+from gangproof.designs.conform import simulated_logs
 from model.conform import Ending, Log, conform
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from model.semantics import Semantics
 from specs._support.loading import build_spec
 from specs.kubernetes.conformance import log as kubernetes

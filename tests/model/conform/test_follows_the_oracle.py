@@ -13,9 +13,9 @@ from model.conform import Ending, Limits, Log, Pattern, Record, conform
 from model.conform.log import groups
 from model.explore import explore
 from model.language import Machine, PropertyKind
+from model.results.trace import Value, named_state
 from model.semantics import Fault, Semantics
 from model.strategies import machines
-from model.trace import Value, named_state
 from specs.gang.machine import gang
 from specs.gang.mutants import MUTANTS
 from tests.helpers.model.conform_oracle import Oracle

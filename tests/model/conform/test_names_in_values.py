@@ -10,8 +10,8 @@ import pytest
 
 from model.conform import Conformance, Ending, conform
 from model.conform.jsonl import parse_log
-from model.errors import FileError
 from model.language import Machine, Sort, record, require
+from model.results.errors import FileError
 
 
 class Job(Sort):

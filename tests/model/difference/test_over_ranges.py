@@ -9,9 +9,9 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof import Between, Outcome
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from model.language import SpecError, choose, require
-from model.ranges import census
+from model.parameters.ranges import census
 from model.semantics import Semantics
 from tests.helpers.model.range_specs import BOX, Job, recipes, spec_of
 

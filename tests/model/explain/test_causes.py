@@ -4,7 +4,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run as command
-from gangproof.render.diff import difference_text
+from gangproof.designs.diff.answer import difference_text
 from model.language import (
     Machine,
     Sort,

@@ -8,10 +8,10 @@ import pytest
 
 import gangproof
 from gangproof.cli import run as command
-from gangproof.errors import UserError
-from model.errors import QueryError
+from gangproof.runtime.errors import UserError
 from model.language import Machine, Sort, after, all_, implies, ite, one_of, require, share, sum_
-from model.trace import Quantity
+from model.results.errors import QueryError
+from model.results.trace import Quantity
 from specs.registry import SHIPPED, mutants
 from tests.helpers.samples import example_count
 

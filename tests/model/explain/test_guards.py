@@ -9,14 +9,14 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from model.errors import QueryError
 from model.explain.guards import Part, explain_call
+from model.explain.query import read_query
 from model.language import Machine, Sort, choose, implies, require, successor
 from model.language.printing.wording import Wording
-from model.query import read_query
+from model.results.errors import QueryError
+from model.results.trace import named_state
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
-from model.trace import named_state
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.samples import example_count

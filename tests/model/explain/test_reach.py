@@ -6,13 +6,13 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from model.explain.query import read_condition
 from model.explain.reach import nearest
 from model.language import Machine
-from model.query import read_condition
+from model.results.trace import named_state
+from model.results.verdict import Outcome
 from model.semantics import Semantics, explore
 from model.strategies import machines
-from model.trace import named_state
-from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.samples import example_count

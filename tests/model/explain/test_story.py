@@ -13,11 +13,11 @@ from markdown_it import MarkdownIt
 
 import gangproof
 from gangproof.cli import run as command
-from gangproof.errors import UsageError
+from gangproof.runtime.errors import UsageError
 from gangproof.testing import assert_holds
-from model.errors import QueryError
 from model.explain.evidence import with_evidence
 from model.explain.naming import Naming
+from model.explain.query import read_query
 from model.explore import explore
 from model.language import (
     Machine,
@@ -39,7 +39,7 @@ from model.language import (
     then,
     when,
 )
-from model.query import read_query
+from model.results.errors import QueryError
 from model.semantics import Semantics
 from model.strategies import live_machines, machines
 from specs.registry import mutants

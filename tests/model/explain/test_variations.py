@@ -6,8 +6,8 @@ import pytest
 
 import gangproof
 from model.explain.scenes import illustrated
-from model.headline import reason_of
 from model.language import Machine, after, all_, among, implies, max_, min_, require
+from model.results.headline import reason_of
 
 pytestmark = pytest.mark.extended
 

@@ -11,12 +11,12 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import gangproof
-from gangproof.sweeps import points
+from gangproof.designs.sweeps import points
 from model.language import Machine, Sort, ite
 from model.lowering import validity
 from model.lowering.grounding import Grounder
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from tests.helpers.samples import example_count
 
 

@@ -14,7 +14,7 @@ from model.explore.search import search
 from model.explore.search.limits import Limits
 from model.explore.search.search import Search
 from model.language import Expr, Machine, require
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED

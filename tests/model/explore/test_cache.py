@@ -12,7 +12,7 @@ import pytest
 from model.explore import explore
 from model.explore.codegen import cache, jit
 from model.explore.kernels import table
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.gang import gang
 
 TEXT = "define i64 @twice(i64 %x) {\n%y = add i64 %x, %x\nret i64 %y\n}"

@@ -13,7 +13,7 @@ from model.explore.packing import PackedProgram, pack
 from model.explore.search import checkpoint, search
 from model.explore.search.limits import Limits
 from model.language import Expr, Machine, all_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.model.checkpointing import SMALL, after, interrupted, resume, sized

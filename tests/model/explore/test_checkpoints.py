@@ -11,7 +11,7 @@ import pytest
 from model.explore import INTERRUPTED, CheckpointError, Exploration, Saving
 from model.explore.search import checkpoint, search
 from model.language import Expr, Machine, all_, require, sum_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.model.checkpointing import SMALL, after, assert_same, interrupted, resume, sized

@@ -6,8 +6,8 @@ import pytest
 
 from model.explore import Exploration, explore
 from model.language import Expr, Location, Machine, Sort, all_, implies, require
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from specs.gang import gang
 
 

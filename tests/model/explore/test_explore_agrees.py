@@ -29,7 +29,7 @@ from model.language import (
     sum_,
     when,
 )
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.gang import gang
 from tests.helpers.model.agreement import assert_agrees
 

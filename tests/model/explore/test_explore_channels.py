@@ -21,7 +21,7 @@ from model.language import (
     when,
 )
 from model.language.mutation import drop_guard, mutated, with_update, without_update
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
 from tests.helpers.samples import example_count

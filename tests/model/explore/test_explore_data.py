@@ -20,7 +20,7 @@ from model.language import (
 )
 from model.language.mutation import drop_guard, mutated
 from model.language.printing.describe import describe
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
 

@@ -6,7 +6,7 @@ from model.difference import difference
 from model.explore import explore
 from model.language import Machine, SpecError, Variation, after, require, when
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 
 def counter(must_fire=False, spilled=0):

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 
 from model.explore import explore
 from model.language import Expr, Machine, Scalar, among, choose, ite, require
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.

@@ -15,10 +15,10 @@ from model.explore.traces.recover import Recovery
 from model.language import Expr, Machine, PropertyKind, after, one_of, require, when
 from model.language.printing.describe import describe
 from model.lowering.lower import Event, EventKind
+from model.results.trace import Trace
+from model.results.verdict import PropertyVerdict
 from model.semantics import Fault, Semantics, State
 from model.strategies import machines
-from model.trace import Trace
-from model.verdict import PropertyVerdict
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.samples import example_count

@@ -12,9 +12,9 @@ from model.explore import explore, simulate
 from model.explore.coverage.distinct import DistinctStates, distinct
 from model.explore.walks.walks import batch_size
 from model.language import Expr, Machine, Sort, all_, choose, one_of, require
+from model.results.simulation import Simulation
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.simulation import Simulation
-from model.verdict import Outcome
 from specs._support.loading import SpecLoadError, load_spec
 from specs.gang import gang
 

@@ -14,7 +14,7 @@ from numpy.typing import NDArray
 from model.explore import Exploration, Saving, SpillError
 from model.explore.search import memory, spill
 from model.explore.search.memory import Array
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 

@@ -14,8 +14,8 @@ from model.explore.search.search import Found, Occurrence
 from model.explore.traces import recover
 from model.explore.traces.recover import Recovery
 from model.language import Expr, Machine, one_of, require
+from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Semantics
-from model.verdict import Outcome, PropertyVerdict
 
 # Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover

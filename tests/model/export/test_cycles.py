@@ -3,7 +3,7 @@
 import pytest
 
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.cycles import fair_share, plain_fair_share, plain_timeslicer, timeslicer
 from tests.helpers.model.peers_agreement import expected_of
 from tests.model.export.test_peers import PEERS

@@ -13,17 +13,17 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from model import semantics
-from model.errors import GraphTooLarge, QueryError
+from model.explain.query import member, read_queries, read_query
 from model.explore import Exploration
 from model.export.columns import Columns
 from model.export.document import document
 from model.export.graph import Merged, life_cycles, merged_graphs, state_graph, without_repeats
 from model.export.pictures import dot, mermaid
 from model.language import Machine, PropertyKind, Sort, require
-from model.query import member, read_queries, read_query
+from model.results.errors import GraphTooLarge, QueryError
+from model.results.trace import named_state
 from model.semantics import Fault, Semantics
 from model.strategies import machines
-from model.trace import named_state
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.gang.machine import App

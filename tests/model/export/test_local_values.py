@@ -14,7 +14,7 @@ from model.language import Machine, Sort, Variation, all_, choose, in_order, let
 from model.language.storage.digest import digest
 from model.language.variations.generic_mutants import generic_mutants
 from model.prove.any_size.prover import prove_any_size
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS
 

@@ -44,7 +44,7 @@ from model.language import (
 from model.language.printing.describe import describe
 from model.prove import prove
 from model.prove.any_size.prover import prove_any_size
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS, needs
 

@@ -14,13 +14,13 @@ import jsonschema
 import pytest
 
 from gangproof.cli import run
-from model.errors import FileError
+from model.conform.replay import replay_itf
 from model.explore import explore
 from model.export.itf import itf
 from model.language import Machine, Sort
-from model.replay import replay_itf
+from model.results.errors import FileError
+from model.results.trace import Trace
 from model.semantics import Fault, Semantics, State
-from model.trace import Trace
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.paths import ROOT
@@ -41,7 +41,7 @@ def a_run(machine: Machine, steps: int = 6) -> tuple[list[State], Trace]:
         instance, state = changing[-1]
         states.append(state)
         taken.append((instance, state))
-    from model.trace import Step, named_state
+    from model.results.trace import Step, named_state
 
     run_ = tuple(Step(i.action.name, s.arguments(i), named_state(machine, n)) for i, n in taken)
     return states, Trace(named_state(machine, states[0]), run_)

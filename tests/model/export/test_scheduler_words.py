@@ -35,8 +35,8 @@ from model.language import (
 from model.language.printing.describe import describe
 from model.language.storage.digest import digest
 from model.prove.any_size.prover import prove_any_size
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
@@ -275,7 +275,7 @@ def test_symmetry_exchanges_only_jobs_that_map_alike():
 
 
 def test_a_trace_with_a_queue_replays_from_itf(tmp_path):
-    from gangproof.render.trace import trace_text
+    from gangproof.designs.check.trace_formats import trace_text
 
     trace = explore(lines())["short"].trace
     (tmp_path / "run.itf.json").write_text(trace_text(lines(), trace, "itf", ""))

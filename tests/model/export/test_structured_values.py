@@ -11,8 +11,8 @@ from importlib.resources import files
 import jsonschema
 import pytest
 
-from gangproof.render.trace import trace_text
-from model.errors import QueryError
+from gangproof.designs.check.trace_formats import trace_text
+from model.explain.query import member, read_condition, read_query
 from model.explain.reach import nearest
 from model.explore import explore
 from model.export.graph import Merged
@@ -21,9 +21,9 @@ from model.export.pictures import mermaid
 from model.export.sequence import sequence_diagram
 from model.language import Expr, Machine, Order, Sort, SpecError, record, require
 from model.language.data.shown import BagText, Compound, QueueText, SetText, in_json
-from model.query import member, read_condition, read_query
+from model.results.errors import QueryError
+from model.results.trace import Trace
 from model.semantics import Semantics
-from model.trace import Trace
 
 
 class App(Sort):

@@ -12,9 +12,9 @@ from model.explore import explore
 from model.export.itf import itf, trace_of_itf
 from model.export.sequence import sequence_diagram
 from model.language import Expr, Machine, Sort, choose, require, weak
+from model.results.trace import Trace
 from model.semantics import Semantics
 from model.strategies import live_machines, machines
-from model.trace import Trace
 from specs._support.loading import load_spec
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

@@ -4,7 +4,6 @@ from collections import Counter
 
 import pytest
 
-from model.errors import FileError
 from model.export.peers import missing_for_spin, missing_for_tlc
 from model.language import (
     Machine,
@@ -27,10 +26,11 @@ from model.language import (
     when,
 )
 from model.lowering.lower import lower_as_released
+from model.parameters.smt.solving import Deadline
 from model.prove.any_size import prove_any_size
 from model.prove.certificate.check import Answer
 from model.prove.certificate.write import Invariant, certificate, text_of
-from model.prove.solving import Deadline
+from model.results.errors import FileError
 from model.semantics import explore
 from tests.helpers.model.certificates import checked, lights, with_lemmas, written
 from tests.helpers.model.routes import OWN_ROUTES, Budget, Routes

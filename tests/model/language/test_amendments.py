@@ -32,7 +32,7 @@ from model.language import (
 )
 from model.language.released.former import keep_former
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 pytestmark = pytest.mark.extended
 

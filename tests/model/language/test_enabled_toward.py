@@ -6,7 +6,7 @@ from model.explore import explore
 from model.language import Machine, Sort, SpecError, Variation, any_, require
 from model.language.storage.digest import digest
 from model.language.storage.serializing import from_nodes, to_nodes
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 
 def door():

@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 
 import gangproof
-from gangproof import Outcome, _owners
+from gangproof import Outcome
+from gangproof.runtime import owners as _owners
 from model.language import SpecError
 from specs.registry import SHIPPED, mutants
 from tests.helpers.specs import derived

@@ -9,8 +9,8 @@ from model.explore import Exploration
 from model.export.promela import promela
 from model.export.tla import tla
 from model.language import Machine, Sort, all_, by_size, choose, implies, require
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from tests.helpers.model.routes import Routes
 
 

@@ -10,8 +10,8 @@ from types import ModuleType
 
 import pytest
 
-from gangproof import _owners
-from gangproof._user_files import neighbours_in
+from gangproof.runtime import owners as _owners
+from gangproof.runtime.user_files import neighbours_in
 from model.language import SpecError
 
 HEAD = """

@@ -14,8 +14,8 @@ from model.lowering.lower import lowering_like
 from model.mutants.generation import Mutant, generate, generate_in_scopes
 from model.mutants.judging import Judge
 from model.mutants.result import MutantFate
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from tests.helpers.gangproof.command_line import validator
 
 pytestmark = pytest.mark.extended
@@ -172,7 +172,7 @@ def test_the_command_names_the_line_of_each_survivor(tmp_path, capsys):
 
 
 def test_workers_give_the_same_fates(tmp_path, monkeypatch):
-    monkeypatch.setattr("gangproof.api.verification.generated_mutants._SECONDS_ALONE", 0)
+    monkeypatch.setattr("gangproof.designs.mutants.generated._SECONDS_ALONE", 0)
     alone, shared = (gangproof.mutants(saved(tmp_path, POOL), generated=True, workers=n, jobs=3) for n in (1, 2))
     assert alone.mutants == shared.mutants
 

@@ -6,17 +6,17 @@ import pytest
 
 import gangproof
 from gangproof import Between, Outcome
-from model.deadline import Deadline
-from model.draws.counterexamples import Finder
-from model.draws.search import DrawnSearch
+from gangproof.runtime.deadline import Deadline
 from model.language import Machine, Sort, all_, require
 from model.parameters.budget import Budget
+from model.parameters.draws.counterexamples import Finder
+from model.parameters.draws.search import DrawnSearch
+from model.parameters.family.open_family import _subject
 from model.parameters.points import value_of
+from model.parameters.ranges.lengths import lengths_of
+from model.parameters.ranges.question import Question
 from model.parameters.shape import Shape
 from model.parameters.tuples import fitted, is_numeric, items_of
-from model.prove.any_size.family.open_family import _subject
-from model.ranges.lengths import lengths_of
-from model.ranges.question import Question
 from specs._support.families import ordinary_family
 from specs._support.loading import Instance
 from specs._support.parameters import parameters_of

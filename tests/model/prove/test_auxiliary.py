@@ -9,12 +9,12 @@ import pytest
 from model.explore import explore
 from model.language import Expr, Machine, Sort, SpecError, all_, implies, require
 from model.lowering.lower import lower
-from model.proof import Proof
 from model.prove import prove, prove_any_size
 from model.prove.certificate.check import Answer, check_certificate
 from model.prove.certificate.making import write_certificate
 from model.prove.certificate.read import read_certificate
-from model.verdict import Outcome
+from model.results.proof import Proof
+from model.results.verdict import Outcome
 
 pytestmark = pytest.mark.no_cover
 

@@ -10,8 +10,8 @@ import pytest
 from model.language import Machine, require
 from model.lowering.ground import Node
 from model.lowering.lower import Program, lower
+from model.parameters.smt.solving import Deadline
 from model.prove.encoding import Encoding, View
-from model.prove.solving import Deadline
 from model.prove.strengthen.consecution import Consecution
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Name

@@ -3,10 +3,10 @@
 import pytest
 
 import gangproof
-from gangproof.ci.cases import Status
-from gangproof.ci.suites import of_proof
-from gangproof.render.proved import finding_text
-from model.verdict import Outcome
+from gangproof.commands.ci.cases import Status
+from gangproof.commands.ci.suites import of_proof
+from gangproof.designs.prove.answer import finding_text
+from model.results.verdict import Outcome
 from tests.helpers.gangproof.launcher import Gate, launcher
 
 EXTENTS = [

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 
 from model.language import Machine, PropertyKind, Sort
 from model.lowering.lower import lower
-from model.prove.arithmetic import LOGIC, Formula, words_for
+from model.parameters.smt.arithmetic import LOGIC, Formula, words_for
 from model.prove.claims import Claim, claims, violated_by, violated_in
 from model.prove.encoding import Encoding, View
 from model.semantics import Fault, FaultKind, Semantics, State, explore

@@ -12,11 +12,11 @@ from unittest import mock
 import pytest
 
 from model.explore import explore
-from model.proof import Proof
+from model.parameters.smt.solving import Deadline
 from model.prove import prove, prove_any_size
 from model.prove.any_size.search.refutation import Refuter
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.proof import Proof
+from model.results.verdict import Outcome
 from tests.helpers.model.quota_specs import BUILT_IN, QuotaSpec
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

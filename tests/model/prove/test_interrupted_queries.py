@@ -10,7 +10,7 @@ import threading
 import pytest
 import z3
 
-from model.prove.solving import INTERRUPTED, Deadline, OutOfTime, ask, limited_work
+from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime, ask, limited_work
 
 
 @pytest.fixture
@@ -83,8 +83,8 @@ def test_a_signal_at_the_end_of_a_query_reaches_python_and_an_event_loop(receive
 
 @pytest.mark.extended
 def test_work_that_z3_does_not_count_ends_only_that_query(monkeypatch):
-    monkeypatch.setattr("model.prove.solving._SPARE_SECONDS", 0.05)
-    monkeypatch.setattr("model.prove.solving._SLOWEST_WORK_PER_SECOND", 10**15)
+    monkeypatch.setattr("model.parameters.smt.solving._SPARE_SECONDS", 0.05)
+    monkeypatch.setattr("model.parameters.smt.solving._SLOWEST_WORK_PER_SECOND", 10**15)
     solver, deadline = pigeonhole(30), Deadline(None)
     with pytest.raises(OutOfTime, match="gave up"), limited_work(solver.ctx, 4 * 10**9):
         ask(solver, deadline)

@@ -16,13 +16,13 @@ import z3
 from model.language import Machine, require
 from model.lowering.ground import Graph, Node
 from model.lowering.lower import Program, lower
-from model.prove.arithmetic import Formula, Integers
+from model.parameters.smt.arithmetic import Formula, Integers
+from model.parameters.smt.solving import OutOfTime
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import SExpr, number, one_line, symbol
 from model.prove.certificate.terms import Terms, shared
 from model.prove.encoding import Encoding, View, _writers
 from model.prove.horn.answers import nodes_of
-from model.prove.solving import OutOfTime
 from model.prove.strengthen.samples import Values
 
 # A tracer would take more time here than the tests do.

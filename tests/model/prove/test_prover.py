@@ -10,7 +10,7 @@ from hypothesis import given
 from model.explore import explore as explore_fast
 from model.language import Expr, Machine, SpecError, after, require
 from model.lowering.lower import lower
-from model.proof import Claimed, Method
+from model.parameters.smt.solving import Deadline
 from model.prove import prove
 from model.prove.bounded import bounded
 from model.prove.certificate.check import Answer, check_certificate
@@ -19,10 +19,10 @@ from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.needs import Limits, claim_atoms
-from model.prove.solving import Deadline
+from model.results.proof import Claimed, Method
+from model.results.verdict import Outcome
 from model.semantics import Semantics, explore
 from model.strategies import machines
-from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED
@@ -143,8 +143,8 @@ def test_a_failed_induction_is_unknown_with_a_counterexample() -> None:
 
 
 def test_every_lemma_holds_in_every_state() -> None:
+    from model.explain.query import read_query
     from model.explore import Exploration
-    from model.query import read_query
 
     machine = gang()
     states = Exploration(machine).states

@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 import gangproof
-from gangproof.ci.suites import of_proof
-from gangproof.render.certificate import certificate_text
+from gangproof.commands.ci.suites import of_proof
+from gangproof.designs.prove.certificate_text import certificate_text
 from model.language import Machine, Sort, by_size, require, when
 from model.lowering.lower import lower
 from model.prove.certificate.write import Invariant, certificate, text_of
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 

@@ -12,6 +12,7 @@ from hypothesis import given
 from model.explore import Exploration
 from model.language import Expr, Machine, implies, one_of, require
 from model.lowering.lower import lower
+from model.parameters.smt.solving import Deadline
 from model.prove import prove
 from model.prove.certificate.check import Answer, check_certificate
 from model.prove.certificate.making import write_certificate
@@ -19,14 +20,13 @@ from model.prove.certificate.read import read_certificate
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.needs import Limits
-from model.prove.solving import Deadline
 from model.prove.strengthen import infer
 from model.prove.strengthen.reachable import ReachableLearner, Separator
 from model.prove.strengthen.samples import States, Values
 from model.prove.strengthen.vocabulary import plain_atoms
+from model.results.verdict import Outcome
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
-from model.verdict import Outcome
 from tests.helpers.model.few_examples import a_few
 
 pytestmark = pytest.mark.no_cover

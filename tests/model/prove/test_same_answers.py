@@ -9,10 +9,10 @@ import pytest
 import z3
 
 from model.language import Machine, Sort
-from model.proof import Claimed, Method
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.solving import Deadline, ask, work_done
 from model.prove import prove, prove_any_size
-from model.prove.arithmetic import Formula
-from model.prove.solving import Deadline, ask, work_done
+from model.results.proof import Claimed, Method
 from specs.gang import gang
 from tests.helpers.model.certificates import lights
 

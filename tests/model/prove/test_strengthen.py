@@ -9,15 +9,15 @@ from hypothesis import given
 from model.explore import Exploration
 from model.language import Expr, Machine, implies, one_of, require
 from model.lowering.lower import lower
-from model.proof import Method
 from model.prove import prove
 from model.prove.strengthen.equalities import equalities
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.steps import Steps
 from model.prove.words import Words
+from model.results.proof import Method
+from model.results.verdict import Outcome
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
-from model.verdict import Outcome
 from tests.helpers.model.few_examples import a_few
 
 pytestmark = pytest.mark.no_cover

@@ -14,8 +14,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from model.language import Machine, Order, Sort, choose, record, require
+from model.results.trace import named_state
 from model.semantics import Fault, Instance, Semantics, State
-from model.trace import named_state
 from tests.helpers.samples import example_count
 
 # A tracer would take more time here than the tests do; what they run is run by others too.

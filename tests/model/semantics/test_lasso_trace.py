@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.render.verdict import verdict_text
+from gangproof.designs.check.answer import verdict_text
 from model.explore import explore
 from model.language import Expr, Machine, Sort, any_, each, require, strong, weak
+from model.results.trace import Trace
 from model.semantics import Semantics
 from model.semantics.liveness import refutes
-from model.trace import Trace
 
 
 class Job(Sort):

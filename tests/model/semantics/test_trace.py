@@ -12,9 +12,9 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from model.language import Machine, Sort, choose, one_of, require
+from model.results.trace import Step, Trace, named_state
 from model.semantics import Semantics
 from model.strategies import machines
-from model.trace import Step, Trace, named_state
 from specs.gang import gang
 from tests.helpers.model.runs import run
 from tests.helpers.samples import example_count

@@ -7,8 +7,8 @@ import json
 
 import pytest
 
-from model.trace import Trace
-from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
+from model.results.trace import Trace
+from model.results.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from specs.gang import gang
 from tests.helpers.model.runs import run
 

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import gangproof
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from tests.helpers.busy_tables import free_gpus
 
 IDLE = "name,gpus\nn1,8\nn2,8\nn3,4\n"

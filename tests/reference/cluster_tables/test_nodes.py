@@ -7,7 +7,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from tests.helpers.busy_tables import free_gpus
 
 JOB = "name,gpus\na,1\n"

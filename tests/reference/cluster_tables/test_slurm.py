@@ -6,7 +6,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE
 from reference.framework import policy_names
 from reference.simulation.traces.slurm import SACCT

@@ -5,9 +5,9 @@ import json
 import pytest
 
 import gangproof
-from gangproof.snapshots import Snapshot
-from gangproof.snapshots.collect import Missing
-from gangproof.snapshots.redact import redact
+from gangproof.review.snapshots import Snapshot
+from gangproof.review.snapshots.collect import Missing
+from gangproof.review.snapshots.redact import redact
 from reference.cluster import Effect
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.spreading import NO_PEERS

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from gangproof.linting import Rule, cluster_findings
+from gangproof.review.lint.rules import Rule, cluster_findings
 from reference.cluster import Reason, ReasonCode, Resources, SortPolicy
 from reference.manifests import LoadResult
 from reference.schedulers import schedule

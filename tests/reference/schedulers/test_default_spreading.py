@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.api.clusters.placement_settings import settings_to_try, with_setting
-from gangproof.api.comparison.tie_outcomes import THOROUGH, TieSearch
+from gangproof.inputs.placement_settings import settings_to_try, with_setting
+from gangproof.placements.compare.tie_outcomes import THOROUGH, TieSearch
 from reference.cluster import ANYWHERE, InterPodConstraints, Node, Resources
 from reference.cluster.node import Operator, Requirement
 from reference.cluster.spreading import with_own_peers

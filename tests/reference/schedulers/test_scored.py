@@ -7,7 +7,7 @@ import pytest
 
 import gangproof
 from gangproof import Queue, Resources
-from gangproof.errors import UserError
+from gangproof.runtime.errors import UserError
 from tests.helpers.paths import ROOT
 
 EXAMPLE = ROOT / "examples/job-table"

@@ -13,8 +13,8 @@ from xml.etree import ElementTree
 import pytest
 
 import gangproof
-from gangproof.views.figures.gantt import Occupancy, gantt
-from gangproof.views.figures.timelines import history
+from gangproof.placements.figures.gantt import Occupancy, gantt
+from gangproof.placements.figures.timelines import history
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from reference.cluster import Settings as ClusterSettings
 from reference.cluster.settings import kueue

@@ -9,7 +9,7 @@ import pytest
 import gangproof as gp
 from bench.worst_cases import CASES, nodes_needed
 from gangproof.cli import run
-from gangproof.render.worst_case import worst_case_text
+from gangproof.placements.worst_case.answer import worst_case_text
 from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.strategies.boundaries import build

@@ -5,8 +5,8 @@ import shlex
 
 import pytest
 
-from gangproof.api.options.arguments import value_text
-from model.wording import assignment
+from gangproof.runtime.arguments import value_text
+from model.results.wording import assignment
 from specs._support.parameters import ParameterError, parameters_of, parse_assignments, shown
 
 

@@ -8,7 +8,7 @@ from typing import ClassVar
 import pytest
 
 from model.language import Machine, Sort, require
-from model.trace import NamedState, Value
+from model.results.trace import NamedState, Value
 from specs._support.replaying import Excused, replay
 from specs._support.walking import Call, Divergence
 

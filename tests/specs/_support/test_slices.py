@@ -17,10 +17,10 @@ from model.explore import explore
 from model.explore.vacuity import vacuity
 from model.language import Machine, PropertyKind
 from model.language.mutation import drop_guard, mutated
+from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove import prove
-from model.prove.solving import Deadline, OutOfTime
-from model.verdict import Outcome
-from model.wording import typed
+from model.results.verdict import Outcome
+from model.results.wording import typed
 from specs._support.loading import SpecLoadError, load_sliced, load_spec
 from specs._support.slices.check import SliceError, check_follows, check_names, check_slice, compare
 from specs.kubernetes import kubernetes

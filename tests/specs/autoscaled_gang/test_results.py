@@ -11,8 +11,8 @@ import pytest
 from model.explore import explore
 from model.language import Machine, PropertyKind
 from model.language.terms.properties import DOES_NOT_APPLY
+from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
-from model.verdict import Outcome, Verdict
 from specs.autoscaled_gang import Policy, autoscaled_gang
 from specs.autoscaled_gang.life_cycle import GONE, IN_THE_CLOUD, TRANSITIONS, successors
 from specs.autoscaled_gang.mutants import MUTANTS

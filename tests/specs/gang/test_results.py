@@ -9,7 +9,7 @@ import pytest
 import gangproof
 import specs.gang
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.gang.life_cycle import life_cycle
 from tests.helpers.specs.tables import found, load, reference, rows, told
 

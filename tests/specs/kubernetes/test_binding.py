@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from gangproof.drivers.reference.kubernetes import KubernetesDriver
+from gangproof.designs.drivers.reference.kubernetes import KubernetesDriver
 from reference.schedulers.kubernetes import Place
 from specs.kubernetes import Cycle, Edition
 from specs.kubernetes.conformance.binding import Subject

@@ -14,8 +14,8 @@ import yaml
 
 import gangproof
 from model.conform import Conformance, Ending, conform
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs._support.loading import build_spec
 from specs.kubernetes.conformance.binding import Follower, Subject
 from specs.kubernetes.conformance.log import audit, read

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 import specs
+from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
-from model.query import read_query
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from specs._support.loading import SpecLoadError, load_spec
 from specs.kubernetes import Cycle, kubernetes
 from tests.helpers.paths import ROOT

@@ -9,7 +9,7 @@ import gangproof
 from model.explore import explore
 from model.language import combine
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.composite import composite
 from specs.kubernetes import Cycle, faults, kubernetes
 from specs.kubernetes.current import current

@@ -7,7 +7,7 @@ import itertools
 
 import pytest
 
-from gangproof.drivers.reference.volcano import PredicateCacheDriver
+from gangproof.designs.drivers.reference.volcano import PredicateCacheDriver
 from model.language import Machine
 from reference.schedulers.volcano import TaskStatus
 from reference.schedulers.volcano.actions.allocate import ErrorCache

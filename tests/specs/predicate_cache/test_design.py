@@ -7,7 +7,7 @@ import pytest
 
 from model.explore import Exploration, explore
 from model.language import Variation, any_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.predicate_cache import predicate_cache
 from specs.predicate_cache.design import Annotation, Constraint, First, design

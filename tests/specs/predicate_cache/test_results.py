@@ -8,7 +8,7 @@ import pytest
 
 import specs.predicate_cache
 from model.explore import explore
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError
 from specs.predicate_cache import Annotation, Edition, predicate_cache
 from specs.predicate_cache.design import Operator, Requirement, Selection

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from gangproof.drivers.reference.ray import RayDriver
+from gangproof.designs.drivers.reference.ray import RayDriver
 from model.language import Machine, Variation
 from reference.schedulers.ray.edition import Edition as Release
 from reference.schedulers.ray.instance_manager import life_cycle, step, sync

@@ -8,7 +8,7 @@ import gangproof
 from model.explore import explore
 from model.language import Variation, combine, count_
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.walking import SpecWalk
 from specs.ray import faults
 from specs.ray.crashes import crashing_autoscaler

@@ -9,7 +9,7 @@ import pytest
 
 import gangproof
 from model.conform import Ending, conform
-from model.errors import FileError
+from model.results.errors import FileError
 from specs._support.loading import load_spec
 from specs.ray.conformance.logs.events import audit, infer, read
 

@@ -13,8 +13,8 @@ import pytest
 
 import gangproof
 from model.conform import Conformance, Ending, conform
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs._support.loading import build_spec
 from specs._support.logs import read as read_file
 from specs.ray import Edition

@@ -10,9 +10,9 @@ import pytest
 
 import specs.ray
 from gangproof.cli import run
+from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
-from model.query import read_query
 from model.semantics import Semantics
 from specs._support.loading import SpecLoadError, load_spec
 from specs.ray import Edition, Status

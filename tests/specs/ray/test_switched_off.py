@@ -6,7 +6,7 @@ import gangproof
 from model.explore import explore
 from model.language import Variation, all_, one_of
 from model.language.mutation import disabled
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.specs.tables import load, violated
 
 pytestmark = pytest.mark.extended

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from gangproof.drivers.reference.volcano import VolcanoDriver
+from gangproof.designs.drivers.reference.volcano import VolcanoDriver
 from reference.schedulers.volcano import TaskStatus
 from specs._support.walking import Divergence
 from tests.helpers.samples import example_count

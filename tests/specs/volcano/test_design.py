@@ -8,7 +8,7 @@ import pytest
 
 from model.explore import explore
 from model.language import Variation, max_, min_, sum_
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.volcano.design import Queue, Quota, design
 from tests.helpers.specs.tables import violated

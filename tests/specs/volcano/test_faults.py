@@ -5,7 +5,7 @@ import pytest
 from model.explore import Exploration, explore
 from model.language import Variation, all_, require
 from model.language.mutation import disabled
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.volcano.reclaim import victims
 from specs.volcano.reclaim.state import Stage, State
 from tests.helpers.specs.released import graph_differences

@@ -17,7 +17,7 @@ import specs.volcano
 from model.explore import explore
 from model.language import Expr, Machine, Table, all_, implies
 from model.language.mutation import mutated
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError, load_spec
 from specs.volcano import Edition, Layout, Namespace, Queue, Session, volcano
 from specs.volcano.former import State

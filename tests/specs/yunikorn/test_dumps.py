@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from model.conform import Conformance, Ending, conform
-from model.errors import FileError
+from model.results.errors import FileError
 from specs._support.logs import read as read_file
 from specs.yunikorn.conformance.logs.dumps import read
 from tests.helpers.model.yunikorn_events import dumps_of

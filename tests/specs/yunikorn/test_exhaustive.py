@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from model.trace import NamedState, named_state
+from model.results.trace import NamedState, named_state
 from specs.yunikorn.design import App, AppState, Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
 from tests.helpers.specs.yunikorn_walk import Parameters, Walk, parameters, walk

@@ -7,7 +7,7 @@ import itertools
 
 import pytest
 
-from gangproof.drivers.reference.yunikorn import YuniKornDriver
+from gangproof.designs.drivers.reference.yunikorn import YuniKornDriver
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
 from tests.helpers.specs.driving import covered

@@ -15,9 +15,9 @@ import gangproof
 import specs.yunikorn
 from model.explore import explore
 from model.language import Machine, PropertyKind
+from model.results.trace import Trace, named_state
+from model.results.verdict import Outcome
 from model.semantics import Semantics, State
-from model.trace import Trace, named_state
-from model.verdict import Outcome
 from reference import cluster
 from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.design import Policy

@@ -13,7 +13,7 @@ import specs.yunikorn
 from model.explore import explore
 from model.language import combine, require, sum_
 from model.language.storage.digest import digest
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.trials import Fate
 from specs.yunikorn import extensions, variations
 from specs.yunikorn.design import Policy, design

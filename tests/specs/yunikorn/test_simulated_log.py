@@ -9,11 +9,11 @@ from random import Random
 
 import pytest
 
-from gangproof import simulated_logs
 from gangproof.cli import run as command
+from gangproof.designs.conform import simulated_logs
 from model.conform import Ending, conform
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from reference.simulation import Job, Workload, simulate
 from reference.simulation.log import lines
 from reference.simulation.schedulers.yunikorn import YuniKornScheduler

@@ -6,17 +6,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 
+from gangproof.analysis.editing.edits import assign, delete, remove
+from gangproof.analysis.editing.steps import Phase, Step, kubectl, merge, target
+from gangproof.analysis.editing.work import mappings
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import assign, delete, remove
-from gangproof.editing.steps import Phase, Step, kubectl, merge, target
-from gangproof.editing.work import mappings
-from gangproof.remedies.base import Remedies
-from gangproof.remedies.scope import is_small
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting, priced
 from gangproof.systems.kueue import admission_rules
 from gangproof.systems.kueue.configuration import block_admission, integrations, managed_namespaces
 from gangproof.systems.kueue.remedies import holds, placement, quotas, references
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, quotas_of, requested_resources
+from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.scope import is_small
+from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, priced
 from reference.cluster import Application, Cluster, ReasonCode, TaskGroup, total
 from reference.cluster.amounts import resource_name
 from reference.cluster.settings.kueue import KueueSettings

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from gangproof.editing.edits import assign, remove
-from gangproof.remedies.namespaces import selected_by
-from gangproof.remedies.setting import Change, Risk, Setting, one_of, switch
+from gangproof.analysis.editing.edits import assign, remove
 from gangproof.systems.kueue.remedies.objects import KueueObjects, activated
+from gangproof.systems.remedies.namespaces import selected_by
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
 from reference.cluster import ReasonCode
 from reference.errors import sample
 from reference.manifests.core.templates import section, text_at

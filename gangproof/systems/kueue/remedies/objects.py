@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from functools import cached_property
 from typing import Any
 
-from gangproof.editing.edits import Edit, remove
-from gangproof.remedies.scope import Scope
+from gangproof.analysis.editing.edits import Edit, remove
+from gangproof.systems.remedies.scope import Scope
 from reference.cluster import Application, Node
 from reference.cluster.settings.kueue import KueueSettings, ResourceFlavor
 from reference.manifests.core.objects import Object

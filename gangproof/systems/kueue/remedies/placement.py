@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.editing.edits import END, Edit, assign, remove
+from gangproof.analysis.editing.steps import Phase, create, kubectl, merge, target
 from gangproof.analysis.slots import slots
-from gangproof.editing.edits import END, Edit, assign, remove
-from gangproof.editing.steps import Phase, create, kubectl, merge, target
-from gangproof.remedies.nodes import HOSTNAME
-from gangproof.remedies.pods import blocking_taints, closest, toleration
-from gangproof.remedies.setting import Change, Risk, Setting, one_of, switch
 from gangproof.systems.kueue.remedies.objects import KueueObjects, has_flavor
+from gangproof.systems.remedies.nodes import HOSTNAME
+from gangproof.systems.remedies.pods import blocking_taints, closest, toleration
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of, switch
 from reference.cluster import Application, Node, ReasonCode, TaskGroup
 from reference.errors import plural, sample
 from reference.manifests.core.objects import Object

@@ -8,8 +8,9 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
-from gangproof.editing.edits import END, assign
-from gangproof.remedies.setting import (
+from gangproof.analysis.editing.edits import END, assign
+from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, has_flavor, quotas_of, requested_resources
+from gangproof.systems.remedies.setting import (
     MORE_EVICTIONS,
     Change,
     Risk,
@@ -22,7 +23,6 @@ from gangproof.remedies.setting import (
     switch,
     unit_of,
 )
-from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, has_flavor, quotas_of, requested_resources
 from reference.cluster import MEMORY, VCORE, Cluster, Resources, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import is_expected_to_finish

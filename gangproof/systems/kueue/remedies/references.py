@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.editing.edits import Edit, assign
-from gangproof.editing.steps import Phase, create, kubectl, target
-from gangproof.editing.work import mappings
-from gangproof.remedies.nodes import HOSTNAME
-from gangproof.remedies.pods import closest, intended
-from gangproof.remedies.setting import Change, Risk, Setting, one_of
-from gangproof.remedies.workloads import creation, missing_names, renamed
+from gangproof.analysis.editing.edits import Edit, assign
+from gangproof.analysis.editing.steps import Phase, create, kubectl, target
+from gangproof.analysis.editing.work import mappings
 from gangproof.systems.kueue.configuration import with_retry
 from gangproof.systems.kueue.remedies.objects import KueueObjects, activated, quotas_of, requested_resources
 from gangproof.systems.kueue.remedies.placement import requested_levels
+from gangproof.systems.remedies.nodes import HOSTNAME
+from gangproof.systems.remedies.pods import closest, intended
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.workloads import creation, missing_names, renamed
 from reference.cluster import ReasonCode, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.settings.kueue import ResourceFlavor

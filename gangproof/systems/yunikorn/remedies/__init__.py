@@ -7,13 +7,13 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
 
+from gangproof.analysis.editing.edits import assign
+from gangproof.analysis.editing.source import Source
+from gangproof.analysis.editing.steps import restart
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import assign
-from gangproof.editing.source import Source
-from gangproof.editing.steps import restart
-from gangproof.remedies.base import Remedies
-from gangproof.remedies.scope import is_small
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
+from gangproof.systems.remedies.base import Remedies
+from gangproof.systems.remedies.scope import is_small
+from gangproof.systems.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
 from gangproof.systems.yunikorn.remedies import side_effects
 from gangproof.systems.yunikorn.remedies.gangs import corrected_task_groups, hard_styles, missing_task_groups
 from gangproof.systems.yunikorn.remedies.namespaces import namespace_limits

@@ -6,15 +6,15 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.editing.edits import Edit, assign, remove
+from gangproof.analysis.editing.steps import restart
+from gangproof.analysis.editing.text import as_json
+from gangproof.analysis.editing.work import Work
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import Edit, assign, remove
-from gangproof.editing.steps import restart
-from gangproof.editing.text import as_json
-from gangproof.editing.work import Work
-from gangproof.remedies.pods import task_groups
-from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Risk, Setting, one_of
-from gangproof.remedies.workloads import SPARK_FLAG
+from gangproof.systems.remedies.pods import task_groups
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.workloads import SPARK_FLAG
 from reference.cluster import GangStyle, Resources
 from reference.cluster.amounts import exact, resource_name
 from reference.manifests.core.amounts import kubernetes_resources, largest

@@ -9,10 +9,10 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from gangproof.editing.edits import assign
-from gangproof.editing.steps import Phase, Step, create, kubectl
-from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Risk, Setting, number
+from gangproof.analysis.editing.edits import assign
+from gangproof.analysis.editing.steps import Phase, Step, create, kubectl
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change, Risk, Setting, number
 from reference.cluster import Application
 from reference.manifests.core.objects import CORE
 from reference.manifests.yunikorn.labels import DOMAIN, queue_label

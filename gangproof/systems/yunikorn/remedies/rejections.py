@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from gangproof.editing.edits import END, assign
-from gangproof.remedies.pods import intended
-from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Risk, Setting, one_of
-from gangproof.remedies.workloads import renamed
+from gangproof.analysis.editing.edits import END, assign
+from gangproof.systems.remedies.pods import intended
+from gangproof.systems.remedies.scope import Scope
+from gangproof.systems.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.systems.remedies.workloads import renamed
 from reference.cluster import NOBODY, Application, ReasonCode
 from reference.manifests.core.templates import text_at
 from reference.manifests.yunikorn.labels import DOMAIN, queue_label

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cache
 
-from gangproof.editing.steps import Phase
-from gangproof.remedies.setting import Change
+from gangproof.analysis.editing.steps import Phase
+from gangproof.systems.remedies.setting import Change
 from reference.cluster import Cluster, Constraints, Queue, Resources, total
 from reference.cluster.progress import partly_placed
 from reference.errors import sample

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, cast
 
-from gangproof._owners import owner_of
+from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import is_module_code
 from model.language.python.source import remember, source_of
 from model.language.terms.environments import Directory, names_in

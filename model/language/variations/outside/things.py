@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from types import CodeType, FunctionType, MappingProxyType, ModuleType, SimpleNamespace
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from gangproof._owners import Owner, owner_of
+from gangproof.runtime.owners import Owner, owner_of
 from model.language.python.bindings import Captured
 from model.language.python.redirection import code_of
 from model.language.terms.environments import wrapped_by

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from model.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 from model.language import Const, Machine, Property, Sort, Symbol
 from model.language.terms.types import INT
 from model.prove.any_size.certificate.notation import Notation, NotationError
+from model.results.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 
 _RULES: Final = (":settling", ":stopping", ":disabling", ":naming")
 KEYS: Final = (*_RULES, ":measure", ":where", ":along")

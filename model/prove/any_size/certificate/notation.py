@@ -13,8 +13,8 @@ from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Sort,
 from model.language.terms.types import BOOL, INT, EnumType, SortType, Type
 from model.language.terms.variables import Parameter, Table, VariableBase
 from model.language.terms.walking import conjunction, disjunction, operands
+from model.parameters.family.sizes import Family
 from model.prove.any_size.certificate.formulas import Inexpressible
-from model.prove.any_size.family.sizes import Family
 
 _ARITHMETIC: Final = {ast.Add: "+", ast.Sub: "-", ast.Mult: "*", ast.FloorDiv: "//", ast.Mod: "%"}
 _COMPARISONS: Final = {ast.Eq: "==", ast.NotEq: "!=", ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">="}

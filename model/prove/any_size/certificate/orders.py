@@ -5,11 +5,11 @@ In each function, ``env`` has the terms of the other elements that the order dep
 
 from __future__ import annotations
 
-from model.argument import Order
 from model.language import Expr, Sort
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Inexpressible, Term
 from model.prove.any_size.certificate.translation import Env, Translation, sort_of
+from model.results.argument import Order
 
 
 def precedes(translation: Translation, order: Order, earlier: Term, later: Term, env: Env) -> Term:

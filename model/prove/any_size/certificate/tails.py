@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from model.argument import Deduction, Disabling, Naming, Settling, Stopping
 from model.language import Action, Expr, Property, Sort
 from model.language.terms.fairness import Each
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Term
 from model.prove.any_size.certificate.orders import is_strict, precedes
 from model.prove.any_size.certificate.translation import Env, State, Translation, bind
+from model.results.argument import Deduction, Disabling, Naming, Settling, Stopping
 
 Fact = Callable[[State], Term]
 """A fact about a state, or about the step from the current state to that one."""

@@ -14,9 +14,9 @@ from model.language import Action, After, Const, Expr, Ite, Lookup, Op, Quantifi
 from model.language.data.mappings import MappingTable
 from model.language.terms.variables import Parameter, Table, VariableBase
 from model.language.terms.walking import walk
+from model.parameters.family.sizes import Family
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.formulas import Function, Inexpressible, Term, Variable
-from model.prove.any_size.family.sizes import Family
 from model.prove.certificate.syntax import symbol as smt_symbol
 
 Env: TypeAlias = Mapping[int, Term]

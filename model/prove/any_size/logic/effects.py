@@ -13,11 +13,9 @@ from model.language import Action, After, Const, Expr, Location, Machine, Op, Qu
 from model.language.terms.types import BOOL
 from model.language.terms.variables import OneOf
 from model.language.terms.walking import children
-from model.prove.any_size.family.sizes import uniform_start
-from model.prove.any_size.logic.products import is_parameter, is_product, multiplied_out
-from model.prove.any_size.logic.signature import Start
-from model.prove.any_size.logic.sums import Sums
-from model.prove.any_size.logic.terms import (
+from model.parameters.family.sizes import uniform_start
+from model.parameters.smt.signature import Start
+from model.parameters.smt.terms import (
     FALSE,
     TRUE,
     ZERO,
@@ -34,6 +32,8 @@ from model.prove.any_size.logic.terms import (
     replaced,
     same,
 )
+from model.prove.any_size.logic.products import is_parameter, is_product, multiplied_out
+from model.prove.any_size.logic.sums import Sums
 
 
 @dataclass(eq=False)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from model.language import Const, Expr, Op
-from model.prove.any_size.logic.terms import ONE, ZERO, key_of, minus, plus, times
+from model.parameters.smt.terms import ONE, ZERO, key_of, minus, plus, times
 
 
 @dataclass(slots=True)

@@ -23,13 +23,9 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Sequence
 
-from model.argument import Rank, RankTerm
 from model.language import Action, Expr, Machine, Property, Quantified, Read
 from model.language.terms.types import BOOL
-from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
-from model.prove.any_size.logic.effects import Goal, Step
-from model.prove.any_size.logic.stages import Stuck
-from model.prove.any_size.logic.terms import (
+from model.parameters.smt.terms import (
     FALSE,
     ZERO,
     all_of,
@@ -43,6 +39,10 @@ from model.prove.any_size.logic.terms import (
     same,
     times,
 )
+from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
+from model.prove.any_size.logic.effects import Goal, Step
+from model.prove.any_size.logic.stages import Stuck
+from model.results.argument import Rank, RankTerm
 
 
 def total(terms: Sequence[RankTerm], measure: Callable[[Expr], Expr] = lambda number: number) -> Expr:

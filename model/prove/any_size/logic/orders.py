@@ -9,12 +9,12 @@ that does, and assume that none of a higher priority does. It is then the gang t
 
 from __future__ import annotations
 
-from model.argument import Order
 from model.language import Expr, Quantified, Sort
 from model.language.terms.types import BOOL
 from model.language.terms.walking import free_symbols
+from model.parameters.smt.terms import both, elements, no, op_of, replaced
 from model.prove.any_size.logic.consequences import Consequence, Consequences
-from model.prove.any_size.logic.terms import both, elements, no, op_of, replaced
+from model.results.argument import Order
 
 
 def precedes(order: Order, earlier: Sort, later: Sort) -> Expr:

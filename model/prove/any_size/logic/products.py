@@ -22,10 +22,10 @@ import z3
 from model.language import Const, Expr, Ite, Op, Quantified, Read
 from model.language.terms.types import INT
 from model.language.terms.walking import free_symbols, operands, walk
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import ONE, TRUE, ZERO, ite_of, name_of, op_of, plus, times
 from model.prove.any_size.logic.linear import linear
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import ONE, TRUE, ZERO, ite_of, name_of, op_of, plus, times
-from model.prove.arithmetic import Formula
 
 # z3's division of integers rounds down if the divisor is positive, as it always is in a spec.
 _MEANINGS: Final = {"*": operator.mul, "//": operator.truediv, "%": operator.mod}

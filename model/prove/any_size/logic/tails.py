@@ -20,15 +20,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from model.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 from model.language import Action, After, Expr, Fairness, Machine, Property, Quantified, Sort, Symbol
 from model.language.terms.types import BOOL
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.logic.consequences import Consequence, Consequences
-from model.prove.any_size.logic.effects import Goal
-from model.prove.any_size.logic.orders import holds_before, parameters_of, precedes, strictness
-from model.prove.any_size.logic.stages import Stuck
-from model.prove.any_size.logic.terms import (
+from model.parameters.smt.terms import (
     FALSE,
     ZERO,
     all_of,
@@ -43,6 +38,11 @@ from model.prove.any_size.logic.terms import (
     same,
     variables_in,
 )
+from model.prove.any_size.logic.consequences import Consequence, Consequences
+from model.prove.any_size.logic.effects import Goal
+from model.prove.any_size.logic.orders import holds_before, parameters_of, precedes, strictness
+from model.prove.any_size.logic.stages import Stuck
+from model.results.argument import Deduction, Disabling, Naming, Order, Settling, Stopping
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -8,14 +8,14 @@ from typing import Final
 
 from model.language import PropertyKind
 from model.language.terms.properties import IN_RANGE, NO_FAULT, ONE_WRITE, Property
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import Unreadable, freshened, variables_in
 from model.prove.any_size.logic.abstraction import with_simple_guards
 from model.prove.any_size.logic.effects import Goal, parts_of, start_of, step_of, write_goals
 from model.prove.any_size.logic.invariant import Candidate, Keeping
 from model.prove.any_size.logic.obligations import Obligations
 from model.prove.any_size.logic.patterns import Patterns
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Sums
-from model.prove.any_size.logic.terms import Unreadable, freshened, variables_in
 from model.prove.any_size.logic.termwise import Weigh
 
 

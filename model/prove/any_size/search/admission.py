@@ -13,9 +13,9 @@ from collections.abc import Iterator, Sequence
 
 from model.language import Expr, Op, Quantified, Sort
 from model.language.terms.types import BOOL, INT
+from model.parameters.smt.terms import ZERO, both, minus, op_of, plus, replaced, times, variables_in
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.logic.terms import ZERO, both, minus, op_of, plus, replaced, times, variables_in
 from model.prove.any_size.search.phrases import Phrases, uids
 from model.prove.any_size.search.walks import Rows
 

@@ -20,8 +20,8 @@ import z3
 from model.language import Machine
 from model.language.terms.definitions import expressions_of
 from model.language.terms.walking import walk
-from model.prove.any_size.logic.signature import Words
-from model.prove.solving import Deadline, work_ceiling, work_done
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline, work_ceiling, work_done
 
 T = TypeVar("T")
 

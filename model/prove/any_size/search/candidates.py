@@ -20,11 +20,7 @@ from model.language import Action, Const, Expr, Lookup, Machine, Op, Quantified,
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.variables import Parameter
 from model.language.terms.walking import children, free_symbols, walk
-from model.prove.any_size.logic.abstraction import witnesses
-from model.prove.any_size.logic.effects import Step
-from model.prove.any_size.logic.linear import Linear, linear
-from model.prove.any_size.logic.sums import ghost
-from model.prove.any_size.logic.terms import (
+from model.parameters.smt.terms import (
     ONE,
     TRUE,
     Candidate,
@@ -44,6 +40,10 @@ from model.prove.any_size.logic.terms import (
     same,
     variables_in,
 )
+from model.prove.any_size.logic.abstraction import witnesses
+from model.prove.any_size.logic.effects import Step
+from model.prove.any_size.logic.linear import Linear, linear
+from model.prove.any_size.logic.sums import ghost
 from model.prove.any_size.search.evaluation import Evaluator, distinct
 
 _MAX_ATOMS = 12

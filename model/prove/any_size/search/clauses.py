@@ -16,7 +16,7 @@ import numpy as np
 
 from model.language import Const, Expr, Op, Read
 from model.language.terms.types import BOOL, EnumType
-from model.prove.any_size.logic.terms import all_of, key_of, name_of, op_of
+from model.parameters.smt.terms import all_of, key_of, name_of, op_of
 from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.phrases import opposite, uids
 from model.prove.any_size.search.walks import Rows

@@ -14,10 +14,10 @@ from typing import Final
 
 from model.language.python.errors import standing_at
 from model.language.terms.components import Action
-from model.proof import Proof
+from model.parameters.smt.solving import OutOfTime
+from model.parameters.smt.terms import Candidate, Unreadable, no, variables_in
 from model.prove.any_size.logic.consequences import closed
 from model.prove.any_size.logic.effects import parts_of
-from model.prove.any_size.logic.terms import Candidate, Unreadable, no, variables_in
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.budget import Budget, Exhausted
 from model.prove.any_size.search.candidates import Samples
@@ -25,8 +25,8 @@ from model.prove.any_size.search.guesses import Guesses
 from model.prove.any_size.search.refutation import Refuter
 from model.prove.any_size.search.support import Support
 from model.prove.sightings import Sightings
-from model.prove.solving import OutOfTime
-from model.verdict import Outcome
+from model.results.proof import Proof
+from model.results.verdict import Outcome
 
 _SHARE: Final = 0.25
 """The properties are proved by now, so this search must not delay the answer for long."""

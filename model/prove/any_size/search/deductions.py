@@ -13,16 +13,16 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from model.argument import Deduction, Disabling, Naming, Order, Settling
 from model.language import Expr, Property, Sort
 from model.language.terms.walking import free_symbols, walk
+from model.parameters.smt.terms import FALSE, ZERO, elements, ite_of, numbered, replaced, variables_in
 from model.prove.any_size.logic.orders import precedes
 from model.prove.any_size.logic.tails import is_disabled, is_first
-from model.prove.any_size.logic.terms import FALSE, ZERO, elements, ite_of, numbered, replaced, variables_in
 from model.prove.any_size.search.candidates import Scope
 from model.prove.any_size.search.measures import Filter, Measure, Vocabulary
 from model.prove.any_size.search.phrases import is_local, uids
 from model.prove.any_size.search.waiting_steps import Bits, count_of, somewhere
+from model.results.argument import Deduction, Disabling, Naming, Order, Settling
 
 _INDUCTION_ROUNDS: Final = 3
 """Each round assumes less of the earlier elements. Later ones have nothing left to assume."""

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from model.language.terms.properties import IN_RANGE, ONE_WRITE
+from model.parameters.smt.signature import End
 from model.prove.any_size.logic.invariant import Keeping
-from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.printing import expression_text
 from model.prove.any_size.search.failures import Blocking

@@ -10,16 +10,16 @@ from __future__ import annotations
 import functools
 from collections.abc import Callable, Iterator, Sequence
 
-from model.argument import disjuncts
 from model.language import Const, Expr, Ite, Op, Quantified, Read
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.walking import free_symbols
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import ZERO, either, elements, freshened, key_of, no, op_of, replaced, same
 from model.prove.any_size.logic.effects import Step
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import ZERO, either, elements, freshened, key_of, no, op_of, replaced, same
 from model.prove.any_size.search.candidates import Scope
 from model.prove.any_size.search.phrases import Phrases, is_timer, opposite
 from model.prove.any_size.search.walks import Rows
+from model.results.argument import disjuncts
 
 # Each query has an instance of a lemma for each choice of its elements.
 _MAX_ELEMENTS = 2

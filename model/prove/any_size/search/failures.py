@@ -16,15 +16,15 @@ import z3
 
 from model.language import Const, Expr, Quantified, Sort
 from model.language.terms.types import BOOL, EnumType
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import replaced
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.ground import Env, Ground
 from model.prove.any_size.logic.invariant import Candidate, Keeping
-from model.prove.any_size.logic.terms import replaced
 from model.prove.any_size.printing import ElementNames, state_of
 from model.prove.any_size.spec_source import SpecSource, indexed
-from model.prove.arithmetic import Formula
-from model.prove.solving import Deadline
-from model.trace import NamedState
+from model.results.trace import NamedState
 
 
 @dataclass(frozen=True, slots=True)

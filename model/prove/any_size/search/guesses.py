@@ -11,9 +11,9 @@ from model.language import Expr, Machine, Quantified, Read
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.types import BOOL
 from model.language.terms.walking import walk
+from model.parameters.smt.terms import Candidate, both, either, op_of, same, variables_in
 from model.prove.any_size.logic.abstraction import witnesses
 from model.prove.any_size.logic.effects import parts_of
-from model.prove.any_size.logic.terms import Candidate, both, either, op_of, same, variables_in
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.admission import admission_lemmas
 from model.prove.any_size.search.budget import CHECKS_PER_GUESS

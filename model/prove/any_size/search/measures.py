@@ -9,15 +9,10 @@ from typing import Final, NamedTuple
 
 import numpy as np
 
-from model.argument import Order
 from model.language import Const, Expr, Read, Sort
 from model.language.terms.types import BOOL, EnumType
 from model.language.terms.walking import walk
-from model.prove.any_size.logic.consequences import Consequences, closed
-from model.prove.any_size.logic.linear import linear
-from model.prove.any_size.logic.orders import precedes, strictness
-from model.prove.any_size.logic.tails import Tail
-from model.prove.any_size.logic.terms import (
+from model.parameters.smt.terms import (
     ONE,
     TRUE,
     ZERO,
@@ -32,11 +27,16 @@ from model.prove.any_size.logic.terms import (
     same,
     variables_in,
 )
+from model.prove.any_size.logic.consequences import Consequences, closed
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.orders import precedes, strictness
+from model.prove.any_size.logic.tails import Tail
 from model.prove.any_size.search.candidates import Samples, Scope
 from model.prove.any_size.search.phrases import Kind, Phrases, is_local, opposite, uids
 from model.prove.any_size.search.stages import cells_of
 from model.prove.any_size.search.stated_rank import readings
 from model.prove.any_size.search.waiting_steps import Bits, WaitingSteps
+from model.results.argument import Order
 
 _MAX_LIMITS: Final = 2
 """Of a number that rises. The second is for the case that the first holds only in the samples."""

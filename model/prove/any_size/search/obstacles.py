@@ -7,17 +7,17 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from model.argument import Stage
 from model.language import Expr
 from model.language.terms.properties import IN_RANGE
+from model.parameters.smt.signature import End
+from model.parameters.smt.terms import all_of, freshened, no
 from model.prove.any_size.logic.consequences import Consequences, closed
 from model.prove.any_size.logic.effects import Step
-from model.prove.any_size.logic.signature import End
 from model.prove.any_size.logic.stages import Stuck
 from model.prove.any_size.logic.tails import SideCondition
-from model.prove.any_size.logic.terms import all_of, freshened, no
 from model.prove.any_size.printing import claim_text
 from model.prove.any_size.search.candidates import Samples
+from model.results.argument import Stage
 
 EXCLUDE_IT: Final = "If no run reaches this state, exclude it with an @m.auxiliary invariant."
 SIMPLIFY_IT: Final = (

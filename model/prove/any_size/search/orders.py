@@ -11,14 +11,14 @@ import functools
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from model.argument import Order, Stage, disjuncts
 from model.language import Const, Expr, Ite, Op, Quantified, Sort, Symbol
 from model.language.terms.walking import free_symbols, operands, walk
+from model.parameters.smt.terms import TRUE, all_of, either, elements, freshened, no, replaced
 from model.prove.any_size.logic.effects import Step
 from model.prove.any_size.logic.orders import parameters_of, precedes, strictness
-from model.prove.any_size.logic.terms import TRUE, all_of, either, elements, freshened, no, replaced
 from model.prove.any_size.search.candidates import Samples, values_in
 from model.prove.any_size.search.phrases import opposite, uids
+from model.results.argument import Order, Stage, disjuncts
 
 
 @dataclass(frozen=True, slots=True, eq=False)

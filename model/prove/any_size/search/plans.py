@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from model.argument import Deduction, Naming, Stopping
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.tails import Tail
 from model.prove.any_size.progress_text import deduction_text
@@ -15,6 +14,7 @@ from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.deductions import Guess, Guesser, namings
 from model.prove.any_size.search.measures import Vocabulary
 from model.prove.any_size.search.waiting_steps import Bits
+from model.results.argument import Deduction, Naming, Stopping
 
 _MAX_NAMINGS: Final = 8
 """Each costs a whole further search."""

@@ -8,9 +8,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.language import Expr, Property
+from model.parameters.smt.terms import TRUE, both, elements, freshened, no
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.effects import staying
-from model.prove.any_size.logic.terms import TRUE, both, elements, freshened, no
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.transitions import Transitions, transitions
 from model.semantics import Semantics

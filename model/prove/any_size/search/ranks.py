@@ -15,15 +15,11 @@ from typing import Final
 import numpy as np
 import z3
 
-from model.argument import Rank, RankTerm
 from model.language import Const, Expr, Op, Read, Sort
 from model.language.terms.types import BOOL, INT, EnumType
 from model.language.terms.walking import free_symbols, operands
-from model.prove.any_size.logic.consequences import Consequences
-from model.prove.any_size.logic.effects import Step, is_value
-from model.prove.any_size.logic.linear import linear
-from model.prove.any_size.logic.liveness import total
-from model.prove.any_size.logic.terms import (
+from model.parameters.smt.solving import limited, limited_work
+from model.parameters.smt.terms import (
     ONE,
     ZERO,
     all_of,
@@ -37,11 +33,15 @@ from model.prove.any_size.logic.terms import (
     same,
     variables_in,
 )
+from model.prove.any_size.logic.consequences import Consequences
+from model.prove.any_size.logic.effects import Step, is_value
+from model.prove.any_size.logic.linear import linear
+from model.prove.any_size.logic.liveness import total
 from model.prove.any_size.search.candidates import Samples, values_in
 from model.prove.any_size.search.evaluation import distinct
 from model.prove.any_size.search.stages import cells_of, generalized
 from model.prove.any_size.search.transitions import sample_steps, transitions
-from model.prove.solving import limited, limited_work
+from model.results.argument import Rank, RankTerm
 
 _PLAIN_TIERS: Final = 2
 """Counts and amounts suffice for most specs, and the other terms are slow to sample."""

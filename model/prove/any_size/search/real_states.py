@@ -19,18 +19,18 @@ from model.language.terms.types import EnumType, domain_type
 from model.lowering.ground import Node
 from model.lowering.grounding import Environment, Grounder
 from model.lowering.lower import Program, lower
-from model.proof import Blocked
-from model.prove.any_size.logic.terms import Candidate
+from model.parameters.smt.arithmetic import Integers
+from model.parameters.smt.solving import Deadline, ask, limited_work
+from model.parameters.smt.terms import Candidate
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.failures import Blocking
 from model.prove.any_size.search.guesses import guarantees
-from model.prove.arithmetic import Integers
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
-from model.prove.solving import Deadline, ask, limited_work
 from model.prove.unrolling import Unrolling
+from model.results.proof import Blocked
+from model.results.trace import NamedState, named_state
 from model.semantics import Semantics
-from model.trace import NamedState, named_state
 
 _MAX_WORK: Final = 5_000_000
 """In z3's resource units, about a second. Only the explanation depends on the answer."""

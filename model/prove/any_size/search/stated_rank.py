@@ -13,16 +13,16 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from model.argument import Rank, RankTerm
 from model.language import Expr, Property, Quantified, Sort
 from model.language.terms.types import BOOL
+from model.parameters.smt.terms import ZERO, all_of, elements, freshened, no, op_of
 from model.prove.any_size.logic.consequences import Consequence, Consequences, closed
 from model.prove.any_size.logic.linear import linear
 from model.prove.any_size.logic.liveness import falls, is_bounded, lowers
-from model.prove.any_size.logic.terms import ZERO, all_of, elements, freshened, no, op_of
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.obstacles import EXCLUDE_IT, Obstacle
 from model.prove.any_size.search.rank_faults import RankFault, RankTester
+from model.results.argument import Rank, RankTerm
 
 Prove = Callable[[Consequence], bool]
 

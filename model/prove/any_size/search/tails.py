@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from model.argument import Deduction, Stopping
 from model.language import Expr, Property
 from model.prove.any_size.logic.consequences import Consequence, Consequences
 from model.prove.any_size.logic.tails import Tail
@@ -13,6 +12,7 @@ from model.prove.any_size.progress_text import deduction_text
 from model.prove.any_size.search.candidates import Samples
 from model.prove.any_size.search.obstacles import Obstacle, no_rank, unproved_deduction
 from model.prove.any_size.search.plans import Planner
+from model.results.argument import Deduction, Stopping
 
 _MAX_PLANS: Final = 3
 """If these fail, a lemma is more likely to be missing than a plan."""

@@ -11,8 +11,8 @@ from collections.abc import Iterator, Sequence
 
 from model.language import Expr, Property, Read
 from model.language.terms.walking import operands
+from model.parameters.smt.terms import all_of, elements, freshened, no
 from model.prove.any_size.logic.consequences import Consequences
-from model.prove.any_size.logic.terms import all_of, elements, freshened, no
 from model.prove.any_size.search.candidates import Samples, values_in
 from model.prove.any_size.search.stages import cases_of
 from model.prove.any_size.search.transitions import sample_steps

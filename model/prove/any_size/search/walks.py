@@ -20,10 +20,10 @@ from model.language.data.mappings import MappingTable
 from model.language.terms.indexing import bound_symbol
 from model.language.terms.listed import listed
 from model.language.terms.variables import Parameter, Table
-from model.prove.any_size.family.sizes import uniform_start
+from model.parameters.family.sizes import uniform_start
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.effects import Step
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import TRUE, all_of, key_of
 from model.prove.any_size.logic.termwise import size_facts
 from model.prove.any_size.search.budget import CHECKS_PER_RANDOM_STEP, charge_evaluation
 from model.prove.any_size.search.candidates import Samples, Scope

@@ -19,10 +19,10 @@ from numpy.typing import NDArray
 from model.language import Const, Machine
 from model.language.terms.types import INT
 from model.language.terms.walking import walk
+from model.parameters.smt.arithmetic import Formula
+from model.parameters.smt.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.termwise import Comparison, weighted
-from model.prove.arithmetic import Formula
-from model.prove.solving import Deadline, OutOfTime, ask, ask_also, limited_work
 
 # Weights with a larger total tend to fit the parameters of one model, and then each model needs new ones.
 _MAX_WEIGHT: Final = 16

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from model.language import Expr, Machine, Variation, all_, any_, implies, ite, sum_
-from model.language.terms.expressions import lift
 from model.language.released.former import FormerGuards, excuse_added, keep_former
+from model.language.terms.expressions import lift
 from specs._released.volcano.classes import Edition, Job, Namespace, Queue
 from specs._released.volcano.parameters import Events, Scope
 

@@ -16,8 +16,8 @@ from model.conform import Conformance, Log, Pattern, Record
 from model.conform.audit import refuse, verdict
 from model.conform.fields import Fields
 from model.conform.stream import values
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.ray.conformance.logs.inference import given_number, sizes
 
 _SCALES: Final = re.compile(

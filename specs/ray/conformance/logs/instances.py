@@ -15,8 +15,8 @@ from typing import Final
 
 from model.conform import Conformance, Log, Pattern, Record
 from model.conform.audit import RuleError, expect, refuse, verdict
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.ray.conformance.logs.inference import given_number, sizes
 from specs.ray.design import Instance
 from specs.ray.life_cycle import STARTS, published

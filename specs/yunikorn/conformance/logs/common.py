@@ -7,8 +7,8 @@ from dataclasses import replace
 from typing import Final
 
 from model.conform.log import Record, Told
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.yunikorn.current.life_cycle import CORE
 from specs.yunikorn.parameters import Edition
 

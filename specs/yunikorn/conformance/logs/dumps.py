@@ -18,8 +18,8 @@ from model.conform.audit import RuleError, expect, refuse, verdict
 from model.conform.fields import Fields
 from model.conform.log import Log, Record, Told
 from model.conform.stream import values
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.yunikorn.conformance.logs import inference
 from specs.yunikorn.conformance.logs.audit import BEYOND, expect_transition
 from specs.yunikorn.conformance.logs.common import check_scope, with_transients, without_task_groups

@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from model.conform.fields import Fields
 from model.conform.stream import values
-from model.errors import FileError
+from model.results.errors import FileError
 
 
 class Subject(enum.IntEnum):

@@ -12,8 +12,8 @@ from typing import Final
 
 from model.conform import Conformance, Log, Record
 from model.conform.log import Told
-from model.errors import FileError
 from model.language import Machine
+from model.results.errors import FileError
 from specs.yunikorn.conformance.logs import inference
 from specs.yunikorn.conformance.logs.audit import audit_events, unproven_sums
 from specs.yunikorn.conformance.logs.common import check_scope, with_transients, without_task_groups

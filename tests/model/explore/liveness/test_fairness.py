@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 import pytest
 
 from model.language import Expr, Fairness, Machine, Sort, all_, any_, choose, each, ite, require, strong, weak
-from model.verdict import Outcome, PropertyVerdict
+from model.results.verdict import Outcome, PropertyVerdict
 from tests.helpers.model.lively import check_liveness
 
 HOLDS, VIOLATED, VACUOUS = Outcome.HOLDS, Outcome.VIOLATED, Outcome.VACUOUS

@@ -7,15 +7,15 @@ from hypothesis import HealthCheck, given, seed, settings
 
 import gangproof
 from gangproof import Outcome
-from model.argument import Argument
 from model.language import Const, Expr, Machine, SpecError, any_, choose, require, strong, weak
 from model.language.printing.describe import describe
 from model.language.storage.digest import digest
 from model.language.storage.serializing import from_nodes, to_nodes
-from model.proof import Claimed
 from model.prove.any_size.progress_text import with_progress_text
+from model.results.argument import Argument
+from model.results.proof import Claimed
+from model.results.verdict import PropertyVerdict
 from model.strategies import machines_with_recurrence
-from model.verdict import PropertyVerdict
 from tests.helpers.model.lively import check_liveness
 from tests.helpers.model.preemption import FLOPPING, Job, Phase, flopping
 from tests.helpers.samples import example_count

@@ -20,9 +20,9 @@ from model.explore.search.budget import Budget
 from model.explore.traces.recover import Recovery
 from model.language import Expr, Fairness, Machine, Sort, all_, any_, each, require, strong, weak
 from model.language.terms.fairness import Each
+from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Semantics
 from model.semantics.liveness import refutes
-from model.verdict import Outcome, PropertyVerdict
 
 pytestmark = pytest.mark.extended
 

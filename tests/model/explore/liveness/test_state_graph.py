@@ -17,7 +17,7 @@ from model.explore.search.limits import Limits
 from model.explore.search.search import Search
 from model.explore.traces.steps import Steps
 from model.language import Machine, choose, require
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.gang import gang
 from tests.model.explore.liveness.test_random_liveness import machine_of, random_case
 

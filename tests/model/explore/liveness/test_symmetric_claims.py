@@ -7,7 +7,7 @@ import pytest
 from model.explore.liveness.symmetric import representatives
 from model.language import Machine, Sort, each, one_of, require, weak
 from model.lowering.lower import lower
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.lively import check_liveness
 
 

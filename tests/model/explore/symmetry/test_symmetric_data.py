@@ -8,7 +8,7 @@ import pytest
 
 from model.explore import explore
 from model.language import Expr, Machine, Order, Sort, all_, any_, choose, record, require, when
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model.symmetry_agreement import check_symmetric_agreement
 
 # Coverage tracing is slow here, and other tests cover the same lines.

@@ -21,9 +21,9 @@ from model.explore.search.search import Search
 from model.explore.symmetry import symmetry_of
 from model.explore.symmetry.group import moves
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, one_of, require, sum_
+from model.results.verdict import Outcome
 from model.semantics import Fault, Semantics
 from model.strategies import machines
-from model.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.gang import gang
 from tests.helpers.model.symmetry_agreement import check_symmetric_agreement, permuted

@@ -10,15 +10,15 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 
-from model.draws.counterexamples import Finder
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, ite, require, sum_
 from model.language.mutation import Edit, drop_guard, mutated, without_update
-from model.proof import Method, Proof
+from model.parameters.draws.counterexamples import Finder
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family.sizes import family_of
-from model.prove.any_size.logic.terms import Unreadable
+from model.results.proof import Method, Proof
+from model.results.verdict import Outcome
 from model.semantics import Semantics, explore
-from model.verdict import Outcome
 from specs.gang import gang
 from specs.gang.mutants import MUTANTS
 from specs.kubernetes.slice import kubernetes_slice

@@ -10,17 +10,17 @@ from typing import Any
 import pytest
 
 import gangproof
-from gangproof.render.any_size import claim_text
-from model.draws.counterexamples import Finder
+from gangproof.designs.prove.any_size_text import claim_text
 from model.language import Const, Machine, Sort, Variation, all_, by_size, count_, require, share, sum_
 from model.language.machine.checks import MAX_ELEMENTS
 from model.language.terms.walking import walk
-from model.proof import OpenValue
-from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Family
-from model.prove.any_size.logic.terms import Unreadable
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.parameters.draws.counterexamples import Finder
+from model.parameters.family.open_family import open_family
+from model.parameters.family.sizes import Family
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import Unreadable
+from model.results.proof import OpenValue
+from model.results.verdict import Outcome
 from specs._support.families import load_family
 from specs._support.parameters import check_size
 from tests.helpers.model import open_specs

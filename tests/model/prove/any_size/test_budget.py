@@ -5,18 +5,18 @@ import itertools
 import pytest
 
 import gangproof
-from gangproof.errors import UsageError
-from gangproof.render.proof import blocked_text
-from model.draws.counterexamples import Finder
+from gangproof.designs.prove.proof_text import blocked_text
+from gangproof.runtime.errors import UsageError
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
-from model.proof import Blocked, Claimed, Proof
+from model.parameters.draws.counterexamples import Finder
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import INTERRUPTED
 from model.prove.any_size.logic import ground
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.search import budget, guesses, tries, walks
 from model.prove.any_size.search.obstacles import SIMPLIFY_IT
 from model.prove.any_size.search.support import Support
-from model.prove.solving import INTERRUPTED
-from model.verdict import Outcome, PropertyVerdict
+from model.results.proof import Blocked, Claimed, Proof
+from model.results.verdict import Outcome, PropertyVerdict
 from tests.helpers.model import admission
 
 pytestmark = pytest.mark.extended

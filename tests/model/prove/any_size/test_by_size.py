@@ -14,10 +14,10 @@ import pytest
 import gangproof
 from model.language import Expr, Machine, SpecError, Variation, all_, by_size, ite
 from model.language.terms.sizes import Record, Size
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family.sizes import family_of
-from model.prove.any_size.logic.terms import Unreadable
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs.yunikorn.design import design
 from tests.model.prove.any_size.test_family_uses import Job, Slot, family, spec
 

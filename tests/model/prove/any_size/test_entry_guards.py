@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 import gangproof
-from model.draws.counterexamples import Finder
 from model.language import Machine, Sort, all_, ite, require, when
-from model.verdict import Outcome
+from model.parameters.draws.counterexamples import Finder
+from model.results.verdict import Outcome
 
 
 class Job(Sort):

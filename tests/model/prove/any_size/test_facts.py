@@ -12,12 +12,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from model.language import Expr, Machine, PropertyKind, Quantified, Sort, Variable, all_, count_, implies, ite, sum_
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import TRUE, Unreadable, freshened
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.obligations import Obligations
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Obligation, Piece, Sums
-from model.prove.any_size.logic.terms import TRUE, Unreadable, freshened
-from model.prove.solving import Deadline
 from model.semantics import Semantics, State, explore
 from tests.helpers.model.families import families
 from tests.helpers.model.few_examples import a_few

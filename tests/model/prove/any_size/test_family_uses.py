@@ -13,10 +13,10 @@ import pytest
 
 from model.language import Machine, Sort, all_, by_size, require, share
 from model.language.terms.sizes import Record, Size
+from model.parameters.family.sizes import Family, family_of
+from model.parameters.smt.terms import Unreadable
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family.sizes import Family, family_of
-from model.prove.any_size.logic.terms import Unreadable
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from specs._support.parameters import check_product, check_size
 from specs.gang import gang
 from specs.kubernetes.slice import kubernetes_slice

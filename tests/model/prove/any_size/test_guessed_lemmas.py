@@ -6,16 +6,16 @@ import pytest
 import z3
 
 from model.language import Machine, all_, implies
+from model.parameters.family.open_family import open_family
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline
 from model.prove.any_size import prove_any_size
-from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import family_of
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.guesses import Guesses
 from model.prove.any_size.search.support import Support
 from model.prove.any_size.search.weights import Weights
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 from tests.helpers.model import admission
 from tests.helpers.model.protocols import PROTOCOLS, Node, with_nodes
 from tests.helpers.model.quota_designs import QUOTA_DESIGNS, assume_and_bind, slots

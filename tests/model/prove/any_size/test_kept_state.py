@@ -8,7 +8,7 @@ from types import ModuleType
 
 import pytest
 
-from model.prove.any_size.family.kept_state import kept_state
+from model.parameters.family.kept_state import kept_state
 
 OUTSIDE = """
 import collections, contextvars, dataclasses, fractions, functools, heapq, logging, math, os, types

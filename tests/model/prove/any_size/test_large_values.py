@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from model.language import Machine
-from model.prove.any_size.family.sizes import family_of
-from model.prove.any_size.logic.terms import Unreadable
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.terms import Unreadable
 from tests.helpers.paths import ROOT
 from tests.model.prove.any_size.test_family_uses import spec as counting_spec
 from tests.model.prove.any_size.test_spec_functions import QUICK, Write, family, family_of_sizes, write  # noqa: F401

@@ -9,11 +9,11 @@ from collections.abc import Callable
 
 import pytest
 
-from model.draws.counterexamples import Finder
 from model.explore import Exploration
 from model.language import Expr, Machine, Sort, after, all_, among, any_, by_size, count_, implies, ite, require
+from model.parameters.draws.counterexamples import Finder
 from model.prove.any_size import prove_any_size
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 pytestmark = pytest.mark.no_cover
 

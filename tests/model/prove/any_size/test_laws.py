@@ -9,12 +9,12 @@ import z3
 from model.language import Machine, Quantified, Sort, all_, any_, count_, ite, max_, sum_
 from model.language.terms.types import BOOL
 from model.language.terms.variables import Parameter
+from model.parameters.smt.signature import Known, Words
+from model.parameters.smt.solving import Deadline
 from model.prove.any_size.logic.ground import Ground
 from model.prove.any_size.logic.obligations import Obligations
-from model.prove.any_size.logic.signature import Known, Words
 from model.prove.any_size.logic.sums import Sums
 from model.prove.any_size.logic.termwise import comparisons
-from model.prove.solving import Deadline
 from model.semantics import Semantics
 from tests.helpers.samples import example_count
 

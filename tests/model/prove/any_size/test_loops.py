@@ -6,27 +6,27 @@ from unittest import mock
 import pytest
 
 import gangproof
-from model.argument import Disabling, Naming, Order, Settling, Stopping
-from model.draws.counterexamples import Finder
 from model.language import Read
+from model.parameters.draws.counterexamples import Finder
+from model.parameters.family.building import for_proofs
+from model.parameters.family.open_family import open_family
+from model.parameters.family.sizes import Family
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import TRUE, same
 from model.prove.any_size.certificate.check import Checks
 from model.prove.any_size.certificate.deductions import with_entry
 from model.prove.any_size.certificate.file import read_outline
 from model.prove.any_size.certificate.notation import Notation, NotationError
-from model.prove.any_size.family.building import for_proofs
-from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Family
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.progress import proves_in_stages
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.tails import Tail
-from model.prove.any_size.logic.terms import TRUE, same
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
 from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.argument import Disabling, Naming, Order, Settling, Stopping
+from model.results.verdict import Outcome
 from tests.helpers.model.looping_designs import Job, arrivals, backoff, pairing, preemption
 
 OPEN = ("size", "quota")

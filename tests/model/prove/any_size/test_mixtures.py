@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 import pytest
 
-from model.deadline import Deadline
+from gangproof.runtime.deadline import Deadline
 from model.language import Machine, Sort, SpecError, require
-from model.prove.any_size.family import open_family, opening
+from model.parameters.family import open_family, opening
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 

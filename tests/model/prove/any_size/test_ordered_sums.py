@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from model.draws.counterexamples import Finder
 from model.language import Expr, Machine, Sort, count_, require, sum_
+from model.parameters.draws.counterexamples import Finder
 from model.prove.any_size import prove_any_size
+from model.results.verdict import Outcome
 from model.semantics import explore
-from model.verdict import Outcome
 
 pytestmark = pytest.mark.extended
 

@@ -9,20 +9,20 @@ from unittest import mock
 import pytest
 
 import gangproof
-from model.argument import Argument, Order, Stage
 from model.language import Machine, Read, Sort, all_, any_, argmin, by_size, first, is_argmax, is_argmin, require
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import FALSE, TRUE, both, no, same
 from model.prove.any_size.certificate.check import Checks
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.obligations import Outline
-from model.prove.any_size.family.sizes import family_of
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.progress import proves_in_stages
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import FALSE, TRUE, both, no, same
 from model.prove.any_size.logic.translation import Translation
 from model.prove.certificate.check import Answer
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.argument import Argument, Order, Stage
+from model.results.verdict import Outcome
 
 CLAIM = "deadlock_free"
 

@@ -10,11 +10,11 @@ import z3
 
 import gangproof
 from model.language import Machine, Sort, all_, by_size, ite, require, sum_
+from model.parameters.smt.signature import Words
 from model.prove.any_size.logic.products import Factor, Products
 from model.prove.any_size.logic.query import Query
-from model.prove.any_size.logic.signature import Words
 from model.prove.certificate.check import Answer
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 
 class Job(Sort):

@@ -6,16 +6,16 @@ from dataclasses import replace
 import pytest
 
 import gangproof
-from model.argument import Argument, Rank, RankTerm, Stage
 from model.language import Const, Machine, Read, Sort, require, weak
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import FALSE, TRUE, minus
 from model.prove.any_size import prove_any_size
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.progress import proves_in_stages
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import FALSE, TRUE, minus
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
-from model.verdict import Outcome
+from model.results.argument import Argument, Rank, RankTerm, Stage
+from model.results.verdict import Outcome
 from tests.helpers.model.ending_designs import OPEN_VALUES
 from tests.helpers.model.stuck_specs import (
     CLAIMS,

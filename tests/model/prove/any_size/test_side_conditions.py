@@ -4,19 +4,19 @@ from __future__ import annotations
 
 import pytest
 
-from model.argument import Argument, Rank, RankTerm, Stage
 from model.explore import Exploration
 from model.language import Machine, Read, Sort, by_size, require, weak
+from model.parameters.family.sizes import family_of
 from model.parameters.points import built
-from model.prove.any_size.family.sizes import family_of
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import FALSE, TRUE, Unreadable
 from model.prove.any_size.logic.consequences import Consequences
 from model.prove.any_size.logic.liveness import last_state
 from model.prove.any_size.logic.progress import proves_in_stages
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import FALSE, TRUE, Unreadable
 from model.prove.any_size.logic.translation import Translation
 from model.prove.any_size.search.weights import Weights
-from model.verdict import Outcome
+from model.results.argument import Argument, Rank, RankTerm, Stage
+from model.results.verdict import Outcome
 
 
 class Job(Sort):

@@ -14,16 +14,16 @@ from typing import Any
 import pytest
 
 import gangproof
-from model.extent import covered_text, own_values_advice
 from model.language import Const, Expr, Lookup, Op, Quantified, SpecError
 from model.language.terms.open_values import OPERATORS
+from model.parameters.family.open_family import open_family
+from model.parameters.family.sizes import Family, family_of
 from model.parameters.points import built
-from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Family, family_of
-from model.prove.any_size.logic.terms import Unreadable
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import Unreadable
 from model.prove.certificate.check import Answer
-from model.prove.solving import Deadline
-from model.verdict import Outcome
+from model.results.extent import covered_text, own_values_advice
+from model.results.verdict import Outcome
 from specs._support.families import load_family, widest_family
 from specs._support.loading import Instance
 

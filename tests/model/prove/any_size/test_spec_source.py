@@ -8,12 +8,12 @@ import pytest
 
 import gangproof
 import model.language
-from gangproof.render.proof import lemmas_text
+from gangproof.designs.prove.proof_text import lemmas_text
 from model.explore import Exploration
 from model.language import Machine, Quantified, Read, Sort, require
 from model.prove.any_size.spec_source import SpecSource
+from model.results.verdict import Outcome
 from model.semantics import Semantics
-from model.verdict import Outcome
 from tests.helpers.model import admission
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

@@ -5,14 +5,14 @@ import enum
 import pytest
 
 import gangproof
-from model.draws.counterexamples import Finder
 from model.language import Machine, Read, Sort, SpecError, Variation, by_size, count_, ite, require, sum_
 from model.language.storage.digest import digest
 from model.language.storage.lineage import shape_of
 from model.language.storage.serializing import from_nodes, to_nodes
 from model.language.terms.walking import walk
+from model.parameters.draws.counterexamples import Finder
 from model.prove.any_size.search.progress import ProgressSearch
-from model.verdict import Outcome
+from model.results.verdict import Outcome
 
 
 class Job(Sort):

@@ -7,12 +7,12 @@ from hypothesis import given, settings
 
 from model.language import Expr, Machine, Op, PropertyKind, Quantified, Sort, Symbol
 from model.language.terms.types import BOOL
+from model.parameters.smt.signature import Words
+from model.parameters.smt.solving import Deadline
+from model.parameters.smt.terms import ONE, TRUE, Unreadable, all_of, freshened
 from model.prove.any_size.logic.effects import step_of
 from model.prove.any_size.logic.obligations import Obligations
-from model.prove.any_size.logic.signature import Words
 from model.prove.any_size.logic.sums import Piece, Sums, ghosts
-from model.prove.any_size.logic.terms import ONE, TRUE, Unreadable, all_of, freshened
-from model.prove.solving import Deadline
 from model.semantics import Fault, Semantics, explore
 from specs.gang import gang
 from tests.helpers.model.families import families

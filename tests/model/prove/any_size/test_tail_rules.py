@@ -11,15 +11,15 @@ from collections import Counter
 
 import pytest
 
+from model.parameters.family.sizes import Family
+from model.parameters.smt.terms import TRUE
 from model.prove.any_size.certificate import formulas
 from model.prove.any_size.certificate import tails as certificate_rules
 from model.prove.any_size.certificate.counters import Counters
 from model.prove.any_size.certificate.deductions import deduction_entries, with_entry
 from model.prove.any_size.certificate.notation import Notation
 from model.prove.any_size.certificate.translation import Translation, sort_of
-from model.prove.any_size.family.sizes import Family
 from model.prove.any_size.logic import tails as prover_rules
-from model.prove.any_size.logic.terms import TRUE
 from tests.helpers.model.random_deductions import cases, environments
 from tests.helpers.model.structures import Structure
 

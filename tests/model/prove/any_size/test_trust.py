@@ -10,8 +10,8 @@ import pytest
 import model.prove.any_size
 from model.language import Quantified, Read
 from model.language.terms.walking import free_symbols
-from model.prove.any_size.logic.signature import Words
-from model.prove.any_size.logic.terms import ZERO, Candidate, freshened, name_of, plus, replaced, same
+from model.parameters.smt.signature import Words
+from model.parameters.smt.terms import ZERO, Candidate, freshened, name_of, plus, replaced, same
 from model.prove.any_size.logic.translation import Translation
 from tests.helpers.model.quota_specs import PROPERTIES, Job, QuotaSpec
 

@@ -9,9 +9,9 @@ import pytest
 
 import gangproof
 from model.language import Machine
-from model.prove.any_size.family.open_family import open_family
-from model.prove.any_size.family.sizes import Family
-from model.prove.solving import Deadline
+from model.parameters.family.open_family import open_family
+from model.parameters.family.sizes import Family
+from model.parameters.smt.solving import Deadline
 from specs._support.families import widest_family
 from specs._support.loading import Instance
 from tests.helpers.model.pools import pool, rejecting

@@ -14,7 +14,7 @@ import pytest
 ASKS_AND_DIES = """
 import os, sys
 from model.prove.certificate.process import Solver
-from model.prove.solving import Deadline
+from model.parameters.smt.solving import Deadline
 
 with Solver(sys.stdin.read()).started() as solver:
     print(solver.line(Deadline(None)), flush=True)

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from model.errors import FileError
 from model.language import Machine
 from model.prove.certificate.check import Answer
 from model.prove.certificate.process import Solver
 from model.prove.certificate.read import LARGEST, read_certificate
 from model.prove.certificate.syntax import NotSMT, SExpr, commands, printed
+from model.results.errors import FileError
 from tests.helpers.model.certificates import checked, lights, with_lemmas
 
 pytestmark = pytest.mark.no_cover

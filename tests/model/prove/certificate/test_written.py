@@ -10,17 +10,17 @@ import pytest
 import z3
 from hypothesis import given, settings
 
-from model.errors import FileError
 from model.language import Expr, Machine, require
 from model.lowering.lower import lower
+from model.parameters.smt.solving import Deadline, OutOfTime, ask_also
 from model.prove import prove
 from model.prove.certificate.check import Answer
 from model.prove.certificate.making import certificate_of, may_be_written, write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.certificate.syntax import symbol
 from model.prove.claims import claims
-from model.prove.solving import Deadline, OutOfTime, ask_also
 from model.prove.strengthen.learn import Learned, Learner
+from model.results.errors import FileError
 from model.semantics import Fault, Semantics, explore
 from model.strategies import machines
 from tests.helpers.model.certificates import checked, lights, with_lemmas, written

@@ -10,7 +10,7 @@ import pytest
 from bench.peers.volcano.agreement import predict
 from bench.peers.volcano.clusters import API, Json
 from gangproof.analysis.diagnosis import Outlook, diagnose
-from gangproof.api.pending import why_pending
+from gangproof.review.pending.api import why_pending
 from reference.cluster import Eviction, EvictionRule, Reason, ReasonCode
 from reference.errors import InputError
 from reference.framework import PolicyRun

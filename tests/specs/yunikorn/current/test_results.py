@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 
 import specs.yunikorn.current
+from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
 from model.language.mutation import drop_guard, mutated
-from model.query import read_query
+from model.results.trace import named_state
+from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
-from model.trace import named_state
-from model.verdict import Outcome, Verdict
 from specs._support.loading import SpecLoadError, load_spec
 from specs.registry import mutants
 from tests.helpers.paths import ROOT

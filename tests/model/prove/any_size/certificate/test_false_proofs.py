@@ -9,16 +9,16 @@ from unittest import mock
 import pytest
 
 import gangproof
-from model.argument import RankTerm
+from model.parameters.family.building import for_proofs
+from model.parameters.family.open_family import open_family
+from model.parameters.smt.solving import Deadline
 from model.prove.any_size.certificate.check import _BUDGETS, Checks
 from model.prove.any_size.certificate.file import read_outline
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.notation import Notation
-from model.prove.any_size.family.building import for_proofs
-from model.prove.any_size.family.open_family import open_family
 from model.prove.certificate.check import Answer
 from model.prove.certificate.read import read_certificate
-from model.prove.solving import Deadline
+from model.results.argument import RankTerm
 from tests.helpers.model.stuck_specs import CLAIMS, DEADLOCK_FREE, DEFAULTS, ENDS, FAULTS, action, spec_with
 from tests.helpers.samples import IS_FULL
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from model.argument import Argument
 from model.language import Machine, Sort, all_, require, sum_
+from model.parameters.family.sizes import family_of
+from model.parameters.smt.solving import Deadline
 from model.prove.any_size.certificate.check import Checks
 from model.prove.any_size.certificate.obligations import Outline
 from model.prove.any_size.certificate.queries import Level
-from model.prove.any_size.family.sizes import family_of
 from model.prove.certificate.check import Answer
-from model.prove.solving import Deadline
+from model.results.argument import Argument
 
 
 class Job(Sort):

@@ -8,13 +8,13 @@ import pytest
 from hypothesis import given, settings
 
 from model.language import Machine, PropertyKind
+from model.parameters.family.building import for_proofs
+from model.parameters.family.sizes import Family
 from model.prove.any_size.certificate import formulas as f
 from model.prove.any_size.certificate.counters import Counters
 from model.prove.any_size.certificate.formulas import Inexpressible
 from model.prove.any_size.certificate.notation import Notation
 from model.prove.any_size.certificate.translation import Translation, any_cell, bind, sort_of
-from model.prove.any_size.family.building import for_proofs
-from model.prove.any_size.family.sizes import Family
 from model.semantics import Fault, FaultKind, Semantics, explore
 from model.strategies import machines
 from specs.gang import gang

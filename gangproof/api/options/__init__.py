@@ -1,1 +1,0 @@
-"""Validates and converts the arguments that several commands share."""

@@ -1,0 +1,1 @@
+"""The commands about a spec. Each keeps its function, its answer and its JSON together."""

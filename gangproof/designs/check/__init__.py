@@ -1,0 +1,1 @@
+"""``check``: visits every state of a spec."""

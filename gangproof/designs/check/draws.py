@@ -1,0 +1,225 @@
+"""``check --draws``: adds what the draws find at other sizes and values to the verdict of the declared ones.
+
+If a declared scope already has a fault, that is shrunk. Otherwise a campaign of draws looks for one. The simplest
+set with the fault becomes one more scope, so that the verdict, its trace and its command work as for any scope.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Collection, Container, Sequence
+from dataclasses import replace
+from typing import Final
+
+from gangproof.designs.repeating import check_command
+from gangproof.designs.specs import Instance
+from gangproof.runtime.deadline import Deadline, OutOfTime
+from gangproof.runtime.owners import owner_of
+from model.explore.search.limits import FIRST_VIOLATION
+from model.language.machine.out_of_date import Note
+from model.language.terms.components import Scope
+from model.language.terms.properties import BUILT_IN
+from model.parameters.budget import Budget
+from model.parameters.draws import small_values
+from model.parameters.draws.campaign import Campaign, Fault, further_fault
+from model.parameters.draws.counterexamples import Finder, Found
+from model.parameters.draws.faults import with_missing_actions
+from model.parameters.draws.search import DrawnSearch
+from model.results.drawn import Draws, SmallValues, UndeclaredViolation
+from model.results.proof import Search
+from model.results.verdict import Outcome, ScopeVerdict, Verdict, changed, leading_violation
+from specs._support.editions import EDITION, of_edition
+from specs._support.families import ordinary_family
+from specs._support.forwarding import may_derive_defaults
+from specs._support.parameters import parameters_of
+
+_MAX_STATES: Final = 20_000
+"""At one drawn set. Many small searches find more faults than a few large ones."""
+_MAX_STATES_AT_A_FAULT: Final = 1_000_000
+"""For the second search of a set with a fault. It must reach that fault again, although it checks everything."""
+_FURTHER: Final = "A set that breaks a further property."
+_IF_NOTHING_FITS: Final = "If your design is not meant for these sizes, raise ValueError for them."
+
+
+def with_draws(
+    verdict: Verdict,
+    scoped: Sequence[Instance],
+    count: int,
+    explore: Callable[..., Verdict],
+    deadline: Deadline,
+    tell: Callable[[str], None],
+    *,
+    fixed: Collection[str],
+) -> Verdict:
+    """Add up to ``count`` draws to ``verdict``, whose scopes are the instances ``scoped``. The defaults come first.
+
+    ``fixed`` are the parameters that the user has given.
+    """
+    parts = [
+        replace(part, command=check_command(instance, part.verdict))
+        for part, instance in zip(verdict.scopes, scoped, strict=True)
+    ]
+    verdict = replace(verdict, scopes=tuple(parts), draws=Draws(count))
+    if verdict.what_to_run or verdict.coverage.budget == FIRST_VIOLATION:
+        return verdict  # the notebook's cells are out of date, or the user has asked to stop here
+    declared = _declared_fault(verdict, scoped)
+    try:
+        drawing = _Drawing(scoped[0], parts[0].verdict, explore, deadline, tell, fixed)
+    except OutOfTime as why:
+        verdict = verdict if declared else _ended(verdict, why)
+    else:
+        verdict = drawing.shrink(verdict, declared) if declared else drawing.draw(verdict, count)
+    seconds = max(0.0, deadline.spent - verdict.coverage.compile_seconds)
+    return replace(verdict, coverage=replace(verdict.coverage, seconds=seconds))
+
+
+def _ended(verdict: Verdict, why: OutOfTime) -> Verdict:
+    return replace(verdict, coverage=replace(verdict.coverage, complete=False, budget=str(why)))
+
+
+def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | None:
+    """Return the leading violation in the declared scopes, unless the spec lists it as known."""
+    leading = verdict.leading_violation
+    part = verdict.scope_of(leading)
+    if leading is None or part is None or leading.is_known:
+        return None
+    instance = scoped[verdict.scopes.index(part)]
+    coverage = part.verdict.coverage
+    search = Search(instance.values, coverage.distinct_states, coverage.complete)
+    expected = verdict.scopes[0].verdict.coverage.fired
+    violations = with_missing_actions([leading], part.machine, coverage.fired, expected)
+    return Found(part.machine, ordinary_family(instance).parameters, search, violations, coverage.fired)
+
+
+class _Drawing:
+    """The draws around ``instance``, whose own verdict is ``given``. ``explore`` checks a machine as `check` does."""
+
+    def __init__(
+        self,
+        instance: Instance,
+        given: Verdict,
+        explore: Callable[..., Verdict],
+        deadline: Deadline,
+        tell: Callable[[str], None],
+        fixed: Collection[str],
+    ) -> None:
+        self._instance: Final = instance
+        self._given: Final = given
+        self._explore: Final = explore
+        family = ordinary_family(instance)
+        budget = Budget(deadline, tell, max_states=small_values.MAX_STATES)
+        finder = Finder(family.build, family.parameters, budget, takes_walks=False)
+        written = inspect.unwrap(instance.written)
+        # Only the switches of the user's own function are drawn. Those of a bundled spec select known faults.
+        own = inspect.signature(written).parameters if owner_of(written).is_users else ()
+        edition = {name: value for name, value in instance.values.items() if name == EDITION}
+        self._search: Final = DrawnSearch(
+            finder,
+            max_states=_MAX_STATES,
+            fired=given.coverage.fired,
+            fixed=fixed,
+            own=own,
+            machine=instance.machine,
+            derives_defaults=may_derive_defaults(instance.written),
+            defaults=of_edition(instance.function, edition),
+            thresholds=instance.restriction.assumption.numbers if instance.restriction else (),
+        )
+
+    def shrink(self, verdict: Verdict, declared: Found) -> Verdict:
+        """Add a simpler set with the ``declared`` fault, and one that breaks a further property, if there are any."""
+        holding = [result.name for result in verdict.properties if result.outcome is not Outcome.VIOLATED]
+        if (further := further_fault(self._search, holding)) is not None:
+            part = replace(self._checked(further, verdict), scope=Scope("further", _FURTHER, further.search.parameters))
+            verdict = _with_scope(verdict, part, only=holding)
+            verdict = replace(verdict, draws=verdict.draws and replace(verdict.draws, further=tuple(further.violated)))
+        simplest = self._search.shrunk(declared, declared.violations[0])
+        return verdict if simplest is declared else _with_scope(verdict, self._checked(simplest, verdict))
+
+    def draw(self, verdict: Verdict, count: int) -> Verdict:
+        """Add what a campaign of ``count`` draws finds."""
+        names = {*(result.name for result in verdict.properties), *BUILT_IN} if verdict.selected else None
+        campaign = Campaign(self._search, names, verdict.main, count, may_open=self._keeps_no_state)
+        try:
+            campaign.run()
+        except OutOfTime as why:
+            verdict = _ended(verdict, why)
+        # A fault that needs an undeclared value, such as a 0 or a flipped switch, is only a warning.
+        counted, others = campaign.faults()
+        undeclared = tuple(self._undeclared(fault, verdict) for fault in others)
+
+        remark: str | None = self._search.remark
+        if counted is not None:
+            verdict = _with_scope(verdict, self._checked(counted.found, verdict))
+            remark = _IF_NOTHING_FITS if counted.violation.missing_actions else None
+        varied = campaign.varied
+        draws = Draws(
+            count,
+            explored=len(campaign.searched),
+            cut_short=sum(not search.is_complete for search in campaign.searched),
+            not_drawn={name: value for name, value in verdict.parameters.items() if name not in varied},
+            remark=remark,
+            screened=campaign.screened,
+            ran_out_of=None if counted else campaign.ran_out_of,
+            undeclared=undeclared,
+            small_values=None if counted or campaign.decided is None else self._with_shared(campaign.decided),
+            small_ranges=campaign.small_ranges,
+        )
+        warnings = [Note(violation.warning) for violation in undeclared]
+        if campaign.doubt:
+            warnings.append(Note(campaign.doubt))
+        if self._search.crash:
+            warnings.append(self._search.crash)
+        return replace(verdict, draws=draws, warnings=(*verdict.warnings, *warnings))
+
+    def _with_shared(self, small: SmallValues) -> SmallValues:
+        """Name the parameters that take a tuple, but for which the draws have found no length."""
+        tuples = {parameter.name for parameter in parameters_of(self._instance.function) if tuple in parameter.kinds}
+        shared = (name for name in small.ranges if name in tuples and name not in self._search.space.lengths)
+        return replace(small, shared=tuple(shared))
+
+    def _keeps_no_state(self) -> bool:
+        from model.parameters.family.kept_state import kept_state
+
+        return not kept_state(self._instance.written)
+
+    def _undeclared(self, fault: Fault, verdict: Verdict) -> UndeclaredViolation:
+        part = self._checked(fault.found, verdict)
+        assert part.command is not None
+        return UndeclaredViolation(
+            properties=tuple(dict.fromkeys([fault.violation.name, *fault.found.violated])),
+            parameters=changed(part.verdict.parameters, self._given.parameters),
+            command=part.command,
+            needs=tuple(fault.undeclared),
+        )
+
+    def _checked(self, found: Found, verdict: Verdict) -> ScopeVerdict:
+        """Check the point as the plain command does, but without the user's limits, which could lose the fault."""
+        there = self._explore(
+            found.machine,
+            max_states=_MAX_STATES_AT_A_FAULT,
+            max_memory=None,
+            symmetry=False,
+            stop_at_first=False,
+            stop=None,
+        )
+        marked = with_missing_actions(there.properties, found.machine, there.coverage.fired, self._search.fired)
+        # The plain command does not know which actions are missing, so it may lead with another run.
+        plain = leading_violation(there.properties, main=verdict.main)
+        wanted = leading_violation(marked, main=verdict.main)
+        shown = wanted.name if wanted and plain and wanted.name != plain.name else None
+        drawn = self._instance.given(keywords={**self._instance.values, **found.search.parameters})
+        return ScopeVerdict(
+            Scope("drawn", "The simplest set found with this fault.", found.search.parameters),
+            replace(there, properties=marked),
+            found.machine,
+            command=check_command(drawn, there, shown),
+        )
+
+
+def _with_scope(verdict: Verdict, part: ScopeVerdict, only: Container[str] | None = None) -> Verdict:
+    """Take the violations of ``part``, or ``only`` these. Nothing else counts, because nobody has declared it."""
+    results = {result.name: result for result in verdict.properties}
+    for result in part.verdict.properties:
+        if result.outcome is Outcome.VIOLATED and not result.is_known and (only is None or result.name in only):
+            results[result.name] = result
+    return replace(verdict, properties=tuple(results.values()), scopes=(*verdict.scopes, part))

@@ -1,0 +1,63 @@
+"""The files that `check` writes. Their names are checked before the search, which may take hours."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+from gangproof.designs.check.exploring import Exploration
+from gangproof.designs.check.searches import Search
+from gangproof.designs.reproduction.result import Manifests
+from gangproof.designs.specs import source_files
+from gangproof.runtime.arguments import StrPath
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import check_empty_directory, check_file, write_text
+from model.explore import Saving
+from model.explore.search.checkpoint import check_target
+from model.language import Machine
+from model.language.terms.properties import BUILT_IN
+from model.results.verdict import Verdict
+
+
+@dataclass(frozen=True, kw_only=True)
+class Outputs:
+    """The options of `check` with these names."""
+
+    html: Path | None
+    manifests: Path | None
+    manifests_for: str | None
+
+    def check(self, search: Search, exploration: Exploration, *, checkpoint: Path | None, resume: Path | None) -> None:
+        """Raise UsageError if a file cannot be written, or would replace another of this run."""
+        if exploration.names and self.manifests_for not in (None, *exploration.names, *BUILT_IN):
+            raise UsageError(f"`only` leaves out {self.manifests_for}")
+        if self.html is not None:
+            check_file(self.html, [*source_files(search.machine), *(path for path in (checkpoint, resume) if path)])
+        if self.manifests is not None:
+            search.check_properties([self.manifests_for])
+            check_empty_directory(self.manifests, [path for path in (self.html, checkpoint, exploration.spill) if path])
+        elif self.manifests_for is not None:
+            raise UsageError("`manifests_for` needs `manifests`")
+
+    def write(self, built: Machine, verdict: Verdict, time_limit: float | None) -> Manifests | None:
+        """Write the page and the manifests, and return what the trial of the manifests has found."""
+        if self.html is not None:
+            from gangproof.designs.page import check_page
+
+            write_text(self.html, check_page(built, verdict))
+        if self.manifests is None:
+            return None
+        from gangproof.designs.reproduction.folder import write_manifests
+
+        if part := verdict.scope_of(verdict[self.manifests_for] if self.manifests_for else verdict.first_violation):
+            built, verdict = part.machine, part.verdict
+        return write_manifests(built, verdict, self.manifests_for, self.manifests, time_limit)
+
+
+def saving_to(target: StrPath | None, *, every: float | None, warn: Callable[[str], None] | None) -> Saving:
+    """Return how to write the checkpoint that the user has asked for."""
+    if target is None:
+        raise UsageError("`checkpoint_every` needs `checkpoint`")
+    check_target(Path(target))
+    return Saving(Path(target), every=every, warn=warn)

@@ -1,0 +1,1 @@
+"""``conform``: validates a log against a spec."""

@@ -1,0 +1,1 @@
+"""``diff``: judges a change of a spec."""

@@ -1,0 +1,97 @@
+"""Compares a changed spec with the original."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from gangproof.designs.diff.searches import DiffOptions, diff_search_for
+from gangproof.designs.diff.sides import (
+    has_parameter,
+    names_of,
+    sides_of,
+    with_parameter,
+)
+from gangproof.designs.specs import Condition, Spec, check_properties, source_files
+from gangproof.runtime.arguments import StrPath, bytes_of, check_limits, selection_of
+from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.progress import shows_progress, states
+from model.difference import Difference
+from model.difference.observing import RefinementMapping
+from model.explore import Progress
+from specs._support.subjects import subject_of
+
+
+@shows_progress(states)
+def diff(
+    old: Spec,
+    new: Spec | None = None,
+    /,
+    *,
+    old_parameters: Mapping[str, object] | None = None,
+    new_parameters: Mapping[str, object] | None = None,
+    only: str | Sequence[str] | None = None,
+    scopes: bool = False,
+    assume: Condition | None = None,
+    refines: bool = False,
+    mapping: RefinementMapping | None = None,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    html: StrPath | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    stop: Callable[[], bool] | None = None,
+    **parameters: object,
+) -> Difference:
+    """Report the properties that a change breaks or heals, and the shortest run that only one side allows.
+
+    A variation alone is compared with its base. A parameter goes to each spec that has it;
+    ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
+    ``only`` names the properties that count, as in `check`.
+    ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
+    Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
+    A parameter may be a `Between`. The result then has ``ranges``, which counts the sets in which each property has
+    healed or broken, and ``rows()``. ``assume`` leaves out the sets for which it is false, as in `check`.
+
+    With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
+    terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
+    those of the same name. ``html`` is a file for a page that steps through the runs.
+    """
+    check_limits(max_states=max_states, time_limit=time_limit)
+    if new is None and (old_parameters or new_parameters):
+        new = old
+    sides = sides_of([(old, None)] if new is None else [(old, old_parameters), (new, new_parameters)], parameters)
+    # A keyword that is also a parameter of a spec goes to that spec.
+    if only is not None and has_parameter(sides, "only"):
+        sides, only = with_parameter(sides, "only", only), None
+    if assume is not None and has_parameter(sides, "assume"):
+        sides, assume = with_parameter(sides, "assume", assume), None
+    options = DiffOptions(
+        names=selection_of(only),
+        mapping={} if refines and mapping is None else mapping,
+        assume=assume,
+        max_states=max_states,
+        max_memory=bytes_of(max_memory),
+        time_limit=time_limit,
+        progress=progress,
+        stop=stop,
+    )
+
+    search = diff_search_for(sides, options, scopes=scopes, given=parameters)
+    machines = search.machines
+    check_properties(machines[1], options.names, machines[0], *search.other_machines)
+    if html is not None:
+        check_file(Path(html), [file for built in machines for file in source_files(built)])
+
+    found = search.run()
+
+    found = replace(found, old=replace(found.old, about=subject_of(machines[0])))
+    found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
+    names = names_of(sides, machines)
+    found = replace(found, names=names, scopes=tuple(replace(part, names=names) for part in found.scopes))
+    if html is not None:
+        from gangproof.designs.page import diff_page
+
+        write_text(Path(html), diff_page(found))
+    return found

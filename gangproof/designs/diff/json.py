@@ -1,0 +1,251 @@
+"""The JSON of ``diff`` and ``show``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Literal, NotRequired, TypedDict, cast
+
+from model.results.json_types import EvidenceJson, OutcomeJson, RangesJson, SpecJson, StepJson
+
+if TYPE_CHECKING:
+    from model.difference import Difference, Inclusion, PropertyChange
+    from model.difference.over_ranges.changes import Changes
+    from model.explain.listing import Listing
+    from model.results.verdict import Verdict
+
+
+class SideJson(SpecJson):
+    """One of the two specs, with the verdict of its own check. name tells it from the other, as by its function."""
+
+    name: str
+    verdict: OutcomeJson
+    distinct_states: int
+    complete: bool
+
+
+class ChangeJson(TypedDict):
+    """A property in both specs. A verdict is null where a spec lacks it. trace is the new spec's, if it is violated.
+
+    If the new spec was checked against both statements of a redefined property, old_statement and new_statement are
+    its verdicts on them.
+    """
+
+    name: str
+    change: Literal["broke", "healed", "became vacuous", "disappeared", "added", "undecided", "unchanged"]
+    old: OutcomeJson | None
+    new: OutcomeJson | None
+    how: str | None
+    redefined: bool
+    old_statement: OutcomeJson | None
+    new_statement: OutcomeJson | None
+    loop_start: int | None
+    trace: list[StepJson]
+    evidence: EvidenceJson | None
+
+
+class EditJson(TypedDict):
+    """A declaration that differs. Its lines begin with + or -."""
+
+    kind: str
+    name: str
+    change: str
+    lines: Sequence[str]
+
+
+class InclusionJson(TypedDict):
+    """Whether the other spec allows every run of this one. If not, trace is a shortest run that it does not allow."""
+
+    verdict: OutcomeJson
+    why: str | None
+    trace: list[StepJson]
+
+
+class DifferenceJson(TypedDict):
+    """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null."""
+
+    verdict: OutcomeJson
+    reason: str
+    old: SideJson
+    new: SideJson
+    properties: list[ChangeJson]
+    edits: list[EditJson]
+    refines: OutcomeJson | None
+    only_new: InclusionJson
+    only_old: InclusionJson | None
+    warnings: Sequence[str]
+    still_violated: Sequence[str]
+    no_effect: bool
+
+
+class BrokenScopeJson(TypedDict):
+    """A scope that was not asked for, the properties that break in it, and the command that shows this."""
+
+    name: str
+    properties: Sequence[str]
+    command: str
+
+
+class ScopeDifferenceJson(DifferenceJson):
+    """What a change does in one scope."""
+
+    name: str
+    doc: str
+
+
+class PropertyCountsJson(TypedDict):
+    """Numbers of sets. A property has healed where only the old spec violates it, and still counts those where both do.
+
+    Of the healed, hollow are those in which its trigger or premise no longer occurs. In only_as_restated, the new spec
+    violates just the old statement. added and removed count the violations of a property that only one spec has.
+    rejected and admitted count those in the sets that only the old or only the new spec accepts.
+    """
+
+    healed: int
+    broke: int
+    still: int
+    unknown: int
+    hollow: int
+    only_as_restated: int
+    added: int
+    removed: int
+    rejected: int
+    admitted: int
+
+
+class ChangesJson(RangesJson):
+    """What a change does in the ranges. The sets that both specs accept are searched, and faulty is about the new spec.
+
+    only_old and only_new count the sets that one spec accepts. sound counts the searched sets in which the old spec
+    has no fault. Of those, only the old spec allows some run in loses_run, and only the new one in gains_run. In
+    loses_action, that action can no longer fire.
+    """
+
+    changes: dict[str, PropertyCountsJson]
+    only_old: int
+    only_new: int
+    sound: int
+    loses_run: int
+    gains_run: int
+    loses_action: dict[str, int]
+
+
+class DiffAnswer(DifferenceJson):
+    """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null.
+
+    The verdict is holds if nothing got worse, even if properties are still_violated. With --scopes, scopes has the
+    answer of each, and the other keys are merged. With ranges, it has those sets that were compared one by one.
+    """
+
+    scopes: list[ScopeDifferenceJson]
+    broken_scopes: list[BrokenScopeJson]
+    ranges: NotRequired[ChangesJson | None]
+
+
+def diff_answer(result: Difference) -> DiffAnswer:
+    """Write the answer of ``diff``."""
+    scopes: list[ScopeDifferenceJson] = [
+        {"name": part.scope.name, "doc": part.scope.doc, **_difference(part)} for part in result.scopes if part.scope
+    ]
+    broken: list[BrokenScopeJson] = [
+        {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
+    ]
+    changes: Changes | None = getattr(result, "ranges", None)
+    ranges = None if changes is None else _changes(changes)
+    return {**_difference(result), "scopes": scopes, "broken_scopes": broken, "ranges": ranges}
+
+
+def _changes(changes: Changes) -> ChangesJson:
+    return {
+        **changes.covered.to_json(),
+        "changes": cast("dict[str, PropertyCountsJson]", changes.changes),
+        "only_old": changes.only_old,
+        "only_new": changes.only_new,
+        "sound": changes.sound,
+        "loses_run": changes.loses_run,
+        "gains_run": changes.gains_run,
+        "loses_action": changes.loses_action,
+    }
+
+
+def _difference(result: Difference) -> DifferenceJson:
+    return {
+        "verdict": result.outcome.value,
+        "reason": result.reason,
+        "old": _side(result.names[0], result.old),
+        "new": _side(result.names[1], result.new),
+        "properties": list(map(_change, result.properties)),
+        "edits": [{"kind": e.kind, "name": e.name, "change": e.change, "lines": e.lines} for e in result.edits],
+        "refines": None if result.refines is None else result.refines.value,
+        "only_new": _inclusion(result.only_new),
+        "only_old": None if result.only_old is None else _inclusion(result.only_old),
+        "warnings": result.warnings,
+        "still_violated": result.still_violated,
+        "no_effect": result.has_no_effect,
+    }
+
+
+def _side(name: str, verdict: Verdict) -> SideJson:
+    return {
+        "name": name,
+        "spec": verdict.spec,
+        "parameters": verdict.parameters,
+        "verdict": verdict.outcome.value,
+        "distinct_states": verdict.coverage.distinct_states,
+        "complete": verdict.coverage.complete,
+    }
+
+
+def _change(each: PropertyChange) -> ChangeJson:
+    trace = each.new.trace if each.new is not None and each.new.outcome.value == "violated" else None
+    return {
+        "name": each.name,
+        "change": each.change.value,
+        "old": None if each.old is None else each.old.outcome.value,
+        "new": None if each.new is None else each.new.outcome.value,
+        "how": None if each.new is None else each.new.how,
+        "redefined": each.is_redefined,
+        "old_statement": None if each.old_statement is None else each.old_statement.outcome.value,
+        "new_statement": None if each.new_statement is None else each.new_statement.outcome.value,
+        "loop_start": None if trace is None else trace.loop_start,
+        "trace": [] if trace is None else trace.to_json(),
+        "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
+    }
+
+
+def _inclusion(side: Inclusion) -> InclusionJson:
+    trace = [] if side.trace is None else side.trace.to_json()
+    return {"verdict": side.outcome.value, "why": side.why or None, "trace": trace}
+
+
+class DeclarationJson(TypedDict):
+    """A sort, enum, constant, variable, action, property or helper. at is its file and line."""
+
+    kind: str
+    name: str
+    head: str
+    doc: str
+    lines: Sequence[str]
+    at: str | None
+
+
+class ShowAnswer(SpecJson):
+    """A spec as it is built for its parameters."""
+
+    parts: list[DeclarationJson]
+    warnings: Sequence[str]
+
+
+def show_answer(result: Listing) -> ShowAnswer:
+    """Write the answer of ``show``."""
+    parts: list[DeclarationJson] = [
+        {
+            "kind": p.kind,
+            "name": p.name,
+            "head": p.head,
+            "doc": p.doc,
+            "lines": p.lines,
+            "at": str(p.at) if p.at else None,
+        }
+        for p in result.parts
+    ]
+    return {"spec": result.spec, "parameters": result.parameters, "parts": parts, "warnings": result.warnings}

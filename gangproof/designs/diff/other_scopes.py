@@ -1,0 +1,127 @@
+"""The short search of the declared scopes that `diff` makes if it is given no sizes.
+
+A limit that never binds at the default sizes can be dropped without breaking anything there. This search only warns,
+so it may skip a scope or cut it short. Its budgets are in the units of `SearchCost`, and do not depend on the clock.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Final
+
+from gangproof.designs.diff.sides import Side, as_given, declared_scopes, machines_of
+from gangproof.designs.repeating import python_text
+from gangproof.runtime.arguments import value_text
+from gangproof.runtime.errors import UserError
+from model.difference import Difference
+from model.difference.restating import former, with_old_statements
+from model.difference.result import BrokenScope
+from model.explore import Exploration
+from model.language import Machine
+from model.language.terms.components import Scope
+from model.parameters.cost import SearchCost, cost_to_build
+from model.results.verdict import Outcome
+
+_BUDGET: Final = 6.0
+"""Enough for all scopes of a bundled design."""
+_NEW_SEARCH: Final = 0.5
+"""One large scope must leave work for the others."""
+_OLD_SEARCH: Final = 2.0
+"""The old spec is searched further, so that the change is not blamed for a fault that was already there."""
+_STATES_PER_UNIT: Final = 200_000
+"""`SearchCost` leaves out the work for liveness and for each depth, which dominates in a small machine."""
+
+
+@dataclass
+class ScopeSearch:
+    """``found`` is the difference of the ``sides`` at their default sizes. The limits are the user's."""
+
+    sides: list[Side]
+    found: Difference
+    max_states: int | None
+    max_memory: int | None
+    stop: Callable[[], bool]
+    _work_left: float = _BUDGET
+
+    def result(self) -> Difference:
+        """Return ``found``, with a warning for each scope in which further properties break."""
+        found = self.found
+        ignored = {change.name for change in found.left_out}
+        broken = []
+        for scope in filter(self._can_set, declared_scopes(*found.machines)):
+            if self._work_left <= 0 or self.stop():
+                break
+            try:
+                names = sorted(self._broken_in(scope, ignored), key=found.is_secondary)
+            except UserError:  # a variation need not work at every size
+                continue
+            if names:
+                ignored.update(names)
+                broken.append(BrokenScope(scope.name, tuple(names), self._command(scope)))
+        broken.sort(key=lambda scope: found.is_secondary(scope.properties[0]))
+        warnings = (*found.warnings, *(scope.warning for scope in broken))
+        return replace(found, broken_scopes=tuple(broken), warnings=warnings)
+
+    def _can_set(self, scope: Scope) -> bool:
+        """The old spec may lack only a parameter that the change has added."""
+        old, new = self.sides[0], self.sides[-1]
+        inherited = {name for declared in self.found.machines[0].scopes for name in declared.parameters}
+        is_old_ready = old.instance is not None and inherited.intersection(scope.parameters) <= set(old.accepts)
+        return is_old_ready and scope.parameters.keys() <= set(new.accepts)
+
+    def _broken_in(self, scope: Scope, ignored: set[str]) -> list[str]:
+        """Building takes as long as searching, so the old machine is built only if it is needed."""
+        restated = {former(change.name): change.name for change in self.found.properties if change.old_statement}
+        self._work_left -= cost_to_build(self.found.machines[1])
+        if restated:
+            new = with_old_statements(*machines_of(self.sides, scope), restated.values())
+        else:
+            new = self.sides[-1].build(scope)
+        if SearchCost(new).to_compile > self._work_left:
+            return []
+        violated = dict.fromkeys(restated.get(name, name) for name in self._violated(new, _NEW_SEARCH))
+        if violated.keys() <= ignored:
+            return []
+        old = self.sides[0].build(scope) if len(self.sides) == 2 else machines_of(self.sides, scope)[0]
+        before = self._violated(old, _OLD_SEARCH)
+        return [] if self.stop() else [name for name in violated if name not in (*ignored, *before)]
+
+    def _violated(self, machine: Machine, budget: float) -> list[str]:
+        cost = SearchCost(machine)
+        states = min(cost.states_within(budget), int(budget * _STATES_PER_UNIT))
+        verdict = Exploration(
+            machine.without_slips(),
+            max_states=min(states, self.max_states or states),
+            max_memory=self.max_memory,
+            stop=self.stop,
+            any_traces=True,
+        ).verdict
+        self._work_left -= cost.of(verdict.coverage.distinct_states, verdict.coverage.transitions)
+        return [result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED]
+
+    def _command(self, scope: Scope) -> str:
+        """Return the comparison at the sizes of ``scope``. A spec that was given as a function gets a call."""
+        old, new = self.sides[0].given, self.sides[-1].given
+        common = {name: value for name, value in new.items() if old.get(name) == value}
+        shared = {**scope.parameters, **common}
+        own = {"old": _without(old, common), "new": _without(new, common)}
+        if all(isinstance(side.spec, str) for side in self.sides):
+            words = [as_given(side.spec) for side in self.sides]
+            words += [f"{name}={value_text(value)}" for name, value in shared.items()]
+            for option, values in own.items():
+                for name, value in values.items():
+                    words += [f"--{option}", f"{name}={value_text(value)}"]
+            return shlex.join(["gangproof", "diff", *words])
+        arguments = [repr(side.spec) if isinstance(side.spec, str) else as_given(side.spec) for side in self.sides]
+        arguments += [f"{option}_parameters=dict({_keywords(values)})" for option, values in own.items() if values]
+        return f"gangproof.diff({', '.join(arguments)}, {_keywords(shared)})"
+
+
+def _without(values: Mapping[str, object], names: Mapping[str, object]) -> dict[str, object]:
+    return {name: value for name, value in values.items() if name not in names}
+
+
+def _keywords(values: Mapping[str, object]) -> str:
+    return ", ".join(f"{name}={python_text(value)}" for name, value in values.items())

@@ -1,0 +1,150 @@
+"""``diff`` with ranges: puts both sides to `model.difference.over_ranges`, and gives each set a command."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from gangproof.designs.check.ranges import question_of, why_not_repeatable
+from gangproof.designs.diff.sides import Side, as_given
+from gangproof.designs.diff.variation_base import VariationBase
+from gangproof.designs.repeating import python_text
+from gangproof.designs.specs import Condition
+from gangproof.runtime.arguments import value_text
+from gangproof.runtime.errors import UsageError, UserError
+from model.difference import Difference
+from model.difference.over_ranges.judging import difference_in_ranges
+from model.difference.over_ranges.pair import Pair, other_than_defaults, values_of
+from model.difference.over_ranges.plain import Compare
+from model.difference.scopes import uncompared
+from model.language import Machine
+from model.parameters.assumption import Assumption
+from model.parameters.budget import Budget
+from model.parameters.points import Point, built
+from model.parameters.ranges.excluded import budget_for_excluded
+from model.parameters.ranges.question import Question
+from model.results.verdict import Outcome
+from specs._support.assuming import Restriction
+from specs._support.forwarding import may_derive_defaults
+
+
+def diff_ranges(
+    sides: Sequence[Side],
+    typical: tuple[Machine, Machine],
+    compare: Compare,
+    budget: Budget,
+    names: Sequence[str],
+    assume: Condition | None,
+) -> Difference:
+    """Judge the change at every set. ``compare`` is the plain diff, for the properties ``names`` or for all."""
+    for side in sides:
+        if side.with_values and (why := why_not_repeatable(side.with_values)):
+            return uncompared(*typical, why, is_refinement=False)
+    new = _question(sides[-1])
+    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=VariationBase(new, typical[0]).build)
+    for name in old.ranges.keys() & new.ranges.keys():
+        if old.ranges[name] != new.ranges[name]:
+            raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
+    judge = functools.partial(difference_in_ranges, compare=compare, names=names, typical=typical)
+    if assume is None:
+        found = judge(Pair(old, new), budget=budget)
+    else:
+        assumption = Assumption.of(assume)
+        found = judge(_assuming(Pair(old, new), sides, assumption), budget=budget)
+        if found.outcome is Outcome.HOLDS and found.ranges.covered.rejected:
+            others = _assuming(Pair(old, new), sides, assumption.negated())
+            with contextlib.suppress(UserError):  # a spec rejects all of them too, or it fails at one
+                found = found.with_excluded(judge(others, budget=budget_for_excluded(budget)))
+    return replace(found, command_at=functools.partial(_command, sides, names))
+
+
+def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
+    """Both specs must leave out the same sets, so one is the source of the values: the new one, if it has them."""
+    with_parameters = [side for side in reversed(sides) if side.with_values]
+    side = next((side for side in with_parameters if set(side.accepts) >= set(assumption.names)), with_parameters[0])
+    assert side.with_values is not None
+    restriction = Restriction(assumption, side.with_values)
+    source = pair.new if side is sides[-1] else pair.old
+    derives_defaults = may_derive_defaults(side.with_values.written)
+
+    def restrict(build_either: Callable[[], Machine], point: Point) -> Machine:
+        values = values_of(source, point)
+        # The two specs may derive different defaults. Those of the source count, and only its machine shows them.
+        if derives_defaults and (of_source := built(source.build, values)) is not None:
+            restriction.build(lambda **_: of_source, values)  # raises Excluded
+            return build_either()
+        return restriction.build(lambda **_: build_either(), values)
+
+    return replace(pair, assumption=assumption.text, restrict=restrict)
+
+
+def _question(side: Side) -> Question:
+    if side.with_values is None:
+        return Question(side.build, given={}, ranges={}, defaults={}, tuples=())
+    return question_of(side.with_values)
+
+
+def _command(
+    sides: Sequence[Side], names: Sequence[str], point: Point, *, shown: str | None, is_new_alone: bool = False
+) -> str:
+    """The plain `diff` at ``point``, or `check` if the old spec rejects that. It has the run of the property ``shown``.
+
+    Specs that were given as functions get a call in Python.
+    """
+    verb = "check" if is_new_alone else "diff"
+    places = (0, 1) if len(sides) == 2 else (1,)  # a single side is the new spec
+    arguments = [_argument(side, place) for side, place in zip(sides, places, strict=True)]
+    if is_new_alone:
+        sides, arguments = sides[-1:], arguments[-1:]
+    values = [_values_at(side, point) for side in sides]
+    shared = {name: value for own in values for name, value in own.items() if _is_shared(name, value, sides, values)}
+    per_side = {
+        role: {name: value for name, value in given.items() if name not in shared}
+        for role, given in zip(("old", "new"), values, strict=False)
+    }
+    # With parameters for one side, a single spec is compared with itself.
+    if any(per_side.values()) and sides[0].spec == sides[-1].spec:
+        sides, arguments = sides[:1], arguments[:1]
+    if all(isinstance(side.spec, str) for side in sides):
+        words = [as_given(side.spec) for side in sides]
+        words += [f"{name}={value_text(value)}" for name, value in shared.items()]
+        for role, given in per_side.items():
+            words += [word for name, value in given.items() for word in (f"--{role}", f"{name}={value_text(value)}")]
+        words += ["--only", ",".join(names)] if names else []
+        words += ["--property", shown] if shown else []
+        return shlex.join(["gangproof", verb, *words])
+    arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
+    for role, given in per_side.items():
+        if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):
+            arguments.append(f"{role}_parameters={{{items}}}")
+    if names:
+        arguments.append(f"only={list(names)!r}")
+    call = f"gangproof.{verb}({', '.join(arguments)})"
+    if shown is None:
+        return call
+    return f"{call}[{shown!r}]" if is_new_alone else f"print({call}.text({shown!r}))"
+
+
+def _argument(side: Side, place: int) -> str:
+    """A machine may have the name of the function that built it, but that function would take the new values."""
+    if side.instance is None:
+        return f"result.machines[{place}]"
+    return repr(side.spec) if isinstance(side.spec, str) else as_given(side.spec)
+
+
+def _values_at(side: Side, point: Point) -> dict[str, object]:
+    """The parameters that ``side`` must be given at ``point``."""
+    ranged: Point = {name: point[name] for name in side.ranges}
+    if side.instance and not may_derive_defaults(side.instance.written):
+        question = _question(side)
+        ranged = other_than_defaults(ranged, question.defaults, question.tables)
+    return {**{name: value for name, value in side.given.items() if name not in side.ranges}, **ranged}
+
+
+def _is_shared(name: str, value: object, sides: Sequence[Side], values: Sequence[Mapping[str, object]]) -> bool:
+    """Whether each side that has the parameter ``name`` gets this ``value``."""
+    having = [given for side, given in zip(sides, values, strict=True) if name in side.accepts]
+    return all(name in given and given[name] == value for given in having)

@@ -1,0 +1,139 @@
+"""The three ways in which `diff` covers the values of the parameters, behind one interface, as in `searches`."""
+
+from __future__ import annotations
+
+import abc
+import time
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from gangproof.designs.diff.sides import Side, machines_by_scope, machines_of
+from gangproof.designs.selection import restricted_difference
+from gangproof.designs.specs import Condition
+from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.errors import UsageError
+from model.difference import Difference, difference
+from model.difference.comparing import is_size, why_to_end
+from model.difference.observing import RefinementMapping
+from model.difference.scopes import difference_in_scopes
+from model.explore import Progress
+from model.language import Machine
+from model.language.terms.components import DEFAULT_SCOPE
+from model.parameters.budget import Budget
+from model.results.verdict import Outcome
+
+
+@dataclass(frozen=True, kw_only=True)
+class DiffOptions:
+    """The options of `diff`, with the meanings that they have there. ``names`` is ``only``."""
+
+    names: Sequence[str]
+    mapping: RefinementMapping | None
+    assume: Condition | None
+    max_states: int | None
+    max_memory: int | None
+    time_limit: float | None
+    progress: Callable[[Progress], None] | None
+    stop: Callable[[], bool] | None
+
+    @property
+    def limits(self) -> dict[str, Any]:
+        """The keywords for a comparison."""
+        return {
+            "max_states": self.max_states,
+            "max_memory": self.max_memory,
+            "time_limit": self.time_limit,
+            "progress": self.progress,
+            "stop": self.stop,
+        }
+
+    def selected(self, found: Difference) -> Difference:
+        """Leave out the properties that do not count."""
+        return restricted_difference(found, self.names) if self.names else found
+
+
+class DiffSearch(abc.ABC):
+    """A way to cover values."""
+
+    def __init__(self, sides: list[Side], options: DiffOptions) -> None:
+        self._sides = sides
+        self._options = options
+        self.machines = machines_of(sides)
+        """The old and the new machine that the answer is about."""
+        self.other_machines: Sequence[Machine] = ()
+        """Those of further sets, which may have further properties."""
+
+    @abc.abstractmethod
+    def run(self) -> Difference:
+        """Return one difference for all the sets that this search covers."""
+
+
+def diff_search_for(sides: list[Side], options: DiffOptions, *, scopes: bool, given: Collection[str]) -> DiffSearch:
+    """Choose the search. ``given`` names the parameters that the user has set for both specs."""
+    if any(side.ranges for side in sides):
+        if scopes or options.mapping is not None:
+            raise UsageError(f"a range cannot be combined with {'`scopes`' if scopes else '`refines` or `mapping`'}")
+        return _Ranges(sides, options)
+    if options.assume is not None:
+        raise UsageError("`assume` needs a range, as in quota=1..6")
+    return _Scopes(sides, options) if scopes else _OneSet(sides, options, given)
+
+
+class _OneSet(DiffSearch):
+    """Compares two machines. At the default sizes, a green answer gets a short search of the declared scopes."""
+
+    def __init__(self, sides: list[Side], options: DiffOptions, given: Collection[str]) -> None:
+        super().__init__(sides, options)
+        self._has_sizes = any(is_size(built.parameters.get(name)) for built in self.machines for name in given)
+
+    def run(self) -> Difference:
+        options, started = self._options, time.perf_counter()
+        found = options.selected(difference(*self.machines, options.mapping, **options.limits))
+        if self._has_sizes or found.refines is not None or found.outcome not in (Outcome.HOLDS, Outcome.VACUOUS):
+            return found
+        from gangproof.designs.diff.other_scopes import ScopeSearch  # loads the prover's package
+
+        def must_end() -> bool:
+            return why_to_end(time.perf_counter() - started, options.time_limit, options.stop) is not None
+
+        return ScopeSearch(self._sides, found, options.max_states, options.max_memory, must_end).result()
+
+
+class _Scopes(DiffSearch):
+    """Compares the given set and each scope that either spec declares."""
+
+    def __init__(self, sides: list[Side], options: DiffOptions) -> None:
+        super().__init__(sides, options)
+        self._by_scope = [(DEFAULT_SCOPE, *self.machines), *machines_by_scope(sides, self.machines)]
+        self.other_machines = [built for _, *pair in self._by_scope for built in pair]
+
+    def run(self) -> Difference:
+        options = self._options
+        return options.selected(difference_in_scopes(self._by_scope, options.mapping, **options.limits))
+
+
+class _Ranges(DiffSearch):
+    """Judges every combination of the values in the ranges."""
+
+    def run(self) -> Difference:
+        from gangproof.designs.diff.ranges import diff_ranges
+
+        options = self._options
+        deadline = Deadline(options.time_limit, options.stop)
+        budget = Budget(deadline, max_memory=options.max_memory, max_states=options.max_states)
+
+        return diff_ranges(self._sides, self.machines, self._compare, budget, options.names, options.assume)
+
+    def _compare(self, old: Machine, new: Machine, budget: Budget) -> Difference:
+        found = difference(
+            old,
+            new,
+            max_states=budget.max_states,
+            max_memory=budget.max_memory,
+            time_limit=budget.deadline.seconds,
+            time_spent=budget.deadline.spent,
+            progress=self._options.progress,
+            stop=budget.deadline.stop,
+        )
+        return self._options.selected(found)

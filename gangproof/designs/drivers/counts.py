@@ -1,0 +1,38 @@
+"""What the runs of one test have done so far."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, field
+
+from gangproof.designs.drivers.runs import Run
+
+
+@dataclass
+class Counts:
+    """The totals of the runs that have ended."""
+
+    runs: int = 0
+    inputs: int = 0
+    steps: int = 0
+    observations: int = 0
+    covered: Counter[str] = field(default_factory=Counter)
+    declined: set[object] = field(default_factory=set)
+    """The names of the inputs that the driver has declined."""
+    has_urgent: bool = False
+    outgrown: int = 0
+    """The runs that needed more elements than the spec has."""
+    lacking: str = ""
+    """The first such element, in words."""
+
+    def add(self, run: Run) -> None:
+        """Count a run."""
+        self.runs += 1
+        self.inputs += len(run.exchanges)
+        self.steps += sum(len(exchange.steps) for exchange in run.exchanges)
+        self.observations += run.evidence.observations
+        self.covered.update(run.evidence.covered)
+        self.declined |= run.evidence.declined
+        self.has_urgent |= run.evidence.has_urgent
+        self.outgrown += bool(run.missing_element)
+        self.lacking = self.lacking or run.missing_element

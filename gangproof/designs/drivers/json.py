@@ -1,0 +1,38 @@
+"""The JSON of ``fuzz --spec``."""
+
+from __future__ import annotations
+
+from gangproof.designs.drivers.failures import Failure
+from gangproof.designs.drivers.text import cause
+from gangproof.designs.json import steps_json
+from gangproof.output.json_views import At, View, each
+from model.results.json_types import StepJson
+
+
+def _run(failure: Failure) -> list[StepJson]:
+    return steps_json(failure.trace)
+
+
+_EXCHANGE = View("DriverExchange", "An input and the scheduler's steps, each a name and its arguments.", "input steps")
+_FAILURE = View(
+    "DriverFailure",
+    """cause has the guard or the property with its values. run is that of the spec, up to the failure. The inputs were
+    sent again in attempts runs, and failed counts those that failed.""",
+    "kind message repeats attempts failed",
+    minimal="is_minimal",
+    exchanges=each("exchanges", _EXCHANGE),
+    cause=cause,
+    run=_run,
+)
+FUZZ_DRIVER = View(
+    "FuzzDriverAnswer",
+    """A driver against a spec. outcome is passed, violated, vacuous, or unknown with a reason. steps counts those of
+    the scheduler, and covered those of each action. outgrown counts the runs that needed more elements than the spec
+    has, and replays how often a saved run was sent. untaken has the reason for each action that was never taken.
+    If the scheduler kept stopping short of a goal, missed_goal is its property and missed_action a step toward it.
+    scopes has the further parameters with which a reference scheduler was tested. The counts are always those of
+    parameters.""",
+    "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds"
+    " outgrown replays untaken missed_goal missed_action scopes",
+    failure=At("failure", _FAILURE),
+)

@@ -1,0 +1,214 @@
+"""Finds a goal of the spec that no run has reached because the scheduler kept stopping short of it.
+
+A spec says what may happen, so a scheduler that does nothing follows it. But a goal that was not reached is no evidence
+by itself: it may need a fault, an optional step or a longer test. So the scheduler must often have come to rest where
+the spec has a way to the goal that begins with a step of its own, and that must have held up the test:
+
+- The runs were at a dead end, where no input changed anything.
+- Or the way needs or enables one of the driver's inputs, which never became possible.
+- Or the scheduler never took any step.
+
+A driver need not end its workloads, so a way does not count if the first step that it lacks is such an end.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections import Counter
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+from random import Random
+from typing import Final, NamedTuple
+
+from gangproof.designs.drivers.counts import Counts
+from gangproof.designs.drivers.endings import ends_workload
+from gangproof.designs.drivers.goals import Goals, Watch
+from gangproof.designs.drivers.runs import Rest, Run
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from model.conform.tracking import least_state
+
+_OFTEN: Final = 10
+"""Fewer runs may miss a goal by chance."""
+_MOST_RESTS: Final = 10_000
+"""Bounds the memory. The common ones occur early."""
+_STARTS: Final = 20
+_WALKS: Final = 200
+"""Each walk has its own order of actions. About one in five suits a goal that a timeout can spoil."""
+_STEPS: Final = 10_000
+"""For all walks of one search, which then takes about a second."""
+
+
+class Shortfall(NamedTuple):
+    """A goal that no run reached, and an action on the way to it that the scheduler left out."""
+
+    goal: str
+    action: str
+
+
+class _Way(NamedTuple):
+    goal: str
+    actions: list[str]
+    states: list[int]
+    """Before each action, and after the last."""
+    enabled: set[str]
+    """The actions that may follow."""
+
+
+@dataclass
+class _Rests:
+    """Where runs have rested, and how many."""
+
+    runs: int = 0
+    places: Counter[Rest] = field(default_factory=Counter)
+
+    def add(self, rests: Collection[Rest]) -> None:
+        self.runs += bool(rests)
+        self.places.update(rest for rest in rests if rest in self.places or len(self.places) < _MOST_RESTS)
+
+
+class Progress:
+    """Follows the runs of one test."""
+
+    def __init__(self, words: Vocabulary, counts: Counts) -> None:
+        self._words = words
+        self._counts = counts
+        self._goals = Goals(words.tracker)
+        self._actions = [instance.action.name for instance in words.tracker.semantics.instances]
+        self._own = set(self._actions) - set(words.inputs)
+        """What may be steps of the scheduler. An untaken one may also be an event that the driver does not play."""
+        self._had_choice = False
+        self._unreached = set(self._goals.names)
+        self._unaided: set[str] = set()
+        """The goals that inputs alone have reached."""
+        self._awaited: Counter[str] = Counter()
+        self._rests = _Rests()
+        self._dead_ends = _Rests()
+
+    def add(self, run: Run) -> None:
+        """Learn from a run without a failure."""
+        if not self._unreached:
+            return
+        watch = Watch(self._goals, self._unreached)
+        for candidates, _ in itertools.groupby(run.evidence.visited):
+            watch.visit([state for state, _ in candidates])
+        self._unreached -= watch.reached
+        self._awaited.update(watch.awaited)
+        if not self._words.unobserved:
+            self._unaided |= self._reached_by_inputs(run)
+        self._had_choice |= run.evidence.had_choice
+        self._rests.add(run.evidence.rests)
+        self._dead_ends.add([run.dead_end] if run.dead_end else [])
+
+    def _reached_by_inputs(self, run: Run) -> set[str]:
+        watch = Watch(self._goals, self._goals.names - self._unreached - self._unaided)
+        # Without unobserved actions, each record has one entry in `visited`.
+        for record, candidates in zip(run.records, run.evidence.visited, strict=True):
+            if any(pattern.action in self._own for pattern in record.patterns):
+                break
+            watch.visit([state for state, _ in candidates])
+        return watch.reached
+
+    def shortfall(self) -> Shortfall | None:
+        """Return what keeps the test from being a pass, if anything."""
+        if not self._words.inputs and not self._had_choice:  # the driver replays one run
+            return None
+        promised = {name for name in self._unreached if self._awaited[name] >= _OFTEN}
+        examples = self._unreached - self._goals.promised
+        # A `sometimes` goal may describe a fault or an option. It is excused if the scheduler has achieved another.
+        has_achieved = bool(self._goals.names - self._unreached - self._unaided)
+        essential = promised if has_achieved else promised | examples
+        taken = {*self._counts.covered, *self._words.unobserved}
+        stuck = (way for way in self._exits(promised | examples, taken) if way.goal in essential or not way.enabled)
+        for ways in (self._blocked_ways(essential, taken), stuck):
+            # A walk may take detours, so blame the way with the fewest actions that no run took.
+            for way in sorted(ways, key=lambda way: len(set(way.actions) - taken)):
+                if action := self._omitted(way, taken, has_achieved=has_achieved):
+                    return Shortfall(way.goal, action)
+        return None
+
+    def _omitted(self, way: _Way, taken: set[str], *, has_achieved: bool) -> str | None:
+        """Return the scheduler's action that the way lacks, or None if it waits for the environment."""
+        untaken = [action for action in dict.fromkeys(way.actions) if action not in taken]
+        # A wrong guess must not excuse a promise, or a test that has achieved nothing.
+        may_guess = has_achieved and way.goal not in self._goals.promised
+        ends = set()
+        for action in self._own.intersection(untaken):
+            position = way.actions.index(action)
+            if ends_workload(self._words.tracker, way.states[position], way.states[position + 1], may_guess=may_guess):
+                ends.add(action)
+        if untaken and untaken[0] in ends:
+            return None
+        return next((action for action in (*untaken, *way.actions) if action in self._own - ends), None)
+
+    def _blocked_ways(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
+        """Yield ways through or to an input that never became possible, or any if the scheduler took no step."""
+        blocked = set(self._words.inputs) - taken - self._counts.declined
+        is_inert = taken.isdisjoint(self._own) and not self._counts.has_urgent
+        if not blocked and not is_inert:
+            return
+        goals = goals - {way.goal for way in self._ways(self._rests, goals, taken)}
+        usable = taken | self._own
+        direct = list(self._ways(self._rests, goals, usable))
+        for way in direct:
+            if is_inert or (blocked & way.enabled and len(set(way.actions) - taken) == 1):
+                yield way
+        for way in self._ways(self._rests, goals - {way.goal for way in direct}, usable | blocked):
+            if blocked.intersection(way.actions):
+                yield way
+
+    def _exits(self, goals: set[str], taken: set[str]) -> Iterator[_Way]:
+        """Yield ways out of dead ends. Several untaken actions are a part of the spec that the driver leaves out."""
+        # A driver with urgent actions has said which steps it expects.
+        usable = taken if self._counts.has_urgent else taken | self._own
+        # One without inputs plays the environment itself, and may have stopped doing so.
+        least = 0 if self._words.inputs else 1
+        return (
+            way for way in self._ways(self._dead_ends, goals, usable) if least <= len(set(way.actions) - taken) <= 1
+        )
+
+    def _ways(self, rests: _Rests, goals: set[str], usable: set[str]) -> Iterator[_Way]:
+        """Yield ways from the commonest rests. A goal may be hundreds of steps away, too far for a complete search."""
+        if rests.runs < _OFTEN or not goals:
+            return
+        openings = ((rest, self._first_steps(rest, usable)) for rest, _ in rests.places.most_common())
+        starts = itertools.islice(((rest, first) for rest, first in openings if first), _STARTS)
+        random = Random(0)
+        steps = 0
+        for rest, first in itertools.islice(itertools.cycle(starts), _WALKS):
+            state = least_state(rest.candidates)
+            ranks = {action: random.random() for action in sorted(usable)}
+            watch = Watch(self._goals, goals)
+            watch.visit([state])
+            actions = []
+            states = [state]
+            for action, target in itertools.islice(self._walk(state, first, ranks), _STEPS - steps):
+                actions.append(action)
+                states.append(target)
+                watch.visit([target])
+                if watch.reached:
+                    enabled = {self._actions[instance] for instance in self._words.tracker.targets(target)}
+                    goal = min(watch.reached & self._goals.promised or watch.reached)
+                    yield _Way(goal, actions, states, enabled)
+                    break
+            steps += len(actions)
+
+    def _first_steps(self, rest: Rest, usable: set[str]) -> frozenset[int]:
+        """Return the scheduler's enabled steps, and inputs such as the start of a loop in which it did nothing."""
+        actions = usable & (self._own | rest.without_effect)
+        return self._words.tracker.enabled(rest.candidates, self._words.instances(tuple(sorted(actions))))
+
+    def _walk(self, state: int, first: frozenset[int], ranks: dict[str, float]) -> Iterator[tuple[str, int]]:
+        """Always take the action of the lowest rank that leads to a new state."""
+        usable = self._words.instances(tuple(ranks))
+        allowed = first
+        seen = {state}
+        while True:
+            targets = self._words.tracker.targets(state)
+            choices = sorted(instance for instance in targets if instance in allowed and targets[instance] not in seen)
+            if not choices:
+                return
+            chosen = min(choices, key=lambda instance: ranks[self._actions[instance]])
+            state = targets[chosen]
+            seen.add(state)
+            allowed = usable
+            yield self._actions[chosen], state

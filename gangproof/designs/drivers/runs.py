@@ -1,0 +1,274 @@
+"""One run of a driver. Each input and reply is judged against the spec as it happens.
+
+A driver need not report everything, so the spec may be in any of several states, the *candidates*. Each step or
+observation becomes a record of a log, and keeps the candidates that explain it. The run fails if none is left. The log
+is kept so that `conform` can explain the failure later.
+
+A run also notes where the scheduler came to rest. From that, `progress` tells whether it stopped short of a goal.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from gangproof.designs.drivers.growth import SpecTooSmall
+from gangproof.designs.drivers.vocabulary import DISABLED, Vocabulary
+from model.conform import Record
+from model.conform.tracking import Candidates, violated_in_all
+from model.results.errors import FileError
+from reference.external.drivers import Call, Connection, Reply
+from reference.external.errors import PolicyError, PolicyTimeout
+
+
+class Kind(enum.Enum):
+    """Why a run fails."""
+
+    STEP = "forbidden step"
+    STATE = "different state"
+    PROPERTY = "violated property"
+    URGENT = "missing step"
+    VALUE = "value out of range"
+    CRASH = "crash"
+    TIMEOUT = "timeout"
+
+    @classmethod
+    def of(cls, error: PolicyError) -> Kind:
+        """Return CRASH or TIMEOUT."""
+        return cls.TIMEOUT if isinstance(error, PolicyTimeout) else cls.CRASH
+
+
+@dataclass(frozen=True, slots=True)
+class Exchange:
+    """An input, and the steps that the scheduler then took, up to the first that fails."""
+
+    input: Call
+    steps: list[Call] = field(default_factory=list)
+
+
+class Rest(NamedTuple):
+    """A point at which the scheduler does nothing more, unless an action of the environment changes the state."""
+
+    candidates: Candidates
+    without_effect: frozenset[object]
+    """The names of the inputs and events that were sent there, and changed nothing."""
+
+
+@dataclass
+class Evidence:
+    """What a run has exercised. A test without a failure is a pass only if its runs have exercised enough."""
+
+    covered: Counter[str] = field(default_factory=Counter)
+    """How often each action was taken."""
+    declined: set[object] = field(default_factory=set)
+    """The names of the inputs that the driver could not apply."""
+    observations: int = 0
+    """How often the driver reported cells of the state after an input."""
+    has_urgent: bool = False
+    """Whether the driver has required any step of the scheduler."""
+    had_choice: bool = False
+    """Whether there ever were several offers. If not, the driver only plays one fixed run."""
+    visited: list[Candidates] = field(default_factory=list)
+    """The candidates after each record, and those that unobserved steps may have passed."""
+    rests: list[Rest] = field(default_factory=list)
+
+
+class _Rejected(Exception):
+    """The spec does not allow what the driver has reported."""
+
+    def __init__(self, kind: Kind, detail: str) -> None:
+        super().__init__(kind, detail)
+        self.kind = kind
+        self.detail = detail
+
+
+class Run:
+    """Starts a scheduler, and judges what it does with each input."""
+
+    def __init__(self, words: Vocabulary, driver: Connection, seed: int) -> None:
+        self._words = words
+        self._tracker = words.tracker
+        self._driver = driver
+        self.seed = seed
+
+        # What has happened so far.
+        self.exchanges: list[Exchange] = []
+        self.records: list[Record] = []
+        self.evidence = Evidence()
+
+        # Where the run is now.
+        self.candidates = self._tracker.initial
+        self.offers: list[Call] = []
+        """The inputs that may come next. Each is enabled in whichever of the candidates the scheduler is."""
+        self.urgent: tuple[str, ...] = ()
+        """The actions that must not be enabled after a reply."""
+        self._without_effect: set[Call] = set()
+        """The calls since the candidates last changed."""
+
+        # Why it has ended, if it has.
+        self.kind: Kind | None = None
+        self.detail = ""
+        """The step, property or error of a failure."""
+        self.missing_element = ""
+        """The element that the scheduler created and the spec lacks, in words. That is no failure."""
+
+        with self._ending_on_error():
+            self._start()
+
+    @property
+    def inputs(self) -> list[Call]:
+        """The inputs so far."""
+        return [exchange.input for exchange in self.exchanges]
+
+    @property
+    def dead_end(self) -> Rest | None:
+        """The latest rest, if the run is still there and has tried every offer in vain."""
+        if self.missing_element or not self.evidence.rests:
+            return None
+        rest = self.evidence.rests[-1]
+        is_stuck = rest.candidates == self.candidates and self._without_effect.issuperset(self.offers)
+        return rest if is_stuck else None
+
+    def send(self, call: Call) -> None:
+        """Apply one of ``offers``. If the driver declines it, it is only removed from the offers."""
+        with self._ending_on_error():
+            self._exchange(call)
+
+    @contextmanager
+    def _ending_on_error(self) -> Iterator[None]:
+        try:
+            yield
+        except _Rejected as rejected:
+            self._fail(rejected.kind, rejected.detail)
+        except SpecTooSmall as error:
+            self.missing_element = str(error)
+            self.offers = []
+        except PolicyError as error:
+            self._fail(Kind.of(error), str(error))
+        except FileError as error:  # the reply has a value that the spec does not know
+            self._fail(Kind.VALUE, str(error))
+
+    def _fail(self, kind: Kind, detail: str) -> None:
+        self.kind = kind
+        self.detail = detail
+        self.offers = []
+
+    # ---- talking to the driver
+
+    def _start(self) -> None:
+        reply = self._driver.start(self.seed)
+        self.urgent = reply.urgent or ()
+        for item in reply.steps or ():
+            self._judge_item(item)
+        self._judge_observation(reply.observed or {}, at_once=True)
+        self._update_offers(reply)
+
+    def _exchange(self, call: Call) -> None:
+        # An event, such as a clock tick, is no action of the spec, although it may have the name of one that it causes.
+        is_action = call[0] in self._words.inputs
+        before = self.candidates
+        self.exchanges.append(Exchange(call))  # first, so that the run has the input if the scheduler crashes
+        reply = self._driver.perform(call)
+        if reply.declined:
+            self.exchanges.pop()
+            self.offers.remove(call)
+            if is_action:
+                self.evidence.declined.add(call[0])
+            return
+
+        if is_action:
+            self._judge_step(call, at_once=True)
+        for item in reply.steps or ():
+            self._judge_item(item)
+        self._judge_observation(reply.observed or {})
+        if reply.urgent is not None:
+            self.urgent = reply.urgent
+        if self.urgent:
+            self._judge_disabled((DISABLED + "|".join(self.urgent),))
+        self._update_offers(reply)
+        self._note_rest(call, before)
+
+    def _update_offers(self, reply: Reply) -> None:
+        enabled = self._tracker.enabled(self.candidates, self._words.instances(self._words.inputs))
+        self.offers = [*(self._words.calls[instance] for instance in sorted(enabled)), *self._words.events(reply)]
+        self.evidence.had_choice |= len(self.offers) > 1
+
+    def _note_rest(self, call: Call, before: Candidates) -> None:
+        """Record a rest if each event on offer has been tried without effect."""
+        if self.candidates == before:
+            self._without_effect.add(call)
+        else:
+            self._without_effect.clear()
+        tried = frozenset(earlier[0] for earlier in self._without_effect)
+        events = {offer[0] for offer in self.offers if offer[0] not in self._words.inputs}
+        if events <= tried:
+            self.evidence.rests.append(Rest(self.candidates, tried))
+
+    # ---- judging a reply. With `at_once`, no unobserved step may come before the record.
+
+    def _judge_item(self, item: Call | Mapping[str, object]) -> None:
+        """Judge one of a reply's steps. It may also be an observation, or a step that must be disabled."""
+        if not isinstance(item, tuple):
+            self._judge_observation(item)
+        elif item and str(item[0]).startswith(DISABLED):
+            self._judge_disabled(item)
+        else:
+            if self.exchanges:  # the steps of the start belong to no input
+                self.exchanges[-1].steps.append(item)
+            self._judge_step(item)
+
+    def _judge_step(self, call: Call, *, at_once: bool = False) -> None:
+        patterns, instances = self._words.step(call)
+        before = self._candidates_before_record(at_once)
+        after = self._tracker.after(before, instances)
+        if after and len(patterns) > 1:
+            # The step is "this|that". An alternative that is not enabled must not count as covered.
+            patterns = tuple(
+                pattern
+                for pattern in patterns
+                if self._tracker.after(before, instances & self._words.instances((pattern.action,)))
+            )
+        self.evidence.covered.update(pattern.action for pattern in patterns)
+        self._advance(Record("", patterns, at_once=at_once), after, Kind.STEP, str(call[0]))
+
+    def _judge_observation(self, observed: Mapping[str, object], *, at_once: bool = False) -> None:
+        cells = self._words.cells(observed)
+        if cells and self.exchanges:
+            self.evidence.observations += 1
+        after: Candidates = frozenset()
+        try:
+            after = self._tracker.showing(self._candidates_before_record(at_once), cells)
+        finally:
+            # A set or a reference may hold an element that the spec lacks. That explains an unknown value as well as
+            # a different state, and is then the reason why the run ends.
+            if not after:
+                self._words.growth.check_text(repr(list(cells.values())))
+        self._advance(Record("", state=cells, at_once=at_once), after, Kind.STATE)
+
+    def _judge_disabled(self, call: Call) -> None:
+        self.evidence.has_urgent = True
+        patterns, instances = self._words.step(call)
+        after = self._tracker.disabling(self.candidates, instances)
+        self._advance(Record("", disabled=patterns, at_once=True), after, Kind.URGENT)
+
+    def _candidates_before_record(self, at_once: bool) -> Candidates:
+        """Return the candidates, with all that unobserved steps can have led to since the last record."""
+        if at_once or not self._words.unobserved:
+            return self.candidates
+        reachable = self._tracker.closed(self.candidates)
+        self.evidence.visited.append(reachable)
+        return reachable
+
+    def _advance(self, record: Record, after: Candidates, failure: Kind, detail: str = "") -> None:
+        """Log the record, and go on with the candidates that explain it. If there are none, fail with ``failure``."""
+        self.records.append(record)
+        if not after:
+            raise _Rejected(failure, detail)
+        if violated := violated_in_all(after):
+            raise _Rejected(Kind.PROPERTY, min(violated))
+        self.candidates = after
+        self.evidence.visited.append(after)

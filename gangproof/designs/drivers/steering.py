@@ -1,0 +1,250 @@
+"""Steers runs to what has not been tested: an action that was hardly taken, or an input in a new situation.
+
+A plan is a path in the spec. Only its inputs can be sent, and the scheduler may not take the steps between them. So the
+plan is renewed after each reply, and steps that the scheduler keeps declining to take are left out of later plans.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter
+from collections.abc import Iterator
+from random import Random
+from typing import Final
+
+from gangproof.designs.drivers.counts import Counts
+from gangproof.designs.drivers.planning import Mask, Planner, Query, Step
+from gangproof.designs.drivers.runs import Run
+from gangproof.designs.drivers.setbacks import Setbacks
+from gangproof.designs.drivers.situations import Situations
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from model.conform.tracking import Candidates
+from reference.external.drivers import Call
+
+_RUN_LENGTH: Final = 100
+_WORK_PER_INPUT: Final = 30_000
+"""With this allowance, planning takes about as long as a fast driver does."""
+_OVERDRAFT: Final = 20_000_000
+"""A run that has begun may exceed the allowance by this much, because its goal may be several searches away."""
+_MOST_KEYS: Final = 200_000
+_TIMES_TAKEN: Final = 2
+"""An action that was taken less often for each round is a goal."""
+
+
+class Steering:
+    """Learns from all runs, and chooses the inputs of some. Round n tests each situation n times."""
+
+    def __init__(self, words: Vocabulary, situations: Situations, counts: Counts, random: Random) -> None:
+        self._words = words
+        self._random = random
+        self._situations = situations
+        self._counts = counts
+        self._planner = Planner(words, self._situations, random.getrandbits(32))
+        self._actions = [each.action.name for each in words.tracker.semantics.instances]
+        """By instance."""
+        self._action_names = tuple(dict.fromkeys(self._actions))
+        self._mask = functools.lru_cache(100)(self._mask_of)
+        self._sent: Counter[int] = Counter()
+        """By the key of an input in a situation."""
+        self._settled: set[int] = set()
+        """Those that are no goals in this round, because they were sent often enough or seem out of reach."""
+        self._setbacks = Setbacks()
+        self._events: Counter[object] = Counter()
+        self._effects: Counter[tuple[object, object]] = Counter()
+        """How often each event was followed by each action, or under None by any."""
+        self._resting_phases: set[int] = set()
+        self._is_overdue = False
+
+    @property
+    def round(self) -> int:
+        """A new round begins when nothing is left to test in this one."""
+        return self._setbacks.round
+
+    @property
+    def can_plan(self) -> bool:
+        """Whether the searches are within their allowance, and the memory of situations is not full."""
+        return self._allowance > 0 and len(self._sent) < _MOST_KEYS
+
+    @property
+    def _allowance(self) -> int:
+        return _WORK_PER_INPUT * self._counts.inputs - self._planner.work
+
+    def note(self, run: Run, before: Candidates, call: Call, *, is_declined: bool) -> None:
+        """Learn from the latest input of any run."""
+        keys = self._situations.keys(call, before)
+        if len(self._sent) < _MOST_KEYS:
+            for key in keys:
+                self._sent[key] += 1
+                if self._sent[key] >= self.round:
+                    self._settled.add(key)
+        if is_declined:
+            self._setbacks.miss_on_the_way(keys[-1])  # without a subject, a plan has the key of the scalars
+            self._setbacks.add(str(call[0]))
+            return
+        self._resting_phases.update(self._situations.summary(run.candidates).phases)
+        actions = _reported(run)
+        if any(0 < self._times_taken(action, run) <= actions.count(action) for action in actions):
+            self._setbacks.forgive_actions()  # plans may now use this new action, and get further
+        if call[0] not in self._words.inputs:
+            self._events[call[0]] += 1
+            self._effects.update((call[0], action) for action in actions)
+            self._effects[call[0], None] += bool(actions)
+
+    def inputs(self, run: Run) -> Iterator[Call]:
+        """Yield inputs until no goal is in reach. The caller sends and notes each before it asks for the next."""
+        seeks_actions = self._random.random() < 0.5
+        plan: list[Step] = []
+        for _ in range(_RUN_LENGTH):
+            if not run.offers or self._allowance < -_OVERDRAFT:
+                return
+            rare = self._rare_actions(run) if seeks_actions else ()
+            if not rare and (untested := self._untested_offers(run)):
+                plan = []
+                yield self._random.choice(untested)
+            elif plan := self._renewed(plan, run, rare):
+                if event := self._waiting_event(run):
+                    yield event
+                    if self._position(plan, run, self._possible_steps(run)) != 0:
+                        plan = []
+                        continue
+                yield self._next_input(plan, run)
+                self._note_expected_steps(plan, run)
+                if self._is_done(plan, run):
+                    plan = []
+            elif rare:
+                seeks_actions = False
+            else:
+                if not run.exchanges:
+                    self._begin_round()
+                return
+
+    def _renewed(self, old: list[Step], run: Run, rare: tuple[str, ...]) -> list[Step]:
+        """Return the rest of the plan if the run is still on it, or else a new plan."""
+        first = self._possible_steps(run)
+        new = old[self._position(old, run, first) :]
+        if not new or any(step.key in self._setbacks.avoided for step in new):
+            new = self._search(run, first, rare)
+        if old and not 0 < len(new) < len(old):
+            self._note_setback(old, run)
+        return new
+
+    def _position(self, plan: list[Step], run: Run, possible: Mask) -> int:
+        """Return the position of the last step that can come next, or the plan's length if the run has left it."""
+        states = {state for state, _ in run.candidates}
+        positions = (at for at, step in enumerate(plan) if step.state in states and possible[step.instance])
+        return max(positions, default=len(plan))
+
+    def _waiting_event(self, run: Run) -> Call | None:
+        """At times, return an event after a reply that lacked a step. That step may need time to pass."""
+        events = self._offered_events(run) if self._is_overdue else []
+        self._is_overdue = False
+        return self._random.choice(events) if events and self._random.random() < 0.5 else None
+
+    def _is_done(self, plan: list[Step], run: Run) -> bool:
+        """Whether the goal was the latest input, or is in its reply."""
+        if plan[-1].instance in self._words.calls:
+            return len(plan) == 1
+        return self._actions[plan[-1].instance] in _reported(run)
+
+    def _search(self, run: Run, first: Mask, rare: tuple[str, ...]) -> list[Step]:
+        words = self._words
+        seen = tuple(action for action in self._action_names if self._times_taken(action, run))
+        query = Query(
+            sources={state for state, _ in run.candidates},
+            first=first,
+            usable=self._mask((*words.inputs, *words.unobserved, *seen)),
+            wanted=self._mask(rare or words.inputs),
+            settled=() if rare else self._settled,
+            avoided=self._setbacks.avoided,
+            urgent=self._mask(words.urgent),
+            resting_phases=self._resting_phases,
+        )
+        plan = self._planner.plan(query)
+        if not plan:
+            self._setbacks.add_failed_search(rare)
+        return plan
+
+    def _possible_steps(self, run: Run) -> Mask:
+        """Return the inputs on offer. If there is an event, it may also cause any step of the scheduler."""
+        offers = set(run.offers)
+        possible = self._planner.mask([instance for instance, call in self._words.calls.items() if call in offers])
+        return possible | ~self._mask(self._words.inputs) if self._offered_events(run) else possible
+
+    def _next_input(self, plan: list[Step], run: Run) -> Call:
+        if call := self._words.calls.get(plan[0].instance):
+            return call
+        action = self._actions[self._expected(plan)[0].instance]
+        effect = action if self._times_taken(action, run) else None
+        events = self._offered_events(run)
+        # An event that has never caused the action keeps a small chance.
+        chances = [(self._effects[event[0], effect] + 0.1) / (self._events[event[0]] + 1) for event in events]
+        return self._random.choices(events, chances)[0]
+
+    def _expected(self, plan: list[Step]) -> list[Step]:
+        """Return the scheduler's steps in the next reply. Those that the driver reports come first."""
+        own = plan[1:] if plan[0].instance in self._words.calls else plan
+        end = next((at for at, step in enumerate(own) if step.instance in self._words.calls), len(own))
+        return sorted(own[:end], key=lambda step: self._actions[step.instance] in self._words.unobserved)
+
+    def _note_setback(self, plan: list[Step], run: Run) -> None:
+        """The latest reply has not brought the goal closer. Blame the first step that failed, or else the goal."""
+        reported = _reported(run)
+        lacking = [step for step in self._expected(plan) if self._actions[step.instance] not in reported]
+        later_inputs = [step for step in plan[1:-1] if step.instance in self._words.calls]
+        if lacking and (lacking[0] is plan[0] or self._actions[lacking[0].instance] not in self._words.unobserved):
+            self._setbacks.miss_on_the_way(lacking[0].key)
+            self._is_overdue = True
+        elif later_inputs and not self._is_offered(later_inputs[0], run):
+            self._setbacks.miss_on_the_way(later_inputs[0].key)
+        elif self._setbacks.miss(plan[-1].key):
+            self._settled.add(plan[-1].key)
+        self._setbacks.add(self._actions[plan[-1].instance])
+
+    def _is_offered(self, step: Step, run: Run) -> bool:
+        """Whether the input is on offer in its planned situation. One without a subject fits any situation."""
+        call = self._words.calls[step.instance]
+        if not self._situations.has_subject(call):
+            return True
+        return call in run.offers and step.key == self._situations.key(call, run.candidates)
+
+    def _note_expected_steps(self, plan: list[Step], run: Run) -> None:
+        reported = _reported(run)
+        for step in self._expected(plan):
+            if self._actions[step.instance] in reported:
+                self._setbacks.forgive_step(step.key)
+
+    def _begin_round(self) -> None:
+        self._setbacks.begin_round()
+        self._settled = {key for key, count in self._sent.items() if count >= self.round}
+
+    def _rare_actions(self, run: Run) -> tuple[str, ...]:
+        return tuple(
+            action
+            for action in self._action_names
+            if action not in self._words.unobserved
+            and self._times_taken(action, run) < _TIMES_TAKEN * self.round
+            and not self._setbacks.is_given_up(action)
+        )
+
+    def _untested_offers(self, run: Run) -> list[Call]:
+        """Return the offers that are new in this situation. Events come first, because no plan leads to them."""
+        untested = [call for call in run.offers if self._times_sent(call, run) < self.round]
+        return [call for call in untested if call[0] not in self._words.inputs] or untested
+
+    def _times_sent(self, call: Call, run: Run) -> int:
+        return min(self._sent[key] for key in self._situations.keys(call, run.candidates))
+
+    def _offered_events(self, run: Run) -> list[Call]:
+        return [call for call in run.offers if call[0] not in self._words.inputs]
+
+    def _times_taken(self, action: str, run: Run) -> int:
+        return self._counts.covered[action] + run.evidence.covered[action]
+
+    def _mask_of(self, actions: tuple[str, ...]) -> Mask:
+        return self._planner.mask(self._words.instances(actions))
+
+
+def _reported(run: Run) -> list[str]:
+    """Return the actions in the latest reply, with both alternatives of ``a|b``."""
+    steps = run.exchanges[-1].steps if run.exchanges else []
+    return [action for step in steps for action in str(step[0]).split("|")]

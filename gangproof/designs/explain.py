@@ -1,0 +1,108 @@
+"""Explains how a state is reached, or why an action is disabled."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
+from gangproof.output.answer import Viewed
+from gangproof.runtime.arguments import bytes_of
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import shows_progress, states
+from model.explain.guards import Enabling, explain_call
+from model.explain.query import read_condition
+from model.explain.reach import Reached, nearest
+from model.explain.scenes import illustrated
+from model.explore import Progress, explore
+from model.language import Machine
+from model.results.trace import Trace
+from model.results.verdict import Outcome, Verdict
+from model.semantics import Semantics, State
+from specs._support.subjects import subject_of
+
+
+@dataclass(frozen=True, slots=True)
+class Explained(Viewed):
+    """``reached`` is the search for ``condition``. ``enabling`` is the action's guard in the state at ``place``."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+    condition: str | None
+    reached: Reached | None
+    enabling: Enabling | None
+    place: str
+    about: str = field(default="", repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
+
+
+@takes_parameters
+@shows_progress(states)
+def explain(
+    spec: Spec,
+    /,
+    *,
+    state: str | None = None,
+    action: str | None = None,
+    property: str | None = None,
+    step: int | None = None,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    **parameters: object,
+) -> Explained:
+    """Find a shortest run to a state where the expression ``state`` holds, or explain whether ``action`` is enabled.
+
+    The action is evaluated in the initial state, or after ``step`` of the run to ``state`` or the trace of
+    ``property``. If the spec has a parameter named like one of these, pass ``machine(spec, ...)``.
+    """
+    if state is None and action is None:
+        raise UsageError("nothing to explain; give `state`, `action` or both")
+    if property is not None and (state is not None or action is None):
+        raise UsageError("`property` needs `action`, and cannot be combined with `state`")
+    if step is not None and (action is None or (state is None and property is None)):
+        raise UsageError("`step` needs `action`, and either `state` or `property`")
+    built, memory = current_machine(spec, **parameters), bytes_of(max_memory)
+    if action is not None:  # report a mistake in the call before a long search
+        explain_call(built, action, Semantics(built).initial_states()[0])
+    reached = trace = None
+    if state is not None:
+        query = read_condition(built, state)
+        reached = nearest(
+            built, query, max_states=max_states, max_memory=memory, time_limit=time_limit, progress=progress
+        )
+        trace = reached.trace and illustrated(built, reached.trace)
+        reached = replace(reached, trace=trace)
+    elif property is not None:
+        check_properties(built, [property])
+        verdict = explore(built, max_states=max_states, max_memory=memory, time_limit=time_limit, progress=progress)
+        if (trace := verdict[property].trace) is None:
+            state, reached = property, _undecided(verdict, property)
+    enabling, place = None, "in the initial state"
+    if action is not None and (reached is None or reached.outcome is Outcome.HOLDS):
+        at, place = _state_after(built, trace, step)
+        enabling = explain_call(built, action, at)
+    return Explained(
+        **header(built), condition=state, reached=reached, enabling=enabling, place=place, about=subject_of(built)
+    )
+
+
+def _undecided(verdict: Verdict, name: str) -> Reached:
+    found = verdict[name]
+    if found.outcome is not Outcome.UNKNOWN:
+        raise UsageError(f"{name} has no trace: {found.outcome.value}, {found.how}")
+    return Reached(Outcome.UNKNOWN, found.how, verdict.coverage.distinct_states, None, found.note)
+
+
+def _state_after(built: Machine, trace: Trace | None, step: int | None) -> tuple[State, str]:
+    semantics = Semantics(built)
+    if trace is None:
+        first, *others = semantics.initial_states()
+        return first, f"in the first of {len(others) + 1} initial states" if others else "in the initial state"
+    if step is not None and step > len(trace):
+        raise UsageError(f"`step` is {step}, but the run ends at step {len(trace)}")
+    states, _ = semantics.run_of(trace.sound())
+    at = min(len(trace) if step is None else step, len(states) - 1)
+    return states[at], "in the initial state" if at == 0 else f"after step {at} of the run"

@@ -1,0 +1,140 @@
+"""Exports a spec as a diagram, or as a model for TLC or Spin."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Final
+
+from networkx import MultiDiGraph
+
+from gangproof.designs import specs
+from gangproof.designs.specs import Instance, Spec, current_machine, takes_parameters
+from gangproof.output.answer import Viewed
+from gangproof.runtime.arguments import StrPath, check_choice
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import make_directory, write_text
+from gangproof.runtime.progress import shows_progress, states
+from model.explain.query import read_queries
+from model.explore import Progress
+from model.export import graph
+from model.export.document import document
+from model.export.graph import MAX_STATES, life_cycles, merged_graphs, without_repeats
+from model.export.pictures import dot, mermaid
+from model.export.promela import promela
+from model.export.tla import is_module_name, tla
+from model.language import Machine
+
+FORMATS: Final = ("dot", "mermaid", "markdown", "tla", "promela")
+
+
+@dataclass(frozen=True, slots=True)
+class Exported(Viewed):
+    """The exported text. ``notes`` name the properties that were omitted, and other differences."""
+
+    name: str
+    text: str
+    configuration: str | None = None
+    """The TLC configuration of a TLA+ module."""
+    notes: tuple[str, ...] = ()
+    files: tuple[Path, ...] = ()
+    """The files that were written."""
+    dot: str = field(default="", repr=False)
+    """A diagram in Graphviz's language, which a notebook draws."""
+    warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    """Those of the spec."""
+
+    def __str__(self) -> str:
+        if self.configuration is None:
+            return self.text
+        return f"{self.text}\n\\* {'-' * 20} {self.name}.cfg {'-' * 20}\n{self.configuration}"
+
+
+@takes_parameters
+@shows_progress(states)
+def export(
+    spec: Spec,
+    to: str,
+    /,
+    *,
+    project: Sequence[str] = (),
+    loops: bool = False,
+    output: StrPath | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    **parameters: object,
+) -> Exported:
+    """Export a spec. ``to`` is dot, mermaid, markdown, tla or promela. Files are written only with ``output``."""
+    check_choice("to", to, FORMATS)
+    if to in ("tla", "promela") and (project or loops):
+        raise UsageError(f"`project` and `loops` apply to diagrams, not to {to}")
+    built, target = current_machine(spec, **parameters), None if output is None else Path(output)
+    if to == "tla":
+        return _tla(built, target)
+    if to == "promela":
+        return _promela(built, target)
+    queries = [read_queries(built, each) for each in ([project] if isinstance(project, str) else project)]
+    graphs = without_repeats(merged_graphs(built, queries or life_cycles(built), progress=progress))
+    if to == "markdown":
+        text = document(built, *_title(spec, built), graphs, loops)
+    else:
+        text = dot(built.name, graphs, loops) if to == "dot" else mermaid(graphs, loops)
+    return _written(Exported(built.name, text, dot=dot(built.name, graphs, loops), warnings=built.warnings), target)
+
+
+@shows_progress()
+def state_graph(machine: Spec, max_states: int = MAX_STATES) -> MultiDiGraph:
+    """Return all reachable states and the steps between them, for networkx. States are numbered breadth-first.
+
+    Nodes have ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Edges are keyed by their call,
+    and have ``action`` and ``arguments``.
+    """
+    return graph.state_graph(specs.machine(machine), max_states)
+
+
+def _title(spec: Spec, built: Machine) -> tuple[str, str]:
+    if not isinstance(spec, Instance):
+        return built.name, built.doc or built.name
+    return " ".join(spec.words), built.doc or (spec.written.__doc__ or built.name).strip().splitlines()[0]
+
+
+def _tla(built: Machine, output: Path | None) -> Exported:
+    name = None
+    if output is not None and output.suffix == ".tla":
+        if not is_module_name(name := output.stem):
+            raise UsageError(
+                f"{output.name}: TLC names the module after the file, and {name} is not a valid module name"
+            )
+        output = output.parent
+    elif output is not None and not output.is_dir():
+        if output.suffix:
+            raise UsageError(f"{output}: TLA+ is written to a directory or to a .tla file")
+        make_directory(output)
+    module = tla(built, name)
+    result = Exported(
+        module.name, module.text, module.configuration, _omitted(module.left_out), warnings=built.warnings
+    )
+    return _written(result, output and output / f"{module.name}.tla")
+
+
+def _promela(built: Machine, output: Path | None) -> Exported:
+    made = promela(built)
+    notes = []
+    if made.starts > 1:
+        notes.append(f"{made.starts} initial states: Spin stores one more state, in which it chooses one")
+    result = Exported(made.name, made.text, notes=(*notes, *_omitted(made.left_out)), warnings=built.warnings)
+    return _written(result, output / f"{made.name}.pml" if output and output.is_dir() else output)
+
+
+def _omitted(left_out: Sequence[tuple[str, str]]) -> tuple[str, ...]:
+    return tuple(f"not exported: {name} ({why})" for name, why in left_out)
+
+
+def _written(result: Exported, file: Path | None) -> Exported:
+    if file is None:
+        return result
+    write_text(file, result.text)
+    if result.configuration is None:
+        return replace(result, files=(file,))
+    write_text(configuration := file.with_suffix(".cfg"), result.configuration)
+    return replace(result, files=(file, configuration))

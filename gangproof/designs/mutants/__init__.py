@@ -1,0 +1,1 @@
+"""``mutants``: tests whether the properties of a spec catch injected faults."""

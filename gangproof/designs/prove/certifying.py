@@ -1,0 +1,40 @@
+"""Writes the certificate that `prove` was asked for, and says what became of it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import TypeVar
+
+from model.prove.certificate.contents import NotCertified, Refuted, Written
+from model.prove.certificate.making import store
+from model.results.proof import CertificateStatus, Claimed, Proof
+from model.results.verdict import Outcome
+
+P = TypeVar("P", bound=Proof)
+
+
+def with_certificate(proof: P, path: Path, make: Callable[[], Written]) -> P:
+    """Store the result of ``make`` at ``path``. If there is none, an older file stays."""
+    try:
+        if proof.never_fired:
+            raise NotCertified(f"the proof is vacuous, since {', '.join(proof.never_fired)} can never fire")
+        written = store(make(), path)
+    except NotCertified as why:
+        status = CertificateStatus(path, problem=str(why), has_older_file=path.exists())
+        return replace(_withdrawn(proof) if isinstance(why, Refuted) else proof, certificate=status)
+    claims = tuple(verdict.name for verdict in proof.properties if verdict.name in written.claims)
+    return replace(proof, certificate=CertificateStatus(path, claims))
+
+
+def _withdrawn(proof: P) -> P:
+    """The proofs share their lemmas and their prover, so none stands once a check is refuted."""
+
+    def unknown(claimed: Claimed) -> Claimed:
+        if claimed.verdict.outcome is not Outcome.HOLDS:
+            return claimed
+        how = "the second solver refutes the proof, which is a bug in gangproof"
+        return Claimed(replace(claimed.verdict, outcome=Outcome.UNKNOWN, how=how), seconds=claimed.seconds)
+
+    return replace(proof, claimed=tuple(map(unknown, proof.claimed)), proved_built_in=(), unbounded={})

@@ -1,0 +1,92 @@
+"""Verifies a stored certificate against its spec."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from pathlib import Path
+
+from gangproof.designs.specs import (
+    Instance,
+    Spec,
+    current_machine,
+    instance_for,
+    machine,
+    takes_parameters,
+)
+from gangproof.runtime.arguments import StrPath, check_limits
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import Status, shows_progress
+from model.language import Machine
+from model.parameters.smt.solving import Deadline
+from model.prove.certificate.check import Checked, Tell, tell_nobody
+from model.prove.certificate.earlier import check_in_any_release
+from model.prove.certificate.read import Certified, read_certificate
+from specs._support.assuming import assuming
+from specs._support.families import SpecFamily, family_of
+from specs._support.subjects import subject_of
+from specs.registry import SHIPPED
+
+
+@shows_progress(Status)
+def verify_certificate(
+    file: StrPath,
+    spec: Spec | None,
+    parameters: Mapping[str, object],
+    *,
+    time_limit: float | None,
+    progress: Tell | None = None,
+) -> Checked:
+    """`gangproof.verify_certificate` with ``progress``. There, that keyword would hide a parameter of a spec."""
+    check_limits(time_limit=time_limit)
+    certified = read_certificate(Path(file))
+    if spec is None and certified.spec not in SHIPPED:
+        raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
+    spec = Instance.parse(certified.spec, certified.parameters) if spec is None else spec
+    tell = progress or tell_nobody
+    if certified.is_for_any_size:
+        return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
+    built = current_machine(spec, **parameters)
+    return _with_subject(check_in_any_release(certified, built, time_limit, tell), built)
+
+
+def _with_subject(checked: Checked, built: Machine) -> Checked:
+    """A certificate of an earlier release has its subject, and one of another spec must not get that of ``built``."""
+    if checked.about or checked.certified.spec != built.name:
+        return checked
+    return replace(checked, about=subject_of(built))
+
+
+@takes_parameters
+def _instance(spec: Spec, /, **parameters: object) -> Instance:
+    if parameters:  # those of a name or a function are already bound
+        machine(spec, **parameters)
+    return instance_for(spec, "a certificate for any size")
+
+
+def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Deadline, tell: Tell) -> Checked:
+    from model.prove.any_size.certificate.check import check_certificate, open_values
+
+    if certified.assumption:
+        instance = assuming(instance, certified.assumption)
+    family = family_of(instance, open_values(certified))
+    check_not_sliced(family)
+    current_machine(family.machine)
+    checked = check_certificate(certified, family.build, family.parameters, deadline, tell)
+    return _with_subject(checked, family.machine)
+
+
+def check_has_text(instance: Instance) -> None:
+    """Raise UsageError if the assumption is a function, which a certificate cannot store."""
+    if instance.restriction and instance.restriction.assumption.function:
+        raise UsageError("`certificate` needs `assume` as a text, because a function cannot be stored")
+
+
+def check_not_sliced(family: SpecFamily) -> None:
+    """Raise UsageError if the proof is about a slice, and so can have no certificate."""
+    if family.full is not None:
+        name = family.full.name
+        raise UsageError(
+            f"a proof of {name} for any size is about its slice, and a certificate cannot show that {name} refines it; "
+            f"name the spec as {name}:design or {name}:slice"
+        )

@@ -1,0 +1,153 @@
+"""Checks that a recorded trace is a run of a spec."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+from gangproof.designs.specs import Instance, Spec, current_machine, header, takes_parameters
+from gangproof.output.answer import Viewed
+from gangproof.runtime.arguments import StrPath, fields_of
+from gangproof.runtime.errors import UserError
+from model.conform.replay import Replayed, replay_itf
+from model.explain.evidence import with_violation
+from model.explain.guards import Enabling, explain_call
+from model.explain.scenes import illustrated
+from model.export.itf import trace_of_itf
+from model.language import Machine
+from model.language.machine.versions import EARLIER, earlier_spec_warning
+from model.language.released.carried import stored_forms
+from model.parameters.tuples import is_numeric
+from model.results.errors import FileError, QueryError
+from model.results.wording import format_values
+from model.semantics import Semantics
+from specs._support.subjects import subject_of
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Replay(Replayed, Viewed):
+    """``problem`` is None for a valid run. Otherwise ``step`` is the first invalid step, and ``trace`` leads to it."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+    disabled: Enabling | None
+    """The guard of that step's action, if the action is disabled."""
+    warnings: tuple[str, ...] = ()
+    about: str = field(default="", repr=False, compare=False)
+    """What the spec models, in words, such as "the design document"."""
+
+
+@takes_parameters
+def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: object) -> Replay:
+    """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec.
+
+    The numbers that the trace stores replace the defaults of those parameters that you do not give.
+    """
+    built = current_machine(spec, **parameters)
+    itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
+    if not isinstance(spec, Instance):
+        return _replay_in_any_release(built, itf)
+    stored = _stored_changes(spec, itf)
+    # A bool or an enum is not taken over, because a run of one design is often replayed against another.
+    sizes = {name: value for name, value in stored.items() if is_numeric(value)}
+    result = _replay_at(spec, sizes, itf)
+    if sizes and (result is None or result.problem is not None):
+        with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
+            if (plain := _replay_in_any_release(built, itf)).problem is None:
+                return plain
+    result = result or _replay_in_any_release(built, itf)
+    if result.problem is not None and (switches := {name: stored[name] for name in stored if name not in sizes}):
+        warning = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
+        return replace(result, warnings=(*result.warnings, warning))
+    return result
+
+
+def _stored_changes(instance: Instance, itf: object) -> dict[str, Any]:
+    """Return the parameters that have another value in the trace, without those that the user has given."""
+    stored = _meta(itf).get("parameters")
+    if not isinstance(stored, Mapping):
+        return {}
+    changes = {}
+    for name, own in instance.machine.parameters.items():
+        if name not in instance.values and (value := stored.get(name, own)) != own:
+            changes[name] = tuple(value) if isinstance(value, list) else value
+    return changes
+
+
+def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay | None:
+    """Replay the trace with these other ``sizes``. Return None if there are none, or if they do not fit."""
+    if not sizes:
+        return None
+    try:
+        result = _replay_in_any_release(instance.given(keywords={**instance.values, **sizes}).machine, itf)
+    except UserError:
+        return None
+    warning = f"replayed at the sizes that the trace stores: {format_values(sizes)}"
+    return replace(result, warnings=(*result.warnings, warning))
+
+
+def _meta(itf: object) -> Mapping[str, Any]:
+    meta = itf.get("#meta") if isinstance(itf, Mapping) else None
+    return meta if isinstance(meta, Mapping) else {}
+
+
+def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
+    try:
+        result = _replay(built, itf)
+    except FileError:
+        if (old := _replay_earlier(built, itf)) is None:
+            raise
+        return old
+    return result if result.problem is None else _replay_earlier(built, itf) or result
+
+
+def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
+    """Return the answer for the spec of an earlier release, if the trace is a run of it."""
+    for old, release in _earlier_forms(built, itf):
+        with contextlib.suppress(FileError):
+            if (result := _replay(old, itf)).problem is None:
+                warning = earlier_spec_warning("the trace", release, "the trace is not a run of it")
+                return replace(result, warnings=(warning,), about=EARLIER)
+    return None
+
+
+def _earlier_forms(built: Machine, itf: object) -> Iterator[tuple[Machine, str]]:
+    try:
+        yield from stored_forms(built, _meta(itf).get("carried"))
+    except ValueError:
+        raise FileError("the trace carries a machine that this version of gangproof cannot read") from None
+
+
+def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:
+    found = replay_itf(built, itf)
+    if found.trace is not None:
+        explained = with_violation if found.problem is None else illustrated
+        found = replace(found, trace=explained(built, found.trace))
+    return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found), about=subject_of(built))
+
+
+def _read(file: Path) -> Any:
+    try:
+        return json.loads(sys.stdin.buffer.read() if file == Path("-") else file.read_bytes())
+    except OSError as error:
+        raise FileError(f"{file}: {error.strerror}") from None
+    except RecursionError:
+        raise FileError(f"{file}: not a trace: the JSON is nested too deeply") from None
+    except ValueError as error:
+        raise FileError(f"{file}: invalid JSON: {error}") from None
+
+
+def _disabled(built: Machine, itf: Mapping[str, Any], found: Replayed) -> Enabling | None:
+    if found.trace is None or found.step != len(found.trace) + 1:
+        return None
+    states, _ = Semantics(built).run_of(found.trace)
+    try:
+        enabling = explain_call(built, trace_of_itf(itf).steps[len(found.trace)].call, states[-1])
+    except (IndexError, QueryError, TypeError, ValueError):  # the trace names no action, or none of this spec
+        return None
+    return None if enabling.enabled else enabling

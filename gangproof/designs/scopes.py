@@ -1,0 +1,123 @@
+"""Builds a spec in each of the scopes that it declares, and checks them one after another."""
+
+from __future__ import annotations
+
+import inspect
+import time
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final
+
+from gangproof.designs.spec_functions import base_of
+from gangproof.designs.specs import Instance, Spec, instance_for
+from gangproof.runtime.arguments import value_text
+from gangproof.runtime.errors import UsageError
+from model.explore import INTERRUPTED
+from model.explore.search.limits import FIRST_VIOLATION, out_of_time
+from model.language import SpecError
+from model.language.terms.components import DEFAULT_SCOPE, Scope
+from model.parameters.building import Failure
+from model.results.verdict import Outcome, ScopeVerdict, Verdict
+from specs._support.loading import SpecLoadError
+from specs._support.parameters import parameters_of
+
+_LATER_PARAMETERS: Final = frozenset({"spare_cpu_nodes"})
+"""Bundled scopes have set these since 0.5.0. An older variation that lists its parameters cannot pass them on."""
+
+
+def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Instance]]:
+    """Return ``spec`` itself, and then its instance for each scope. Its own parameters override those of a scope.
+
+    Unless they ``are_required``, it may have none, and a scope that does not fit its parameters is left out.
+    An inherited scope is always left out if the variation's own signature excludes it.
+    """
+    instance = instance_for(spec, "`scopes`")
+    if are_required and not instance.machine.scopes:
+        example = 'm.scope("NAME", "What it tests.", PARAMETER=VALUE)'
+        raise UsageError(f"{' '.join(instance.words)} declares no scopes; a spec declares one with {example}")
+    known = inspect.signature(instance.function).parameters
+    found = [(DEFAULT_SCOPE, instance)]
+    for scope in instance.machine.scopes:
+        if missing := [name for name in scope.parameters if name not in known]:
+            if _LATER_PARAMETERS.issuperset(missing) or not are_required:
+                continue
+            raise UsageError(
+                f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.name}; "
+                "the function of a variation must take **sizes and pass them to its spec"
+            )
+        assignments = assignments_in(scope, instance.assignments)
+        try:
+            scoped = instance.given(assignments)
+            _ = scoped.machine  # an invalid scope is reported before any search
+        except (SpecError, SpecLoadError) as error:
+            if (instance.assignments and not are_required) or _is_excluded(scope, instance, Failure(error)):
+                continue
+            raise SpecLoadError(f"in the scope {scope.name} ({' '.join(assignments)}): {error}") from None
+        found.append((scope, scoped))
+    return found
+
+
+def _is_excluded(scope: Scope, instance: Instance, failure: Failure) -> bool:
+    """Whether ``scope`` is inherited, and fails only because of the types or the defaults of the variation."""
+    base = base_of(instance.machine)
+    if base is None or scope not in base.scopes:
+        return False
+    is_rejected = not (instance.assignments or failure.is_crash or failure.is_refusal)
+    return is_rejected or bool(_needing_a_tuple(scope, instance))
+
+
+def _needing_a_tuple(scope: Scope, instance: Instance) -> list[str]:
+    """The parameters to which ``scope`` gives a tuple, but which take only one value."""
+    single = [parameter.name for parameter in parameters_of(instance.function) if tuple not in parameter.kinds]
+    return [name for name in single if name not in instance.values and type(scope.parameters.get(name)) is tuple]
+
+
+def assignments_in(scope: Scope, given: Sequence[str]) -> tuple[str, ...]:
+    """Return the ``given`` assignments, and those of ``scope`` that they do not override."""
+    explicit = {assignment.partition("=")[0] for assignment in given}
+    own = (f"{name}={value_text(value)}" for name, value in scope.parameters.items() if name not in explicit)
+    return (*given, *own)
+
+
+def warnings_of_omitted(by_scope: Sequence[tuple[Scope, Instance]]) -> tuple[str, ...]:
+    """Return a warning for each declared scope that `in_scopes` has left out."""
+    built = {scope.name for scope, _ in by_scope}
+    warnings = []
+    for _, instance in by_scope[:1]:
+        known = inspect.signature(instance.function).parameters
+        for scope in instance.machine.scopes:
+            if scope.name in built:
+                continue
+            if not scope.parameters.keys() <= known.keys():
+                why = f"to check it, let {instance.name} take **sizes and pass them on"
+            elif names := _needing_a_tuple(scope, instance):
+                why = f"to check it, declare `{names[0]}: int | tuple[int, ...]`"
+            else:
+                why = f"it does not fit {' '.join(instance.assignments) or 'the defaults of the variation'}"
+            warnings.append(f"the scope {scope.name} was not checked; {why}")
+    return tuple(warnings)
+
+
+def explore_scopes(
+    by_scope: Sequence[tuple[Scope, Instance]],
+    explore: Callable[..., Verdict],
+    *,
+    time_limit: float | None,
+    stop_at_first: bool,
+    stop: Callable[[], bool] | None,
+) -> Iterator[ScopeVerdict]:
+    """Yield a verdict for each scope. ``time_limit`` is for all together.
+
+    After a stop, ``explore`` gets its reason as ``ended_by``. It must then answer UNKNOWN without compiling the scope.
+    """
+    started = time.monotonic()
+    ended_by = None
+    for scope, instance in by_scope:
+        spent = time.monotonic() - started
+        if stop is not None and stop():
+            ended_by = ended_by or INTERRUPTED
+        if time_limit is not None and spent >= time_limit:
+            ended_by = ended_by or out_of_time(time_limit)
+        verdict = explore(instance.machine, time_limit=time_limit, time_spent=spent, ended_by=ended_by)
+        if stop_at_first and verdict.outcome is Outcome.VIOLATED:
+            ended_by = FIRST_VIOLATION
+        yield ScopeVerdict(scope, verdict, instance.machine)

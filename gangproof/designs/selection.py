@@ -1,0 +1,105 @@
+"""Restricts a verdict to some of its properties."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, TypeVar
+
+from model.language import Machine
+from model.language.machine.out_of_date import Note
+from model.language.variations.inheritance import Inheritance, unchanged
+from model.results.main_properties import main_properties, provable
+from model.results.verdict import Outcome, Verdict
+from model.results.wording import assignment
+
+if TYPE_CHECKING:
+    from model.difference import Difference
+    from model.results.proof import Proof
+
+P = TypeVar("P", bound="Proof")
+
+
+def restricted(machine: Machine, verdict: Verdict, names: Collection[str]) -> Verdict:
+    """Return the verdict of the properties ``names`` and of the built-in checks.
+
+    In a variation, an inherited action need not fire then, and no step needs to enter an inherited ``when`` block.
+    """
+    others = {claim.name for claim in machine.properties if claim.name not in names and not claim.is_generated}
+    verdict = replace(
+        verdict,
+        properties=tuple(result for result in verdict.properties if result.name not in others),
+        left_out=tuple(result for result in verdict.properties if result.name in others),
+        selected=tuple(names),
+    )
+    inheritance = Inheritance(machine)
+    if not inheritance.has_own_parts:
+        return verdict
+    inherited = [action.name for action in machine.actions if action.name not in inheritance.own_actions]
+    blocks = None if verdict.never_entered is None else tuple(filter(inheritance.is_own, verdict.never_entered))
+    return replace(verdict, need_not_fire=(*verdict.need_not_fire, *inherited), never_entered=blocks)
+
+
+def with_selection(machine: Machine, proof: P, names: Sequence[str]) -> P:
+    """Return ``proof``, led by ``names`` or else by the main properties. They excuse actions as in `restricted`."""
+    proof = replace(proof, main=main_properties(machine, names))
+    if not (names and proof.never_fired):
+        return proof
+    inheritance = Inheritance(machine)
+    own = tuple(name for name in proof.never_fired if name in inheritance.own_actions)
+    return replace(proof, never_fired=own) if inheritance.has_own_parts else proof
+
+
+def with_warning_of_faults(proof: P, machine: Machine) -> P:
+    """Warn of each violation that a proof has come across outside its properties, and say how to include it."""
+    notes = []
+    for name in proof.other_faults:
+        sizes = " ".join(assignment(*item) for item in proof.left_out_violated[name].parameters.items())
+        advice = "`check` shows the run"
+        if name in provable(machine.with_auxiliary()):
+            advice = "To include it, name it with --only" + (", or in m.main" if machine.main_marks else "")
+        notes.append(
+            Note(f"{name} is not part of this proof, and is violated with {sizes or 'these parameters'}. {advice}")
+        )
+    return replace(proof, warnings=(*proof.warnings, *notes))
+
+
+def restricted_difference(found: Difference, names: Collection[str]) -> Difference:
+    """Return what a change does to the properties ``names``, their parts, and the built-in checks."""
+    machines = [machine for part in (found, *found.scopes) for machine in part.machines]
+    selected = tuple(dict.fromkeys(name for machine in machines for name in machine.with_parts(names)))
+    declared = {claim.name for machine in machines for claim in machine.properties if not claim.is_generated}
+    others = declared.difference(selected)
+    return replace(
+        found,
+        new=replace(found.new, selected=selected),
+        # A goal that was asked for has no excuse.
+        properties=tuple(replace(change, is_excused=False) for change in found.properties if change.name not in others),
+        left_out=tuple(change for change in found.properties if change.name in others),
+        scopes=tuple(restricted_difference(part, names) for part in found.scopes),
+    )
+
+
+def holding_own_properties(machine: Machine, verdict: Verdict) -> tuple[str, ...]:
+    """Return the properties of a variation if they hold, and only what it inherits makes the verdict VACUOUS."""
+    if verdict.outcome is not Outcome.VACUOUS:
+        return ()
+    own = Inheritance(machine).own_properties
+    return own if own and restricted(machine, verdict, own).outcome is Outcome.HOLDS else ()
+
+
+def inherited_violations(machine: Machine, verdict: Verdict) -> tuple[str, ...]:
+    """Of several violations, return those whose runs violate the same property without the user's changes."""
+    violated = [result for result in verdict.properties if result.outcome is Outcome.VIOLATED]
+    if len(violated) < 2:
+        return ()
+    found = []
+    for result in violated:
+        part = verdict.scope_of(result)
+        base = unchanged(machine if part is None else part.machine)
+        if base is not None and result.trace is not None:
+            from model.explain.evidence import ends_in_violation
+
+            if ends_in_violation(base, result.trace, result.name):
+                found.append(result.name)
+    return tuple(found)

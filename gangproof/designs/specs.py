@@ -1,0 +1,200 @@
+"""Finds specs and gives them parameters."""
+
+from __future__ import annotations
+
+import difflib
+import functools
+import inspect
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, ParamSpec, TypeAlias, TypeVar
+
+from gangproof.designs.spec_functions import how_to_pass, needs_a_function
+from gangproof.output.answer import Viewed
+from gangproof.runtime.arguments import check_limits, value_text
+from gangproof.runtime.errors import UnknownKeyError, UsageError
+from model.language import Machine, SpecError, Variation
+from model.language import combine as combine_machine
+from model.language.terms.properties import BUILT_IN
+from model.language.variations.variation import UNNAMED
+from specs._support.assuming import assuming
+from specs._support.editions import EDITION, editions
+from specs._support.loading import Instance as Instance
+from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
+from specs._support.parameters import Parameter, parameters_of
+from specs._support.reloading import note_scripts
+from specs.registry import SHIPPED, mutants
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+Spec: TypeAlias = str | Callable[..., Machine] | Machine | Instance
+Condition: TypeAlias = str | Callable[..., object]
+"""A Python expression over parameters of a spec, or a function that takes some of them by name."""
+
+
+class UnknownPropertyError(UnknownKeyError):
+    """The spec has no property of this name."""
+
+
+class FixedParametersError(UsageError, TypeError):
+    """Parameters were given for a machine, which is already built."""
+
+
+def machine(spec: Spec, /, **parameters: object) -> Machine:
+    """Build the machine of a spec. A parameter may be given as on the command line: ``policy="fair"``."""
+    if not isinstance(spec, Machine | Instance):
+        check_spec(spec)
+        return build_spec(spec, parameters)
+    refuse_parameters(spec, parameters)
+    return spec if isinstance(spec, Machine) else spec.machine
+
+
+def refuse_parameters(spec: Spec, parameters: Mapping[str, object]) -> None:
+    """Raise FixedParametersError if there are ``parameters`` for a spec that already has its own."""
+    if parameters:
+        built = machine(spec)
+        cause = f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters"
+        is_misspelt = parameters.keys().isdisjoint(built.parameters)
+        raise FixedParametersError(cause if is_misspelt else f"{cause}. {how_to_pass(built)}")
+
+
+def current_machine(spec: Spec, /, **parameters: object) -> Machine:
+    """Build it for an answer that cannot be UNKNOWN. Raise SpecError if it differs from the cells of its notebook."""
+    built = machine(spec, **parameters)
+    if (stale := built._out_of_date()) is not None:
+        raise SpecError(stale, None)
+    return built
+
+
+def vary(spec: Spec, /, **parameters: object) -> Variation:
+    """Start a new spec as a copy of ``spec``, to add, replace or remove its parts by name.
+
+    The result is a machine, so every function accepts it. Its ``base`` is the unchanged machine, and its ``state`` has
+    the variables and helpers.
+    """
+    base = machine(spec, **parameters)
+    return Variation(base, base.name.removesuffix(UNNAMED) + UNNAMED)
+
+
+def combine(spec: Spec, /, *variations: Callable[[Machine], Machine], **parameters: object) -> Variation:
+    """Apply several variations to ``spec``. Each is a function that takes a machine and returns a variation of it.
+
+    If two of them change the same guard, write, helper, action or property, the error names both.
+    """
+    return combine_machine(machine(spec, **parameters), *variations)
+
+
+def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
+    """Bind the spec's parameters before the call, and validate the options. A keyword that is both goes to the spec."""
+    options = {name for name, each in inspect.signature(function).parameters.items() if each.kind is each.KEYWORD_ONLY}
+
+    @functools.wraps(function)
+    def call(*arguments: P.args, **keywords: P.kwargs) -> R:
+        note_scripts()
+        given: list[Any] = list(arguments)
+        if given and not isinstance(spec := given[0], Machine | Instance):
+            check_spec(spec)
+            instance = Instance.parse(spec)
+            own = tuple(inspect.signature(instance.function).parameters) if keywords else ()
+            values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
+            for name in values:
+                if name not in own and (close := _options_like(name, options)):
+                    raise SpecLoadError(
+                        f"there is no parameter {name!r}; did you mean the option {' or '.join(close)}?"
+                    )
+            texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
+            given[0] = instance.given(texts, values)
+        check_limits(**keywords)
+        untyped: Callable[..., R] = function
+        return untyped(*given, **keywords)
+
+    return call
+
+
+def _options_like(name: str, options: Collection[str]) -> list[str]:
+    longer = sorted(option for option in options if option.startswith(f"{name}_"))
+    return difflib.get_close_matches(name, options, n=1, cutoff=0.8) or longer
+
+
+def check_spec(spec: object) -> None:
+    """Raise UsageError unless ``spec`` is a name or a function."""
+    if not isinstance(spec, str) and not hasattr(spec, "__globals__") and not hasattr(spec, "__wrapped__"):
+        raise UsageError(f"a spec is a name, FILE.py:FUNCTION, a function or a machine, not {type(spec).__name__}")
+
+
+def instance_for(spec: Spec, purpose: str) -> Instance:
+    """Return the instance that `takes_parameters` made. Raise UsageError for a machine."""
+    if not isinstance(spec, Instance):
+        raise UsageError(needs_a_function(purpose, machine(spec)))
+    return spec
+
+
+def with_assumption(spec: Spec, assume: Condition | None) -> Spec:
+    """Apply the option ``assume``, if it is given."""
+    return spec if assume is None else assuming(instance_for(spec, "`assume`"), assume)
+
+
+def check_properties(built: Machine, names: Iterable[str | None], *in_scopes: Machine) -> None:
+    """Raise UnknownPropertyError for a name that is neither declared nor built in."""
+    declared = dict.fromkeys(claim.name for owner in (built, *in_scopes) for claim in owner.properties)
+    known = [*declared, *BUILT_IN]
+    for name in names:
+        if name is not None and name not in known:
+            raise UnknownPropertyError(f"{built.name} has no property {name!r}; it has {', '.join(known)}")
+
+
+def source_files(built: Machine) -> list[Path]:
+    """Return the files that declare a machine. No output may replace them."""
+    return [Path(name) for name in dict.fromkeys(code.co_filename for code, _ in built._audit.scopes.values())]
+
+
+def header(built: Machine) -> Mapping[str, Any]:
+    """Return the ``spec`` and ``parameters`` fields of a result."""
+    return {"spec": built.name, "parameters": dict(built.parameters)}
+
+
+@dataclass(frozen=True, slots=True)
+class SpecInfo:
+    """A bundled spec. The actions and properties are those of all its editions."""
+
+    name: str
+    doc: str
+    parameters: tuple[Parameter, ...]
+    actions: tuple[str, ...]
+    properties: tuple[str, ...]
+    mutants: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Catalogue(Viewed):
+    """The bundled specs."""
+
+    specs: tuple[SpecInfo, ...]
+
+
+def list_specs(name: str | None = None) -> Catalogue:
+    """List the bundled specs, or only ``name``, with their parameters, actions, properties and mutants."""
+    if name is not None and name not in SHIPPED:
+        raise UsageError(f"no bundled spec is named {name!r}; choose one of {', '.join(SHIPPED)}")
+    return Catalogue(tuple(map(_info, SHIPPED if name is None else [name])))
+
+
+def summary_of(name: str) -> str:
+    """Return the first line of a bundled spec's description."""
+    return (find_function(name).__doc__ or "").strip().splitlines()[0]
+
+
+def _info(name: str) -> SpecInfo:
+    function = find_function(name)
+    machines = [load_spec(name, [f"{EDITION}={each}"]) for each in editions(function)] or [load_spec(name)]
+    return SpecInfo(
+        name,
+        summary_of(name),
+        tuple(parameters_of(function)),
+        tuple(dict.fromkeys(action.name for each in machines for action in each.actions)),
+        tuple(dict.fromkeys(claim.name for each in machines for claim in each.properties)),
+        tuple(each.name for each in mutants(name)),
+    )

@@ -1,0 +1,53 @@
+"""Lists a spec, and steps through it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from types import EllipsisType
+
+from gangproof.designs.specs import Spec, current_machine, machine
+from gangproof.runtime.errors import UsageError
+from model.explain.listing import Listing, listing
+from model.explain.stepping import Run
+from model.results.trace import Trace
+from model.results.verdict import PropertyVerdict
+from specs._support.subjects import subject_of
+
+
+def show(spec: Spec, /, **parameters: object) -> Listing:
+    """List a spec as it is built: parameters and the branches on them are resolved, and helpers keep their names."""
+    built = machine(spec, **parameters)
+    return replace(listing(built), about=subject_of(built))
+
+
+def run(
+    spec: Spec,
+    trace: Trace | PropertyVerdict | EllipsisType | None = ...,
+    /,
+    *,
+    step: int | None = None,
+    start: str | None = None,
+    **parameters: object,
+) -> Run:
+    """Step through a spec, from its initial state or from ``step`` of a ``trace``, by default its end.
+
+    The trace may be a counterexample of another version of the spec. The condition ``start`` selects one of several
+    initial states. A run has the methods ``do``, ``at``, ``enabled``, ``why_not``, ``value``, ``expect`` and
+    ``explore``, and the attributes ``state``, ``trace`` and ``violated``.
+    """
+    built = current_machine(spec, **parameters)
+    if isinstance(trace, PropertyVerdict):
+        if trace.trace is None:
+            raise UsageError(f"{trace.name} has no trace: {trace.outcome.value}, {trace.how}")
+        trace = trace.trace
+    if trace is None:
+        raise UsageError("the trace is None, as for a property that holds; to begin at the start, give no trace")
+    if trace is ...:
+        if step is not None:
+            raise UsageError("`step` needs a trace")
+        return Run.start(built, start)
+    if not isinstance(trace, Trace):
+        raise UsageError(f"expected a trace, such as check(spec)[name].trace, not {type(trace).__name__}")
+    if start is not None:
+        raise UsageError("`start` cannot be combined with a trace")
+    return Run.following(built, trace, step)

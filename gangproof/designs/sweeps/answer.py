@@ -1,0 +1,54 @@
+"""A sweep as a table for a terminal of 80 columns, and as CSV."""
+
+from __future__ import annotations
+
+import shlex
+from collections import Counter
+from collections.abc import Iterator
+
+from gangproof.designs.sweeps.grid import assignments_of
+from gangproof.designs.sweeps.points import Point
+from gangproof.designs.sweeps.run import Sweep
+from gangproof.output.spreadsheet import csv_lines
+from gangproof.output.text import counted, paragraph, table
+from model.results.verdict import with_subject
+
+
+def sweep_text(found: Sweep, symmetry: bool = False) -> str:
+    """Return a row for each point, the totals, and the command that checks the worst point."""
+    axes = found.grid.axes
+    rows = [[*(p.parameters[name] for name in axes), p.verdict.upper(), p.states_text, p.reason] for p in found.points]
+    lines = [table([*axes, "verdict", "states", "reason"], rows), "", *map(paragraph, headline(found))]
+    if found.worst.verdict != "holds":
+        lines.append(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}")
+    return "\n".join([paragraph(with_subject(found.spec, found.about), indent="  "), *lines])
+
+
+def headline(found: Sweep) -> Iterator[str]:
+    """Yield the number of points with each verdict, and what limits those verdicts."""
+    verdicts = Counter(point.verdict for point in found.points)
+    counts = ", ".join(f"{verdict} at {count:,}" for verdict, count in verdicts.items())
+    reused = f" {found.reused:,} reused from earlier results." if found.reused else ""
+    yield f"{counted(len(found.points), 'set')}: {counts}.{reused}"
+    if found.only:
+        yield f"Only {', '.join(found.only)} and the built-in checks count."
+    if little := sum(point.verdict == "holds" and bool(point.reason) for point in found.points):
+        yield f"Little was checked at {counted(little, 'set')}."
+
+
+def check_command(spec: str, point: Point, symmetry: bool, only: tuple[str, ...] = ()) -> str:
+    """Return the command that checks ``point`` alone."""
+    options = ["--symmetry"] if symmetry else []
+    options += ["--only", ",".join(only)] if only else []
+    return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *options])
+
+
+def sweep_csv(found: Sweep) -> str:
+    """Return a row for each point, with its parameters, counts and the verdict of each property."""
+    figures = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
+    properties = list(dict.fromkeys(name for point in found.points for name in point.properties))
+    rows = (
+        [*p.parameters.values(), *(getattr(p, f) for f in figures), *map(p.properties.get, properties)]
+        for p in found.points
+    )
+    return "".join(csv_lines([[*found.grid.values, *figures, *properties], *rows]))

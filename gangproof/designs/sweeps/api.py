@@ -1,0 +1,113 @@
+"""Checks a spec over a grid of parameters."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from gangproof.designs.spec_functions import needs_a_function
+from gangproof.designs.specs import check_spec
+from gangproof.designs.sweeps import run
+from gangproof.designs.sweeps.answer import sweep_csv
+from gangproof.designs.sweeps.grid import Grid, assignments_of
+from gangproof.designs.sweeps.plot import plot as draw
+from gangproof.runtime.arguments import StrPath, bytes_of, check_choice, selection_of, with_checked_limits
+from gangproof.runtime.errors import UsageError, UserError
+from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.progress import counting, shows_progress
+from model.language import Machine
+from model.parameters.points import sizes_of
+from specs._support.loading import Instance
+from specs._support.parameters import parameters_of
+
+
+@with_checked_limits
+@shows_progress(counting("sets"))
+def sweep(
+    spec: str | Callable[..., Machine],
+    grid: Mapping[str, object] | Sequence[str] = (),
+    /,
+    *,
+    only: str | Sequence[str] | None = None,
+    backend: str = "loky",
+    address: str | None = None,
+    workers: int | None = None,
+    results: StrPath | None = None,
+    symmetry: bool = False,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    csv: StrPath | None = None,
+    plot: StrPath | None = None,
+    progress: Callable[[int, int], None] = lambda done, points: None,
+    **parameters: object,
+) -> run.Sweep:
+    """Check a spec with every combination of parameter values.
+
+    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. Parameters can
+    also be keywords, as in ``sweep("gang", apps=[2, 3])``, unless an option has their name. A spec that is given as a
+    function is checked in this process. ``only`` names the properties that count, as in `check`.
+    """
+    if isinstance(spec, Machine):
+        raise UsageError(needs_a_function("a sweep", spec))
+    check_spec(spec)
+    if isinstance(grid, str) or not isinstance(grid, Mapping | Sequence):
+        raise UsageError(f'`grid` must be like {{"apps": [2, 3]}} or ["apps=2,3"], not {grid!r}')
+    if not isinstance(spec, str) and (backend != "loky" or address is not None):
+        raise UsageError("other machines cannot load a function; save the spec to a file, and give FILE.py:FUNCTION")
+    check_choice("backend", backend, ("loky", "ray", "dask"))
+    if workers is not None and address is not None:
+        raise UsageError("`workers` counts local processes, and cannot be combined with `address`")
+    if plot is not None and Path(plot).suffix.lower() != ".svg":
+        raise UsageError(f"`plot` must end in .svg, not {plot}")
+    instance = Instance.parse(spec)
+    taken = [instance.file] if instance.file else []
+    for file in (Path(each) for each in (results, csv, plot) if each):
+        check_file(file, taken)
+        taken.append(file)
+    if only is not None and "only" in inspect.signature(instance.function).parameters:
+        parameters["only"] = only  # the spec's own parameter, which is older than the option
+        only = None
+    found = run.sweep(
+        instance,
+        [*(assignments_of(grid) if isinstance(grid, Mapping) else grid), *assignments_of(parameters)],
+        backend=backend,
+        workers=workers,
+        address=address,
+        results=None if results is None else Path(results),
+        progress=progress,
+        only=selection_of(only),
+        symmetry=symmetry,
+        max_states=max_states,
+        max_memory=bytes_of(max_memory),
+        time_limit=time_limit,
+    )
+    if built := next((point for point in found.points if point.verdict != "invalid"), None):
+        with suppress(UserError):  # the file may have been edited during the sweep
+            there = instance.given(assignments_of(built.parameters)).machine
+            found = replace(found, warnings=(*found.warnings, *there.warnings))
+            found = replace(found, warnings=(*found.warnings, *_shrunk_tables(instance, found.grid, there)))
+    if csv is not None:
+        write_text(Path(csv), sweep_csv(found))
+    if plot is not None:
+        write_text(Path(plot), draw(found.spec, found.grid, found.points))
+    return found
+
+
+def _shrunk_tables(instance: Instance, grid: Grid, there: Machine) -> Iterator[str]:
+    """Warn of each table that has one element at every point, such as ``there``, but has several by default."""
+    for parameter in parameters_of(instance.function):
+        name, default = parameter.name, parameter.default
+        is_table = name in grid.values and isinstance(default, tuple) and len(default) > 1
+        if not is_table or any("," in value.rstrip(",") for value in grid.values[name]):
+            continue
+        usual = sizes_of(instance.machine)
+        single = (sort.__name__ for sort, declared in there.sorts.items() if declared.size == 1)
+        if shrunk := [sort for sort in single if usual.get(sort) == len(default)]:
+            yield (
+                f"each value of {name} is a whole table, so every point has only one {shrunk[0]}, and not "
+                f"{len(default)}. To give each element a range, use `check`"
+            )

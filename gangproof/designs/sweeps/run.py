@@ -1,0 +1,151 @@
+"""Runs a sweep: reuses saved points, and sends the others to workers."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, Final
+
+from joblib import Parallel, cpu_count, delayed
+
+from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
+from gangproof.designs.sweeps.journal import open_journal
+from gangproof.designs.sweeps.plot import plot
+from gangproof.designs.sweeps.points import EXIT_STATUS, Options, Point, check_point, earlier_point, stored_point
+from gangproof.designs.sweeps.source import Source, source_of
+from gangproof.output.answer import Viewed
+from gangproof.output.json import to_json
+from gangproof.runtime.backends import workers_of
+from model.explore.search.memory import default_budget
+from model.language import Machine
+from model.language.machine.versions import EARLIER, earlier_spec_warning
+from specs._support.legacy import LEGACY
+from specs._support.loading import Instance, SpecLoadError
+from specs._support.parameters import parameters_of
+from specs._support.subjects import subject_of, subjects_text
+
+_MAX_NAMED: Final = 10
+
+
+@dataclass(frozen=True, slots=True)
+class Sweep(Viewed):
+    """``points`` are in the order of the grid. ``reused`` of them were read from the results file."""
+
+    spec: str
+    grid: Grid
+    points: tuple[Point, ...]
+    reused: int
+    warnings: tuple[str, ...] = ()
+    only: tuple[str, ...] = ()
+    """The properties that the option ``only`` asked for."""
+
+    @property
+    def worst(self) -> Point:
+        """The first of the points with the worst verdict."""
+        return min(self.points, key=lambda point: list(EXIT_STATUS).index(point.verdict))
+
+    @property
+    def about(self) -> str:
+        """What the spec models. A parameter such as ``edition`` makes that differ between the points."""
+        return subjects_text(point.about for point in self.points)
+
+    def to_json(self) -> dict[str, Any]:
+        """Return the output of ``gangproof sweep --json``."""
+        return to_json(self)
+
+    def _repr_svg_(self) -> str:
+        return plot(self.spec, self.grid, self.points)
+
+
+def sweep(
+    spec: str | Callable[..., Machine] | Instance,
+    assignments: Sequence[str],
+    *,
+    backend: str = "loky",
+    workers: int | None = None,
+    address: str | None = None,
+    results: Path | str | None = None,
+    progress: Callable[[int, int], None] = lambda done, points: None,
+    **exploration: Any,
+) -> Sweep:
+    """Check ``spec`` at every point of the grid that `read_grid` makes of ``assignments``.
+
+    ``exploration`` are the fields of `Options`. ``workers`` is the number of local processes, by default one for each
+    core, and is ignored with ``address``. Each point is saved in ``results``, and a complete one is reused while its
+    machine is unchanged. Raises SpecLoadError, FileError or SweepError.
+    """
+    options = Options(**exploration)
+    instance = Instance.parse(spec)
+    function = instance.function
+    with instance.reading_parameters():
+        grid = read_grid(parameters_of(function), assignments)
+    source, wanted = source_of(instance.spec), grid.points()
+    with ExitStack() as stack:
+        journal = None if results is None else stack.enter_context(open_journal(Path(results)))
+        found = list(_reusable(journal.points if journal else [], source, wanted, options))
+        done = {_key(point.parameters): point for point in found}
+        notes = tuple(_warnings(found, grid, results))
+        reused = len(done)
+        progress(reused, len(wanted))
+        if left := [each for each in wanted if _key(each) not in done]:
+            workers = 1 if source.function else min(workers or cpu_count(), len(left))
+            if options.max_memory is None and address is None:
+                options = replace(options, max_memory=default_budget() // workers)
+            stack.enter_context(workers_of(backend, workers, address))
+            # joblib warns of the cancelled points if an error ends the loop below.
+            stack.enter_context(warnings.catch_warnings())
+            warnings.filterwarnings("ignore", r"\d+ tasks ", UserWarning)
+            parallel = Parallel(return_as="generator_unordered", batch_size=1)
+            arriving = parallel(delayed(check_point)(source, each, options) for each in left)
+            for point in stack.enter_context(closing(arriving)):
+                if journal is not None:
+                    journal.add(point)
+                done[_key(point.parameters)] = point
+                progress(len(done), len(wanted))
+    return Sweep(instance.name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
+
+
+def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
+    return frozenset(parameters.items())
+
+
+def _key_in_any_version(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
+    return _key({name: value for name, value in parameters.items() if name != LEGACY})
+
+
+def _reusable(
+    kept: Sequence[Point], source: Source, wanted: Sequence[Mapping[str, str]], options: Options
+) -> Iterator[Point]:
+    known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}
+    for point in kept:
+        if point.complete:
+            known.setdefault(_key_in_any_version(point.parameters), {})[point.digest] = point
+    for parameters in wanted:
+        if not (by_digest := known.get(_key_in_any_version(parameters))):
+            continue
+        try:
+            machine = source.machine(assignments_of(parameters))
+        except SpecLoadError:
+            continue  # a worker will report it as invalid
+        if (stored := stored_point(machine, options, by_digest)) is not None:
+            yield replace(stored, parameters=parameters, about=subject_of(machine))
+            continue
+        # A point that was stored with legacy=true answers only that question.
+        unforced = {digest: each for digest, each in by_digest.items() if each.parameters.get(LEGACY) != "true"}
+        if earlier := earlier_point(machine, options, unforced):
+            yield replace(earlier, parameters=parameters, about=EARLIER)
+
+
+def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[str]:
+    """Name the points that are about an earlier spec. All others are about today's."""
+    varying = [name for name, values in grid.values.items() if len(values) > 1] or list(grid.values)
+    for release in dict.fromkeys(point.earlier_spec for point in reused if point.earlier_spec):
+        points = [point for point in reused if point.earlier_spec == release]
+        named = [" ".join(f"{name}={point.parameters[name]}" for name in varying) for point in points[:_MAX_NAMED]]
+        if len(points) > _MAX_NAMED:
+            named.append(f"{len(points) - _MAX_NAMED:,} more")
+        subject = f"The result in {results} for {'; '.join(named) or 'the defaults'}"
+        yield earlier_spec_warning(subject, release, "use a new results file")

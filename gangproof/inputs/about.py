@@ -1,0 +1,53 @@
+"""What every answer about a cluster says besides its result."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from typing import Final
+
+from gangproof.output.answer import Viewed
+from gangproof.systems import release_of
+from gangproof.systems.releases import Release
+from reference.cluster import Cluster
+
+DESIGN_POLICY: Final = "yunikorn"
+DESIGN: Final = "design of 2020/21"
+"""What that policy follows. It models no release."""
+
+
+def as_modelled_by(release: Release | None, policies: Collection[str]) -> Release | None:
+    """Do not let YuniKorn's design pass for the release that ``yunikorn-current`` models."""
+    if release is None or release.system != "YuniKorn" or DESIGN_POLICY not in policies:
+        return release
+    if "yunikorn-current" in policies:
+        return replace(release, modelled=f"{release.modelled} by yunikorn-current")
+    return replace(release, modelled=f"the {DESIGN}")
+
+
+class AboutCluster(Viewed):
+    """An answer about ``snapshot``."""
+
+    __slots__ = ()
+    snapshot: Cluster
+
+    @property
+    def release(self) -> Release | None:
+        """The running release of the cluster's scheduler, and what the policies of this answer model."""
+        return as_modelled_by(release_of(self.snapshot.system, self.snapshot.release), self.policy_names)
+
+    @property
+    def policy_names(self) -> Sequence[str]:
+        """The policies that gave this answer."""
+        policy = getattr(self, "policy", None)
+        return [policy] if isinstance(policy, str) else []
+
+    @property
+    def owners(self) -> dict[str, str]:
+        """The Job or other object that the user created, for each gang that has one."""
+        return self.snapshot.owners()
+
+    @property
+    def display_names(self) -> dict[str, str]:
+        """The owners that text shows in place of generated names."""
+        return self.snapshot.display_names()

@@ -1,0 +1,105 @@
+"""Reads the argument ``nodes``: groups such as ``8:gpu=8``, a file, or a table in memory."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, Final
+
+from gangproof.inputs.in_memory import as_csv, rows_of
+from gangproof.runtime.errors import UsageError
+from reference.cluster import Node
+from reference.cluster_tables.added_nodes import with_added
+from reference.cluster_tables.node_columns import PREFIX
+from reference.cluster_tables.nodes import NodeTable, read_nodes
+from reference.cluster_tables.slurm_fields import SCONTROL, SQUEUE, refuse_other_output
+from reference.cluster_tables.slurm_nodes import is_slurm_nodes, read_slurm_nodes
+from reference.errors import InputError
+from reference.simulation.traces.machine import EXAMPLE, cluster_of
+from reference.simulation.traces.read import text_of
+
+_IN_MEMORY: Final = "<nodes>"
+"""Stands for the file in a message. The first row is line 2."""
+_WORKBOOK_SUFFIXES: Final = (".xlsx", ".xls", ".ods")
+
+
+def read_text(path: str) -> tuple[str, str]:
+    """Return the name and the text of a table. Raises InputError."""
+    if path.lower().endswith(_WORKBOOK_SUFFIXES):
+        raise InputError("a workbook cannot be read; save its sheet as CSV", "", path)
+    return text_of(path)
+
+
+def refuse_slurms_output(paths: Sequence[str]) -> None:
+    """Raise InputError if one of these files, which we cannot read, is from ``squeue --json`` or the like."""
+    for path in filter(os.path.isfile, paths):
+        if os.access(path, os.R_OK):
+            refuse_other_output(path, Path(path).read_text(errors="replace"), SQUEUE)
+
+
+def split_columns(columns: Mapping[str, str] | None) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the mapping of the jobs, and that of the nodes."""
+    given = dict(columns or {})
+    of_jobs = {field: column for field, column in given.items() if not str(field).startswith(PREFIX)}
+    of_nodes = {field.removeprefix(PREFIX): column for field, column in given.items() if field not in of_jobs}
+    return of_jobs, of_nodes
+
+
+def file_of(nodes: Any) -> str | None:
+    """Return the file that ``nodes`` names, if it names one. Raises UsageError."""
+    given = nodes if isinstance(nodes, list | tuple) else [nodes]
+    files = [os.fspath(each) for each in given if isinstance(each, os.PathLike) or _is_path(each)]
+    if len(files) > 1:
+        raise UsageError(f"`nodes` takes one file, and any groups such as {EXAMPLE}; put the nodes in one table")
+    return files[0] if files else None
+
+
+def _is_path(given: object) -> bool:
+    """A slip in a group must not be reported as a missing file."""
+    if not isinstance(given, str) or re.match(r"\s*[0-9]+\s*:", given):
+        return False
+    return os.path.exists(given) or given == "-" or ("=" not in given and bool(Path(given).suffix or "/" in given))  # noqa: PTH110
+
+
+def node_table(nodes: Any, columns: Mapping[str, str], *, needs_names: bool = False) -> NodeTable:
+    """``needs_names`` is set if jobs name their nodes. Raises InputError."""
+    if (rows := rows_of(nodes)) is not None:
+        return read_nodes(_IN_MEMORY, as_csv(rows), columns, is_lenient=True, needs_names=needs_names)
+    if (path := file_of(nodes)) is not None:
+        table = _read_file(path, columns)
+        given = nodes if isinstance(nodes, list | tuple) else [nodes]
+        groups = [each for each in given if not (isinstance(each, os.PathLike) or _is_path(each))]
+        return with_added(table, _nodes_of_groups(groups)) if groups else table
+    table = NodeTable(nodes=_nodes_of_groups([nodes] if isinstance(nodes, str) else nodes))
+    refuse_node_columns(columns)
+    return table
+
+
+def _read_file(path: str, columns: Mapping[str, str]) -> NodeTable:
+    if Path(path).is_dir() or Path(path).suffix.lower() in (".json", ".yaml", ".yml"):
+        if Path(path).is_file():
+            refuse_other_output(*read_text(path), SCONTROL)
+        raise UsageError(f"`nodes` takes a table; give a cluster such as {path} as an input beside the jobs")
+    file, text = read_text(path)
+    if is_slurm_nodes(text) and not columns:
+        return read_slurm_nodes(file, text)
+    try:
+        return read_nodes(file, text, columns)
+    except InputError:
+        refuse_other_output(file, text, SCONTROL)
+        raise
+
+
+def _nodes_of_groups(groups: Any) -> tuple[Node, ...]:
+    if not (isinstance(groups, list | tuple) and all(isinstance(group, str) for group in groups)):
+        kinds = "a file, a list of dictionaries, a DataFrame or a Cluster"
+        raise UsageError(f"`nodes` must be like {EXAMPLE!r}, {kinds}")
+    return cluster_of(groups).nodes
+
+
+def refuse_node_columns(columns: Mapping[str, str]) -> None:
+    """Raise UsageError if there are any."""
+    if columns:
+        raise UsageError(f"the field {PREFIX}{min(columns)} needs a table as `nodes`")

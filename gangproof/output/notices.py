@@ -1,0 +1,77 @@
+"""What must be said beside any result. The command, ``print`` and the view all take it from here.
+
+A result takes part by its attributes: ``warnings``, ``caveats``, the ``refusals`` of the validator, and the other
+``violations`` of a user's policy.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+_LISTED: Final = 5
+
+
+def alarm_of(result: object) -> str:
+    """Return the sentence that comes before all else if a placement or a policy is at fault. Otherwise it is empty."""
+    for opening, faults in (
+        ("INVALID: a placement below breaks a rule", _refusals(result)),
+        ("VIOLATED: a policy below fails a check", _violations(result)),
+    ):
+        if faults:
+            more = f" (and {len(faults) - 1:,} more)" if len(faults) > 1 else ""
+            return f"{opening}: {faults[0]}{more}"
+    return ""
+
+
+def warnings_of(result: object) -> list[str]:
+    """Return each warning once."""
+    return list(dict.fromkeys(map(str, getattr(result, "warnings", ()))))
+
+
+def slips_of(result: object) -> list[str]:
+    """Return the warnings about a resource or the order of gangs. They come before the answer, and may explain it."""
+    warnings = warnings_of(result)
+    if not warnings or (cluster := getattr(result, "snapshot", None)) is None:
+        return []
+    from gangproof.inputs.built_cluster import name_warnings  # results about specs need not load it
+    from reference.manifests.native.order import order_warnings
+
+    slips = (*name_warnings(cluster), *order_warnings(cluster))
+    return [warning for warning in warnings if warning.endswith(slips)]
+
+
+def faults_of(result: object) -> list[tuple[str, str]]:
+    """Return the first refusals and violations, each after the words that introduce it."""
+    listed = []
+    for kind, faults in (("placement validation failed", _refusals(result)), ("violated", _violations(result))):
+        listed += [(kind, fault) for fault in faults[:_LISTED]]
+        if len(faults) > _LISTED:
+            listed.append((kind, f"{len(faults) - _LISTED:,} more, which --json lists"))
+    return listed
+
+
+def other_warnings(result: object) -> list[str]:
+    """Return the warnings that are not also caveats. A warning may put a location before the caveat's text."""
+    texts = {caveat.text for caveat in getattr(result, "caveats", ())}
+
+    def is_caveat(warning: str) -> bool:
+        parts = warning.split(": ")
+        return any(": ".join(parts[start:]) in texts for start in range(len(parts)))
+
+    return [warning for warning in warnings_of(result) if not is_caveat(warning)]
+
+
+def unsaid(result: object, text: str) -> list[str]:
+    """Return what the command sends to stderr, unless ``text`` has it. Every text shows its result's caveats."""
+    said = " ".join(text.split())
+    faults = [f"{kind}: {fault}" for kind, fault in faults_of(result) if fault not in said]
+    return faults + [warning for warning in other_warnings(result) if " ".join(warning.split()) not in said]
+
+
+def _refusals(result: object) -> list[str]:
+    """A result with several placements has ``all_refusals``."""
+    return list(map(str, getattr(result, "all_refusals", getattr(result, "refusals", ()))))
+
+
+def _violations(result: object) -> list[str]:
+    return list(getattr(result, "violations", ()))

@@ -1,0 +1,64 @@
+"""Tables and paragraphs that fit 80 columns."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from gangproof.output.owners import with_owners
+
+if TYPE_CHECKING:
+    from fractions import Fraction
+
+WIDTH = 80
+
+_JOINED_PERCENT = "\N{NO-BREAK SPACE}%"
+_MIN_WIDTH = 16
+_MIN_WIDTH_OF_TWO = 40
+"""The minimum width of the last column: of any table, and of one with two columns."""
+
+
+def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:
+    """Return a table whose last column is wrapped. An entry too long for the first column gets a line of its own."""
+    cells = [[with_owners(str(x)) for x in row] for row in rows]
+    widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
+    beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
+    room = width - beside - (min(_MIN_WIDTH_OF_TWO, widths[-1]) if len(head) == 2 else _MIN_WIDTH)
+    widths[0] = max(1, len(head[0]), *(len(row[0]) for row in cells if len(row[0]) <= room))
+    indent = widths[0] + beside if len(widths) > 1 else 0
+    last = max(_MIN_WIDTH, width - indent)
+    lines: list[str] = []
+    for row in [list(head), [*("-" * w for w in widths[:-1]), "-" * min(widths[-1], last)], *cells]:
+        if len(row) > 1 and len(row[0]) > widths[0]:
+            lines.append(row[0])
+            row[0] = ""
+        left = "".join(f"{x:<{w}}  " for x, w in zip(row[:-1], widths[:-1], strict=True))
+        first, *rest = _wrap(row[-1], last) or [""]
+        lines.append((left + first).rstrip())
+        lines += [" " * indent + more for more in rest]
+    return "\n".join(lines)
+
+
+def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
+    """Wrap ``text``, and indent all lines but the first."""
+    return "\n".join(_wrap(with_owners(text), width, indent))
+
+
+def _wrap(text: str, width: int, indent: str = "") -> list[str]:
+    """Break at spaces, but not before a percent sign."""
+    joined = text.replace(" %", _JOINED_PERCENT)
+    lines = textwrap.wrap(joined, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    return [line.replace(_JOINED_PERCENT, " %") for line in lines]
+
+
+def counted(number: int, noun: str, plural: str = "") -> str:
+    """Return ``1 state`` or ``1,200 states``."""
+    return f"{number:,} {noun if number == 1 else plural or noun + 's'}"
+
+
+def percent(value: Fraction) -> str:
+    """Return ``12.5 %``, or ``< 0.1 %`` rather than a rounded zero."""
+    if 0 < value * 1000 < 1:
+        return "< 0.1 %"
+    return f"{float(value * 100):.1f} %"

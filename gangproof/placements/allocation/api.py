@@ -1,0 +1,176 @@
+"""The allocation curve of "Beware of Fragmentation" (USENIX ATC 2023), with the optimum beside it."""
+
+# float: percentages for display
+from __future__ import annotations
+
+import bisect
+import random
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from itertools import accumulate
+
+from gangproof.inputs.loading import Input, load, paths_of, policy_name, reading
+from gangproof.output.answer import Viewed
+from gangproof.placements.compare.contenders import Row, with_common_rules
+from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
+from gangproof.placements.place.api import Placed, place
+from gangproof.runtime.arguments import check_limits, names_of
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import shows_progress
+from reference.cluster import Caveat, Cluster, Effect, Placement
+from reference.cluster.features import RULES
+from reference.framework import PolicyLike, get_policy
+from reference.framework.fragmentation import gpu_resource
+from reference.manifests import LoadResult
+from solver_placement.comparison.yardstick import with_guarantees
+
+PAPER_POLICIES = ("fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random")
+MAX_GANGS = 1_000_000
+_IN_ORDER = (*PAPER_POLICIES, "first-fit", "best-fit", "dot-product")
+"""These decide about one request after another. As in its paper, fgd knows the mix of all requests."""
+_FEW_GANGS = 200
+"""Up to here, a run for each point of a curve takes a few seconds in all."""
+
+
+@dataclass(frozen=True, slots=True)
+class AllocationCurves(Viewed):
+    """``curves[policy][i][p]`` is the percentage of GPUs allocated under ``seeds[i]`` once p % have been requested."""
+
+    seeds: tuple[int, ...]
+    curves: Mapping[str, tuple[tuple[float, ...], ...]] = field(repr=False)
+    optima: tuple[Placed, ...] = field(repr=False)
+    """By seed, the best choice among all the requests. Weights are thousandths of a GPU. Empty without ``optimum``."""
+    capacity: int
+    """All GPUs, in thousandths."""
+    caveats: tuple[Caveat, ...]
+    warnings: tuple[str, ...]
+
+    def allocated(self, policy: str) -> list[float]:
+        """Return the final percentage of each seed, under a policy, for ``optimal``, or for its ``bound``."""
+        if policy in ("optimal", "bound"):
+            return [
+                100 * (each.bound if policy == "bound" else each.objective.weight) / self.capacity
+                for each in self.optima
+            ]
+        return [curve[-1] for curve in self.curves[policy]]
+
+
+@shows_progress()
+def allocation_curves(
+    cluster: Input,
+    policies: PolicyLike | Iterable[PolicyLike] = PAPER_POLICIES,
+    *,
+    seeds: int = 1,
+    seed: int = 0,
+    demand: int = 130,
+    optimum: bool = False,
+    gap: Fraction | float | str = "0.3%",
+    time_limit: float = 60.0,
+) -> AllocationCurves:
+    """Submit the waiting gangs in random order, and random copies until ``demand`` % of the GPUs are requested.
+
+    No gang leaves, and the order of the nodes is random too. An openb pod list is read as single pods with their
+    shares. ``optimum`` adds the best choice among all the requests, within ``gap`` or ``time_limit`` for each seed.
+    All policies and the optimum have the same rules, as in `compare`.
+    """
+    check_limits(time_limit=time_limit)
+    for name, value in (("seeds", seeds), ("demand", demand)):
+        if value not in range(1, 1001):
+            raise UsageError(f"`{name}` must be an integer from 1 to 1,000, not {value!r}")
+    seeds, demand = int(seeds), int(demand)
+    given = names_of(policies) if isinstance(policies, str) else policies
+    names = [policy_name(each) for each in (given if isinstance(given, Iterable) else [given])]
+    if not isinstance(cluster, Cluster | LoadResult):
+        cluster = load(*paths_of(cluster), shared_gpus=True, single_pods=True)
+    with reading(cluster, None, uses_order=False) as loaded:
+        gpu = gpu_resource(loaded.cluster.nodes) or "gpu"
+        capacity = sum(node.capacity.amount(gpu) for node in loaded.cluster.nodes)
+        if not capacity or not any(app.placeholder_ask.amount(gpu) for app in loaded.cluster.applications):
+            raise UsageError("an allocation curve needs nodes with GPUs, and waiting gangs that ask for them")
+    curves: dict[str, list[tuple[float, ...]]] = {name: [] for name in names}
+    optima = []
+    caveats: dict[Caveat, None] = {}
+    for own_seed in range(seed, seed + seeds):
+        drawn = _draw(loaded.cluster, gpu, capacity * demand // 100, random.Random(own_seed))
+        noted: list[Caveat] = []
+        if len(curves) + optimum > 1:
+            drawn, noted = _with_same_rules(drawn, names)
+        asked = list(accumulate(gang.weight for gang in drawn.applications))
+        arrived = [bisect.bisect(asked, capacity * percentage // 100) for percentage in range(demand + 1)]
+        for name, found in curves.items():
+            run = get_policy(name).run(drawn)
+            if optimum and run.placement.evictions:
+                raise UsageError(f"{name} evicts running pods, which the optimum may not; remove them, or use `rank`")
+            allocated, reordering = _allocations(name, drawn, run.placement, arrived)
+            found.append(tuple(100 * amount / capacity for amount in allocated))
+            noted += (*run.caveats, *reordering)
+        caveats |= dict.fromkeys(replace(caveat, gang="") for caveat in noted)
+        if optimum:
+            optima.append(place(drawn, time_limit, gap=gap, objectives=["admission"]))
+    by_policy = {name: tuple(found) for name, found in curves.items()}
+    warnings = loaded.warnings_with(())
+    return AllocationCurves(
+        tuple(range(seed, seed + seeds)), by_policy, tuple(optima), capacity, tuple(caveats), warnings
+    )
+
+
+def _draw(cluster: Cluster, gpu: str, demand: int, chance: random.Random) -> Cluster:
+    """Return the cluster with random requests of at most ``demand``. A gang weighs as much as its GPUs."""
+    sizes = {gang.name: gang.placeholder_ask.amount(gpu) for gang in cluster.applications}
+    originals = chance.sample(list(sizes), len(sizes))
+    room = demand - sum(sizes.values())
+    copies = at_most(MAX_GANGS, draw_shapes(sizes, room, chance)) if room >= 0 else []
+    while room < 0:
+        room += sizes[originals.pop()]
+    shape_of = {name: name for name in originals}
+    shape_of |= {f"{shape}#{position}": shape for position, shape in enumerate(copies, len(originals))}
+    nodes = tuple(chance.sample(cluster.nodes, len(cluster.nodes)))
+    return replace(Shapes(cluster, sizes).workload(shape_of), nodes=nodes)
+
+
+def _with_same_rules(cluster: Cluster, policies: Sequence[str]) -> tuple[Cluster, list[Caveat]]:
+    rows, caveats, _ = with_common_rules([Row(name, name, None, cluster) for name in policies], ())
+    rules = {feature.value for feature in RULES}
+    dropped = [
+        replace(caveat, text=f"{caveat.text}. That applies to every row")
+        for caveat in caveats
+        if caveat.subject in rules
+    ]
+    return with_guarantees(rows[0].cluster), dropped
+
+
+def _allocations(
+    policy: str, cluster: Cluster, final: Placement, arrived: Sequence[int]
+) -> tuple[list[int], list[Caveat]]:
+    """Return the GPUs that a policy allocates when it sees only the first requests, for each count in ``arrived``.
+
+    If it keeps their order, they can be read off its ``final`` placement of all. On a large input, three shorter runs
+    test that. They end with the first request that waits, halfway from there, and before the last that starts.
+    """
+    gangs = cluster.applications
+    admitted = set(final.admitted)
+    totals = list(accumulate((gang.weight if gang.name in admitted else 0 for gang in gangs), initial=0))
+    read_off = [totals[count] for count in arrived]
+
+    def placement_of(count: int) -> Placement:
+        return get_policy(policy).run(replace(cluster, applications=gangs[:count])).placement
+
+    def is_as_in_final(count: int) -> bool:
+        early = {gang.name for gang in gangs[:count]}
+        return set(placement_of(count).assignments) == {cell for cell in final.assignments if cell.application in early}
+
+    if policy in _IN_ORDER:
+        return read_off, []
+    if len(gangs) > _FEW_GANGS:
+        first_waiting = next((count for count, gang in enumerate(gangs, 1) if gang.name not in admitted), 1)
+        before_last_start = max((count for count, gang in enumerate(gangs) if gang.name in admitted), default=0)
+        if all(map(is_as_in_final, (first_waiting, (first_waiting + len(gangs)) // 2, before_last_start or 1))):
+            text = f"{policy} is assumed to ignore later requests, as it did in three shorter runs"
+            return read_off, [Caveat("later requests", text, effects=Effect.ASSUMES)]
+    weights = {gang.name: gang.weight for gang in gangs}
+    for count in sorted(set(arrived) - {0, len(gangs)}):
+        totals[count] = sum(weights[name] for name in placement_of(count).admitted)
+    allocated = [totals[count] for count in arrived]
+    text = f"{policy} changes the order: at each point, it places all requests so far at once, as no online policy can"
+    return allocated, [] if allocated == read_off else [Caveat("order", text, effects=Effect.NONE)]

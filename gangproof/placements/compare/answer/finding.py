@@ -1,0 +1,80 @@
+"""The parts of an answer, and the words that they share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from gangproof.placements.compare.report import Compared
+from gangproof.systems.moves.results import AdvisedPlan
+from reference.cluster import Cluster
+from reference.errors import series
+from solver_placement.comparison.compare import PolicyResult
+
+
+class Change(NamedTuple):
+    """Something to do. ``option`` makes gangproof run it."""
+
+    text: str
+    option: str = ""
+
+
+@dataclass(slots=True)
+class Finding:
+    """Sentences that answer the three questions. A question without an answer is not shown."""
+
+    lost: list[str] = field(default_factory=list)
+    why: list[str] = field(default_factory=list)
+    changes: list[Change] = field(default_factory=list)
+
+    def __add__(self, other: Finding) -> Finding:
+        return Finding(self.lost + other.lost, self.why + other.why, self.changes + other.changes)
+
+    def sections(self) -> Iterator[tuple[str, list[Change]]]:
+        """Yield each heading with its paragraphs."""
+        for heading, sentences in (("What is lost", self.lost), ("Why", self.why)):
+            if sentences:
+                yield heading, [Change(" ".join(sentences))]
+        if self.changes:
+            yield "What to change", self.changes
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """The ``result`` of one policy in a comparison. A ``brief`` text leaves out examples, to fit a screen."""
+
+    compared: Compared
+    result: PolicyResult
+    brief: bool = False
+    lists_moves: bool = False
+    """Whether the moves and their commands are shown too."""
+
+    @property
+    def cluster(self) -> Cluster:
+        """The input with the policy's own configuration."""
+        return self.compared.clusters.get(self.result.name, self.compared.cluster)
+
+    @property
+    def plan(self) -> AdvisedPlan | None:
+        """The steps for a stranded gang."""
+        return self.compared.plans.get(self.result.name)
+
+    @property
+    def tie_rule(self) -> str:
+        """How the policy's run breaks the ties between nodes."""
+        return "by tie_seed" if self.result.name in self.compared.drawn_ties else "by name"
+
+    def names(self, gangs: Sequence[str]) -> str:
+        """Return the first few gangs, and the number of the others."""
+        return series(gangs, 1 if self.brief else 3)
+
+    def reason(self, gang: str) -> str:
+        """Return why the policy leaves a gang pending, as a sentence."""
+        reason = str(self.result.placement.pending[gang])
+        return f"{gang}: {reason.partition('; ')[0] if self.brief and '(' not in reason else reason}."
+
+
+def verb(gangs: Sequence[str], plural: str) -> str:
+    """Return ``start`` or ``starts``."""
+    return plural if len(gangs) > 1 else f"{plural}s"

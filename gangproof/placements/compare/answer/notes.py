@@ -1,0 +1,104 @@
+"""What can change the answer of a comparison. A screen may shorten these notes, but never leaves one out."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from gangproof.output.text import counted, percent
+from gangproof.placements.compare.answer.finding import Subject, verb
+from gangproof.placements.compare.answer.gap import (
+    doubt_text,
+    open_preferences,
+    preference_losses,
+    tie_loss_text,
+    untried_ties_text,
+)
+from gangproof.placements.compare.answer.regrets import amount_in_phase
+from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.compare.report import Compared, ComparisonReport
+from gangproof.placements.wording.placement import caveat_lines, doubts_first
+from reference.cluster import Caveat
+from reference.cluster.features import Feature
+from reference.errors import one_line, series
+
+
+class Note(NamedTuple):
+    """``brief`` says the same as ``text`` in about a line."""
+
+    text: str
+    brief: str
+
+
+def notes(compared: Compared, said: str) -> list[Note]:
+    """Return each note once, without those that the answers have ``said``."""
+    found = [Note(rule.text, f"Every row ignores or simplifies {_subject(rule)}.") for rule in compared.dropped_rules]
+    for result in compared.comparison.policies:
+        prefix = f"{result.name}: " if len(compared.comparison.policies) > 1 else ""
+        own = (note for note in _of_policy(Subject(compared, result)) if note.text not in said)
+        found += [Note(prefix + note.text, prefix + note.brief) for note in own]
+    return found
+
+
+def _subject(rule: DroppedRule) -> str:
+    return Feature[rule.feature.upper()].value
+
+
+def _of_policy(subject: Subject) -> Iterator[Note]:
+    result = subject.result
+    yield from _unproved(subject)
+    if result.doubts and not subject.compared.is_of_slurm:  # there the answer and a caveat say it
+        gangs = list(result.doubts)
+        yield Note(doubt_text(result), f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now.")
+    if text := tie_loss_text(result):
+        yield Note(text, f"Random ties between nodes can make the gap {percent(result.worst_gap)}.")
+    elif text := untried_ties_text(result):
+        yield Note(text, "Ties between nodes fall at random, and not every outcome was tried.")
+    names = series(preference.objectives[-1] for preference in result.preferences)
+    for sentences in (list(preference_losses(result)), list(open_preferences(result))):
+        if sentences:
+            yield Note(" ".join(sentences), f"The input also states what the objective ignores: {names}.")
+    if (losses := result.losses) and losses.is_order_assumed and losses.passed_over:
+        text = f"A gang's turn follows {losses.order}."
+        if unexplained := losses.unknown_reasons:
+            text += f" The policy gives no cause for {series(unexplained, 3)}; a rule of its own may be the reason."
+        yield Note(text, "The policy's order and rules are not known, and may be the cause.")
+    if result.own_optimum:
+        text = "It has other quotas or rules than the first row, and so an optimum of its own."
+        yield Note(text, text)
+
+
+def _unproved(subject: Subject) -> Iterator[Note]:
+    clauses = []
+    questions = []
+    if phase := next((phase for phase in subject.result.standing.best if not phase.proven), None):
+        found, bound = (amount_in_phase(value, phase.name, subject.cluster) for value in (phase.value, phase.bound))
+        clauses.append(f"the best placement found has {found}, and the optimum may have {bound}")
+        questions.append("the optimum")
+    if (losses := subject.result.losses) and losses.undecided:
+        clauses.append(f"up to {counted(len(losses.undecided), 'more gang')} may have been passed over")
+        questions.append("the gangs passed over")
+    if clauses:
+        yield Note(*(f"Not proved: {text}. Raise --time-limit." for text in ("; ".join(clauses), series(questions))))
+
+
+def shown_caveats(report: ComparisonReport) -> list[Caveat]:
+    """Return the caveats that no note repeats. Those that can change an answer come first."""
+    dropped = set(map(_subject, report.dropped_rules))
+    return doubts_first([caveat for caveat in report.caveats if caveat.subject not in dropped])
+
+
+def caveat_paragraphs(caveats: Sequence[Caveat], limit: int | None) -> list[str]:
+    """Return one example of each of the first ``limit`` kinds, and name the other kinds. None returns every caveat."""
+    if limit is None:
+        return list(map(one_line, caveat_lines(caveats)))
+    kinds: dict[str, list[Caveat]] = {}
+    for caveat in caveats:
+        kinds.setdefault(caveat.subject, []).append(caveat)
+    paragraphs = []
+    for alike in list(kinds.values())[:limit]:
+        first, *others = caveat_lines(alike)
+        paragraphs.append(one_line(first) + (f" (and {len(others):,} more of this kind)" if others else ""))
+    if rest := list(kinds)[limit:]:
+        paragraphs.append(one_line(f"{'more ' * bool(limit)}caveats, which --verbose lists: {series(rest, 4)}"))
+    return paragraphs

@@ -1,0 +1,116 @@
+"""The answer for several policies: first who loses what, and then each distinct loss once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from gangproof.output.text import counted
+from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
+from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, NO_SETTING, answer, worth_an_answer
+from gangproof.placements.compare.answer.settings import ON_THIS_INPUT
+from gangproof.placements.compare.report import Compared
+from gangproof.placements.wording.amounts import amount_text
+from reference.errors import series
+from solver_placement.comparison.compare import PolicyResult
+
+_MAX_NAMES: Final = 3
+_MAX_CHANGES: Final = 6
+"""With running pods, each policy may have steps and a setting of its own."""
+
+
+def headline(compared: Compared) -> str:
+    """Return a sentence for each outcome, the worst first."""
+    results = sorted(compared.comparison.policies, key=lambda result: -_packing_loss(result))
+    amounts = {_packing_loss(result) for result in results} - {0}
+    is_varied = len(amounts) > _MAX_NAMES
+    names: dict[tuple[int, str, str], list[str]] = {}
+    for result in results:
+        names.setdefault(_outcome(result, is_varied=is_varied), []).append(result.name)
+    sentences: list[str] = []
+    for (_, plural, rest), alike in sorted(names.items(), key=lambda item: item[0][0]):
+        who = series(alike, _MAX_NAMES)
+        if len(alike) == len(results) > _MAX_NAMES:
+            who = f"All {len(alike):,} policies"
+        elif len(sentences) == len(names) - 1 and len(alike) > _MAX_NAMES:
+            who = f"The other {len(alike):,}"
+        sentences.append(f"{who} {verb(alike, plural)} {rest}.")
+    if is_varied:
+        losers = [(result.name, result.losses.packing) for result in results if result.losses and _packing_loss(result)]
+        least, most = (f"{amount_text(loss.resource, loss.value)} ({name})" for name, loss in (losers[-1], losers[0]))
+        sentences.append(f"The loss by packing ranges from {least} to {most}.")
+    return " ".join(sentences)
+
+
+def _packing_loss(result: PolicyResult) -> int:
+    return result.losses.packing.value if result.losses else 0
+
+
+def _outcome(result: PolicyResult, *, is_varied: bool) -> tuple[int, str, str]:
+    """Return a rank, a verb, and the rest of a sentence. "Nothing" is said only if it is proved for all ties."""
+    losses = result.losses
+    if result.refusals:
+        return 0, "fail", "validation"
+    if result.stranding:
+        rest = f"{series(result.stranding.gangs, 1)} waiting, because of where pods run"
+        return 1, "leave", rest + ", with a further loss by packing" * bool(losses and losses.has_loss)
+    if losses and (packing := losses.packing).value:
+        amount = "at least " * (packing.value < packing.bound) + amount_text(packing.resource, packing.value)
+        return 2, "lose", "gangs by packing" if is_varied else f"{amount} by packing"
+    if losses and losses.passed_over:
+        return 3, "skip", "gangs that better packing would start at their turn"
+    if losses and losses.held_back_loss and losses.held_back_loss.value:
+        return 4, "hold", "gangs back by a rule"
+    if result.standing.falls_short:
+        return 5, "fall", "short of the optimum"
+    if result.worst_gap > result.gap:
+        return 6, "fall", "short of the optimum if random ties go badly"
+    is_open = losses is None or losses.may_have_loss or result.gap or result.is_cut_short or result.doubts
+    if is_open or not result.all_ties_tried:
+        return 7, "show", "no loss, but that is not proved"
+    return 8, "lose", "nothing by packing or by order" + ", after a timeout" * bool(result.after_timeouts)
+
+
+def distinct_answers(compared: Compared, *, brief: bool, lists_moves: bool) -> list[tuple[list[PolicyResult], Finding]]:
+    """Return the first few losses, each with the policies that have it."""
+    by_loss: dict[tuple[str, ...], list[tuple[PolicyResult, Finding]]] = {}
+    for result in worth_an_answer(compared):
+        finding = answer(Subject(compared, result, brief, lists_moves))
+        by_loss.setdefault(tuple(finding.lost), []).append((result, finding))
+    shown = list(by_loss.values())[:MAX_EXPLAINED_POLICIES]
+    return [([result for result, _ in alike], _merged(alike, is_whole=lists_moves)) for alike in shown]
+
+
+def _merged(alike: Sequence[tuple[PolicyResult, Finding]], *, is_whole: bool) -> Finding:
+    """Give the cause of the first policy, and the changes of all."""
+    first, finding = alike[0]
+    why = finding.why
+    if why and any(other.why != why for _, other in alike):
+        why = [f"Under {first.name}, {why[0]}", *why[1:]]
+    changes = list(_merged_changes(alike))
+    if not is_whole and (more := changes[_MAX_CHANGES:]):
+        changes[_MAX_CHANGES:] = [Change(f"--verbose has {counted(len(more), 'more change')}.")]
+    return Finding(finding.lost, why, changes)
+
+
+def _merged_changes(alike: Sequence[tuple[PolicyResult, Finding]]) -> Iterator[Change]:
+    """Yield each change once, with its policies. If all have the same effect, that comes once at the end.
+
+    "A. On this input, that starts train." and "B. On this input, that starts train." become "A.", "B." and
+    "On this input, each setting starts train."
+    """
+    options: dict[str, dict[str, str]] = {}  # by the text of a change, and by policy
+    for result, finding in alike:
+        for text, option in finding.changes:
+            options.setdefault(text, {})[result.name] = option
+    settings = [text for text, own in options.items() if any(own.values())]
+    effects = {text.partition(ON_THIS_INPUT)[2] for text in settings}
+    effect = effects.pop() if len(effects) == 1 < len(settings) else ""
+    for text, own in options.items():
+        if settings and text.endswith(NO_SETTING):
+            continue
+        who = f"{series(own, _MAX_NAMES)}: " * (len(own) < len(alike))
+        shown = text.removesuffix(f" {ON_THIS_INPUT}{effect}") if effect else text
+        yield Change(who + shown, " ".join(filter(None, own.values())))
+    if effect:
+        yield Change(ON_THIS_INPUT + effect.replace(" that ", " each setting ", 1))

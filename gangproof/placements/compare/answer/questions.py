@@ -1,0 +1,246 @@
+"""Answers three questions about a policy: what is lost, why, and what to change.
+
+A comparison has several measures. The answer has those that the choice of nodes costs: by the running pods, and by
+the waiting ones. Only if there is no such loss does it turn to the next measure that has one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gangproof.output.text import counted
+from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
+from gangproof.placements.compare.answer.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
+from gangproof.placements.compare.answer.losses import held_back_text, loss_range, nothing_placed_hint
+from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text, regret_text
+from gangproof.placements.compare.answer.settings import setting_change
+from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
+from gangproof.placements.compare.report import Compared
+from gangproof.placements.wording.amounts import amount_text
+from reference.cluster import ReasonCode
+from reference.errors import series
+from reference.framework.registry import is_external
+from solver_placement.comparison.compare import PolicyResult
+from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
+from solver_placement.comparison.losses import Losses, PackingLoss
+
+MAX_EXPLAINED_POLICIES: Final = 3
+NO_SETTING: Final = "No setting is known for this policy."
+_EXPLAIN_PENDING: Final = "`gangproof explain-pending` shows what would start a gang."
+_AVOID_THE_CACHE: Final = "Give each kind of pod a role of its own (volcano.sh/task-spec), or turn off that cache."
+
+
+def explained_policies(compared: Compared) -> list[PolicyResult]:
+    """Return the policies that get an answer of their own. Of many, these are the first that lose anything."""
+    return worth_an_answer(compared)[:MAX_EXPLAINED_POLICIES]
+
+
+def worth_an_answer(compared: Compared) -> list[PolicyResult]:
+    """Of many policies, return those that lose anything, or else those that leave a gang waiting."""
+    results = list(compared.comparison.policies)
+    if len(results) <= MAX_EXPLAINED_POLICIES:
+        return results
+    losers = [row for row in results if row.stranding or row.gap or (row.losses and row.losses.has_loss)]
+    return losers or [row for row in results if row.placement.pending or row.doubts]
+
+
+def answer(subject: Subject) -> Finding:
+    """Return the answer for one policy."""
+    if timeouts := timeout_text(subject.result):
+        return Finding([timeouts, "The rest of this answer is about the time after that."]) + _of_placement(subject)
+    return _of_placement(subject)
+
+
+def _of_placement(subject: Subject) -> Finding:
+    result = subject.result
+    if (losses := result.losses) is None:
+        if result.is_cut_short:
+            return Finding(["That is not known, because the time ran out; raise --time-limit."])
+        return Finding([f"That is not known, because the placement of {result.name} failed validation."])
+    found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
+    if losses.has_loss:
+        found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
+    if found.lost:
+        return found
+    if result.doubts and subject.compared.is_of_slurm:
+        return Finding(["That is unknown."], [f"{next(iter(result.doubts.values()))}."])
+    if losses.held_back_loss and losses.held_back_loss.value:
+        return _by_rules(subject, losses)
+    if result.standing.falls_short:
+        return _against_optimum(subject, losses)
+    if tie_loss := tie_loss_text(result):
+        lost = f"Nothing if ties between nodes are broken {subject.tie_rule}, but {result.name} breaks them at random."
+        return Finding([lost], [tie_loss])
+    if result.is_cut_short:
+        return Finding(["No loss was found, but running pods may fragment the nodes; raise --time-limit."])
+    return _without_lost_gangs(subject, losses)
+
+
+def _by_own_fault(subject: Subject, losses: Losses) -> Finding | None:
+    """Return the answer if the policy leaves out gangs that have room, so that its packing is not the main cause."""
+    result = subject.result
+    gangs = losses.packing.gangs or losses.passed_over
+    lost = f"{subject.names(gangs)} had room, but still {verb(gangs, 'wait')}."
+    if losses.packing.value:
+        lost = f"{_amount(losses.packing)}. {subject.names(gangs)} could start."
+    # A gang of unequal pods can fail by packing alone, even as the first.
+    is_easy = any(len(gang.task_groups) == 1 for gang in subject.cluster.applications if gang.name in gangs)
+    if is_easy and is_external(subject.compared.runs[result.name].policy) and not result.placement.assignments:
+        return Finding([lost], ["The policy starts no gang at all."], [Change(nothing_placed_hint(subject.cluster))])
+    cached = [gang for gang in gangs if cause_of(result.placement.pending[gang]) is ReasonCode.PREDICATE_CACHE]
+    if not cached:
+        return None
+    why = [subject.reason(cached[0])]
+    changes = [Change(_AVOID_THE_CACHE)]
+    if len(cached) < len(gangs):
+        why += [decision_text(decision, gang) for gang, decision in losses.decisions.items() if gang not in cached][:1]
+        changes += _setting(subject, losses)
+    return Finding([lost], why, changes)
+
+
+def _amount(loss: PackingLoss) -> str:
+    return loss_range(loss) + " (not proved)" * (loss.value < loss.bound)
+
+
+def _by_packing(subject: Subject, losses: Losses) -> Finding:
+    packing = losses.packing
+    lost = []
+    if packing.value:
+        amount = _amount(packing)
+        gain = f"With better packing, {subject.names(packing.gangs)} could start as well"
+        lost.append(f"{gain}: {amount}." if subject.result.stranding else f"{amount}. {gain}.")
+    if others := [gang for gang in losses.passed_over if gang not in packing.gangs]:
+        turn = "their turn" if others[1:] else "its turn"
+        if not packing.value:
+            were = "were" if others[1:] else "was"
+            lost.append(f"{subject.names(others)} {were} passed over. Better packing leaves room at {turn}.")
+        elif not subject.brief:
+            lost.append(f"{subject.names(others)} would have fitted at {turn}.")
+    why = [decision_text(decision, gang) for gang, decision in losses.decisions.items()][:1]
+    if not (why or subject.result.stranding):
+        why = [subject.reason((*packing.gangs, *losses.passed_over)[0])]
+    changes = list(_setting(subject, losses))
+    if not (changes or subject.result.stranding):
+        has_cards = any(decision.may_need_other_cards for decision in losses.decisions.values())
+        choice = "cards or nodes" if has_cards else "nodes"
+        changes = [Change(f"The choice of {choice}. {NO_SETTING}")]
+    return Finding(lost, why, changes)
+
+
+def _by_rules(subject: Subject, losses: Losses) -> Finding:
+    usable = losses.held_back_loss
+    assert usable
+    gangs = f"{subject.names(usable.gangs)}, which could use {amount_text(usable.resource, usable.value)}"
+    first = next(held for held in losses.held_back if held.gang == usable.gangs[0])
+    return Finding(
+        [f"{_no_packing_loss(losses)}, but a rule holds back {gangs}."],
+        [f"{first.gang}: {held_back_text(first)}."],
+        _setting_or_hint(subject, losses),
+    )
+
+
+def _against_optimum(subject: Subject, losses: Losses) -> Finding:
+    result = subject.result
+    standing = result.standing
+    own, best = next(
+        pair for pair in zip(standing.policy, standing.best, strict=True) if pair[0].value != pair[1].value
+    )
+    optimum = "the optimum" if standing.proven else "a better placement"
+    optimal = subject.compared.comparison.shown_beside(result).placement
+    gained = [gang for gang in optimal.admitted if gang in result.placement.pending]
+    if own.counts_starts:
+        gain = amount_in_phase(best.value - own.value, own.name, subject.cluster)
+        lost = f"{_no_packing_loss(losses)}, but {optimum} gains {gain}"
+        lost += f" by starting {subject.names(gained)}" if gained else ""
+    else:
+        lost = f"{result.name} has {own.value:,} in the objective {own.name}, and {optimum} has {best.value:,}"
+    regrets = sorted(result.regrets.found, key=lambda regret: -regret.cost)
+    why = [regret_text(regret, own.name, subject.cluster) for regret in regrets[:1]]
+    changes = list(_setting(subject, losses))
+    if losses.order_price and losses.order_price.value:
+        changes.append(Change(f"Only the order or the shares: that takes room from gangs that {result.name} starts."))
+    return Finding([f"{lost}."], why or list(map(subject.reason, gained[:1])), changes)
+
+
+def _without_lost_gangs(subject: Subject, losses: Losses) -> Finding:
+    """No better placement is known. Gangs may still wait, and nodes or preferences may be wasted."""
+    result = subject.result
+    waiting = result.waiting_gangs(subject.cluster, losses.packing.resource)
+    # Beside a waiting gang, its cause must come first. The notes and the table have the rest.
+    smaller_losses = [] if waiting else [*preference_losses(result), *filter(None, [extra_nodes_text(result)])]
+    found = Finding([_verdict(subject, losses, is_qualified=bool(smaller_losses))])
+    if waiting:
+        found.lost.append(f"{series(waiting, 1 if waiting[2:] else 2)} still {verb(waiting, 'wait')}.")
+        held = next((held for held in losses.held_back if held.gang == waiting[0]), None)
+        if held:
+            found.why.append(f"{held.gang}: {held_back_text(held)}.")
+        else:
+            found.why += [*_why_it_waits(subject, waiting[0]), *_hidden_limit(subject, waiting[0])]
+        found.changes += _setting_or_hint(subject, losses)
+    found.changes[:0] = _moves_of_optimum(subject)
+    found.lost += smaller_losses
+    return found
+
+
+def _why_it_waits(subject: Subject, gang: str) -> list[str]:
+    """Give the figures of a shortage. A real scheduler's reason may add why other nodes do not count."""
+    if (deficit := subject.result.deficit) is None:
+        return [subject.reason(gang)]
+    has_own_words = not subject.brief and not subject.compared.is_of_table
+    return [deficit_text(subject, gang, deficit), *[subject.reason(gang)] * has_own_words]
+
+
+def _moves_of_optimum(subject: Subject) -> Iterator[Change]:
+    """The optimum ignores the policy's order and rules, so its moves help only a gang that lacks nodes."""
+    comparison = subject.compared.comparison
+    if (moves := comparison.moves) is None or subject.result is not comparison.policies[0]:
+        return
+    pending = subject.result.placement.pending
+    if gangs := [gang for gang in moves.gangs if cause_of(pending.get(gang, "")) in NO_ROOM]:
+        if subject.compared.is_of_slurm:
+            yield Change(requeue_text(subject, moves.moves, gangs))
+            return
+        room = f"{counted(moves.pods, 'move')} of running pods would make room for {subject.names(gangs)}"
+        steps = "" if subject.compared.is_of_table else " `gangproof what-if --gang NAME --moves` looks for steps."
+        yield Change(f"{room}.{steps}")
+
+
+def _hidden_limit(subject: Subject, gang: str) -> list[str]:
+    """If the policy blames the nodes, name a limit that would keep the gang out after any moves too."""
+    cause = subject.compared.comparison.solution.placement.pending.get(gang, "")
+    is_hidden = cause_of(cause) in LIMITS and cause_of(subject.result.placement.pending[gang]) in NO_ROOM
+    return [f"A limit keeps it out too: {cause}."] if is_hidden and not subject.result.own_optimum else []
+
+
+def _verdict(subject: Subject, losses: Losses, *, is_qualified: bool) -> str:
+    result = subject.result
+    if not (result.placement.admitted or result.placement.pending):
+        return "Nothing, because no gang is waiting."
+    if losses.may_have_loss or result.gap:
+        return "No loss was found, but that is not proved."
+    if result.doubts:
+        return "Nothing in the model, but the real outcome is unknown."
+    if result.placement.pending and subject.compared.comparison.moves:
+        return "Nothing by packing, as long as no running pod moves."
+    ties = "" if result.all_ties_tried else f", if ties are broken {subject.tie_rule}"
+    if result.placement.pending:
+        return f"Nothing by packing or by order{ties}."
+    return f"All gangs start{ties}." if is_qualified else f"Nothing. {result.name} reaches the optimum{ties}."
+
+
+def _setting(subject: Subject, losses: Losses) -> Iterator[Change]:
+    trials = subject.compared.settings.get(subject.result.name)
+    if trials and (change := setting_change(subject, trials, losses.packing.resource)):
+        yield change
+
+
+def _setting_or_hint(subject: Subject, losses: Losses) -> list[Change]:
+    changes = list(_setting(subject, losses))
+    if subject.compared.is_of_table or any(change.option for change in changes):
+        return changes
+    return [Change(" ".join([*(change.text for change in changes), _EXPLAIN_PENDING]))]
+
+
+def _no_packing_loss(losses: Losses) -> str:
+    return "No loss by packing was found" if losses.may_have_loss else "Nothing by packing"

@@ -1,0 +1,131 @@
+"""The placement setting that helps, or why none is advised, in words."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+
+from gangproof.output.text import counted
+from gangproof.placements.compare.answer.finding import Change, Subject, verb
+from gangproof.placements.compare.helpful_setting import HelpfulSetting, SettingTrials
+from gangproof.placements.compare.pod_replay import PodReplay, ReplayedSetting
+from gangproof.placements.wording.amounts import amount_text
+from reference.cluster import MEMORY
+from reference.cluster.edits import own_foreign_pods
+from reference.cluster.owners import UNLISTED
+from reference.errors import series
+from reference.manifests.core.pods import DEFAULT_SCHEDULER
+from solver_placement.comparison.scarce_resource import CPU, amount_of
+from solver_placement.disruption import was_placed
+
+ON_THIS_INPUT = "On this input"
+"""Begins the effect of a setting."""
+_REPLAY = "a replay of the running pods"
+
+
+def replay_change(subject: Subject, replay: PodReplay) -> Change | None:
+    """A replay does not know the jobs that have ended, so no gain is promised."""
+    if setting := replay.setting:
+        opening = f"With ties broken {subject.tie_rule}, that" if _rests_on_names(setting) else "That"
+        effect = f"{opening} starts {subject.names(setting.started)} in {_REPLAY}"
+        sentences = [f"For new pods, {setting.text}.", f"{effect}, but moves none of them."]
+        pods = (*subject.cluster.running, *subject.cluster.foreign)
+        if any(pod.is_pinned and was_placed(pod) and pod.origin != UNLISTED for pod in pods):
+            sentences.append("The replay assumes that their volumes allow other nodes.")
+        sentences += _tie_sentences(subject, setting)
+        return Change(
+            " ".join(sentences) + ("" if subject.brief else _untried(replay.untried)), _option(setting.policy)
+        )
+    if schedulers := _other_schedulers(subject):
+        return Change(
+            f"Pods that are in the way were placed by {series(schedulers, 2)}, so look at the settings there."
+        )
+    if replay.tried:
+        return Change(f"No setting helps in {_REPLAY} ({len(replay.tried)} tried).{_untried(replay.untried)}")
+    if replay.untried:
+        return Change(f"There was no time to try a setting in {_REPLAY}; raise --time-limit.")
+    if replay.started_anyway:
+        gangs = f"{subject.names(replay.started_anyway)} {verb(replay.started_anyway, 'start')}"
+        return Change(f"No setting is advised, because {gangs} without one in {_REPLAY}.")
+    return None
+
+
+def _other_schedulers(subject: Subject) -> list[str]:
+    """Name the schedulers of the pods that are in the way, but that the replay leaves where they are."""
+    stranding = subject.result.stranding
+    cluster = subject.cluster
+    if stranding is None:
+        return []
+    own = {pod.name for pod in own_foreign_pods(cluster)}
+    plan = stranding.requeues or stranding.plan
+    moved = {move.pod for move in (*plan.moves, *(subject.plan.moves if subject.plan else ()))}
+    others = (pod for pod in cluster.foreign if pod.name not in own and was_placed(pod))
+    # Every cluster has system pods that hold a little CPU and memory.
+    is_device = stranding.resource not in (CPU, MEMORY)
+    in_the_way = (
+        pod for pod in others if pod.name in moved or (is_device and amount_of(stranding.resource, pod.resources))
+    )
+    names = {pod.origin.scheduler if pod.origin else "another scheduler" for pod in in_the_way}
+    return sorted("kube-scheduler" if name == DEFAULT_SCHEDULER else name for name in names)
+
+
+def setting_change(subject: Subject, trials: SettingTrials, resource: str) -> Change | None:
+    """Return the best setting for the waiting gangs with all its effects, or why there is none."""
+    if (best := trials.best) is None:
+        if trials.tried:
+            return Change(f"No placement setting helps ({len(trials.tried)} tried).{_untried(trials.untried)}")
+        return Change("There was no time to try a placement setting; raise --time-limit.") if trials.untried else None
+    if best.displaced and best.gain <= 0:
+        return Change(
+            f"No placement setting is advised: the best displaces as much as it starts.{_untried(trials.untried)}"
+        )
+    if best.starts_fewer_gangs:
+        effect = f"starts {subject.names(best.started)}, but displaces {counted(len(best.displaced), 'gang')}"
+        return Change(f"No placement setting is advised: the best {effect}.{_untried(trials.untried)}")
+    replay = subject.compared.replays.get(subject.result.name)
+    stated = replay.setting.policy if replay and replay.setting else ""
+    opening = f"{ON_THIS_INPUT} with ties broken {subject.tie_rule}," if _rests_on_names(best) else f"{ON_THIS_INPUT},"
+    if stated == best.policy:
+        opening += " the same setting"
+    elif stated and subject.brief:
+        opening += " the setting below (see --verbose)"
+    else:
+        opening = f"{best.text[0].upper()}{best.text[1:]}. {opening} that"
+    effect = f"starts {subject.names(best.started)}"
+    harms = list(_harms(subject, best))
+    effect += f", but {series(harms)}" if harms else " and displaces none"
+    if best.gain:
+        effect += (
+            f": {amount_text(resource, abs(best.gain))} {'less' if best.gain < 0 else 'more'}{' in all' * bool(harms)}"
+        )
+    sentences = [f"{opening} {effect}.", *_tie_sentences(subject, best)]
+    text = " ".join(sentences) + ("" if subject.brief else _untried(trials.untried))
+    return Change(text, "" if stated == best.policy else _option(best.policy))
+
+
+def _harms(subject: Subject, setting: HelpfulSetting) -> Iterator[str]:
+    if setting.displaced:
+        yield f"displaces {subject.names(setting.displaced)}"
+    if len(setting.shrunk) == 1:
+        (shrunk,) = setting.shrunk
+        yield f"shrinks {shrunk.gang} from {counted(shrunk.pods, 'pod')} to {shrunk.pods_with_setting:,}"
+    elif setting.shrunk:
+        yield f"shrinks {subject.names([shrunk.gang for shrunk in setting.shrunk])}"
+
+
+def _rests_on_names(setting: HelpfulSetting | ReplayedSetting) -> bool:
+    """Return whether other outcomes of the ties may be worse, although none is known to be."""
+    return not (setting.all_ties_tried or setting.depends_on_ties)
+
+
+def _tie_sentences(subject: Subject, setting: HelpfulSetting | ReplayedSetting) -> Iterator[str]:
+    if gangs := setting.depends_on_ties:
+        yield f"That depends on random ties between nodes: {subject.names(gangs)} can fare worse."
+
+
+def _untried(settings: Sequence[str]) -> str:
+    return f" Raise --time-limit to try {len(settings):,} more." if settings else ""
+
+
+def _option(policy: str) -> str:
+    return shlex.join(["--policy", policy])

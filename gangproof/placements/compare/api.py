@@ -1,0 +1,240 @@
+"""Compares policies with the optimum on a snapshot, for ``compare`` and ``review``."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from gangproof.inputs.job_table import Nodes, Table, objectives_for, with_table
+from gangproof.inputs.loading import RAY, Input, JobTable, asks_ray, paths_of, reading
+from gangproof.inputs.setups import Setups
+from gangproof.placements.compare.contenders import chosen_policies, listed_policies, ray_configs, rows_of
+from gangproof.placements.compare.lineup import Lineup, choose_lineup
+from gangproof.placements.compare.report import Compared, ComparisonReport
+from gangproof.placements.compare.running import compare_rows, with_settings_tried
+from gangproof.placements.compare.tie_outcomes import BRIEF, THOROUGH
+from gangproof.placements.place.api import objectives_of
+from gangproof.placements.policy_grid import PolicyWithOptions
+from gangproof.runtime.arguments import StrPath, fields_of, with_checked_limits
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import make_directory
+from gangproof.runtime.progress import shows_progress
+from gangproof.systems import default_policy
+from gangproof.systems.moves.results import AdvisedPlan
+from reference.cluster import Cluster
+from reference.cluster.features import Feature, features
+from reference.framework.registry import is_external
+from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.compaction import compaction as fewest_nodes
+from solver_placement.comparison.compare import MANY_NODES, Comparison, Studies
+from solver_placement.comparison.lazy_fields import replace_lazily
+from solver_placement.comparison.preferences import stated_preferences
+from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.yardstick import decisive, fair_objectives
+from solver_placement.objectives.amount import with_resource
+
+if TYPE_CHECKING:
+    from gangproof.placements.launches.api import LaunchComparison
+
+_SETTINGS_SHARE = 0.1
+"""The part of the time limit that is kept for the few runs with other settings."""
+_LEAST_RUNS = 1
+"""However large the input, this many settings are tried if there is time."""
+_SIDE_SHARE = 1 / 6
+"""On many nodes, the part of the time limit for the fewest nodes, and again for the witness. On 2,000 nodes, most of
+these searches finish within it."""
+
+
+@with_checked_limits
+@shows_progress()
+@pipes_read_once()
+def compare(
+    cluster: Input | Table,
+    policies: PolicyWithOptions | Sequence[PolicyWithOptions] = (),
+    *,
+    options: Mapping[str, object] | None = None,
+    objectives: Sequence[str] = (),
+    time_limit: float = 60.0,
+    plots: StrPath | None = None,
+    compaction: int | None = None,
+    witness: bool = True,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    seed: int = 0,
+    regrets: bool = True,
+    resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> ComparisonReport | LaunchComparison:
+    """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy.
+
+    A policy has its own options as ``"volcano:config=tuned.yaml"`` or ``("volcano", {"config": [first, second]})``,
+    with a row for each combination. ``seed`` draws the outcomes of random ties. ``regrets=False`` skips the search for
+    the decisions that lose, and ``witness=False`` that for the smallest input on which a policy falls short.
+    For bundled policies, that input is sought when it is first read. ``resource``, such as ``gpu``, is that of the
+    packing loss and of the objective ``amount``. It is by default the scarce one. ``compaction`` is a number of trials,
+    each of which seeks the fewest nodes on which a policy still places its gangs.
+
+    ``cluster`` may be a table of jobs: a file, a DataFrame or a list of dictionaries, with any ``columns`` mapped.
+    ``nodes`` is then like ``"8:gpu=8,cpu=96"``, a file, a table or a cluster. Both may be Slurm's output. The default
+    objective of a table is ``amount``. If ``nodes`` is no cluster, the default policies are a few packers, after
+    kube-scheduler unless the input is Slurm's.
+
+    Files with node types and demand of Ray get the policy ``ray`` and return `LaunchComparison`.
+    """
+    began = time.monotonic()
+
+    # Validate the arguments. Ray's autoscaler has a comparison of its own.
+    policies = listed_policies(policies)
+    configs = ray_configs(policies)
+    source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    if asks_ray(source, system, RAY if configs else None):
+        from gangproof.placements.launches.api import compare_files
+
+        _refuse_for_ray(policies=not configs and policies not in ([], ["all"]), options=options)
+        _refuse_for_ray(objectives=objectives, plots=plots, compaction=compaction, resource=resource)
+        return compare_files(paths_of(source), time_limit, seed, configs or {RAY: None})
+    chosen = chosen_policies(policies)
+    asked = objectives_of(objectives)
+    if plots is not None:
+        make_directory(Path(plots))
+
+    with reading(source, system, gang_seed, shared_gpus) as loaded:
+        # Choose who takes part, and what is measured.
+        setups = Setups(source, loaded, system, gang_seed, shared_gpus)
+        lineup = choose_lineup(source, loaded, setups, chosen, options)
+        resource = None if resource is None else checked_resource(lineup.snapshot, resource)
+        goals = asked or objectives_for(source) or fair_objectives(*(row.cluster for row in lineup.rows))
+        goals = with_resource(goals, lineup.snapshot, resource)
+        studies = _choose_studies(lineup, goals, asked, time_limit, began=began, regrets=regrets, resource=resource)
+
+        # Run the policies and the solver, and then other settings of the policies that lose.
+        deadline = time.monotonic() + time_limit - studies.spent_seconds
+        found = compare_rows(lineup.rows, goals, time_limit, studies, THOROUGH, seed=seed, witness=witness)
+        if witness and studies.defers_witness:
+            deadline = _leaving_time_for_the_witness(deadline, studies)
+        found = with_settings_tried(lineup.rows, found, time_limit, deadline, least_runs=_LEAST_RUNS)
+
+    report = _describe(found, source, lineup, asked, compaction)
+    if plots is not None:
+        from gangproof.placements.compare.plots import write_plots
+
+        write_plots(Path(plots), report.cluster, report.comparison)
+    return report
+
+
+def compare_policies(
+    cluster: Cluster,
+    policies: Sequence[str] = (),
+    options: Mapping[str, object] | None = None,
+    *,
+    objectives: Sequence[str] = (),
+    time_limit: float = 60.0,
+    quick: bool = False,
+    witness: bool = True,
+) -> Compared:
+    """Compare ``policies``, by default the cluster's own scheduler, with the optimum, briefly. Raises InputError.
+
+    Without ``objectives``, priorities come first. ``quick`` skips the witness and the search for the fewest nodes.
+    """
+    rows = rows_of([(name, {}) for name in policies or [default_policy(cluster)]], options, cluster)
+    chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
+    preferences = [name for name in stated_preferences(cluster, chosen) if name == "topology"]
+    is_thorough = witness and not quick
+    studies = Studies(preferences, regrets=is_thorough, losses=True, spare_seconds=time_limit * _SETTINGS_SHARE)
+    deadline = time.monotonic() + time_limit
+    found = compare_rows(rows, chosen, time_limit, studies, BRIEF, seed=0, witness=is_thorough)
+    return with_settings_tried(rows, found, time_limit, deadline, least_runs=0 if quick else _LEAST_RUNS)
+
+
+def _choose_studies(
+    lineup: Lineup,
+    goals: Sequence[str],
+    named: Sequence[str],
+    time_limit: float,
+    *,
+    began: float,
+    regrets: bool,
+    resource: str | None,
+) -> Studies:
+    """Say what to find out beside the gaps, and in what time. ``named`` are the objectives that the caller gave."""
+    preferences = dict.fromkeys(name for row in lineup.rows for name in stated_preferences(row.cluster, goals))
+    is_large = len(lineup.snapshot.nodes) > MANY_NODES
+    side_limit = time_limit * _SIDE_SHARE if is_large else None
+    return Studies(
+        list(preferences),
+        moves=True,
+        regrets=regrets,
+        losses=True,
+        resource=resource,
+        tie_break_limit=None if named else side_limit,
+        witness_limit=side_limit,
+        spare_seconds=time_limit * _SETTINGS_SHARE,
+        # Reading a small input takes only the time of our imports, which must not use up a short limit.
+        spent_seconds=time.monotonic() - began if is_large else 0,
+        most_gangs="nodes" not in named,
+        # A user's policy may have been edited by then, and its errors belong to this call.
+        defers_witness=not any(is_external(row.policy) for row in lineup.rows),
+        moves_whole_jobs=lineup.is_of_slurm,
+    )
+
+
+def _leaving_time_for_the_witness(deadline: float, studies: Studies) -> float:
+    """The witness is sought later, so the settings end earlier. They keep their spare seconds, if those are left."""
+    after_spare_seconds = time.monotonic() + studies.spare_seconds
+    return min(deadline, max(deadline - (studies.witness_limit or 0), after_spare_seconds))
+
+
+def _describe(
+    found: Compared, source: Input, lineup: Lineup, named: Sequence[str], compaction: int | None
+) -> ComparisonReport:
+    """Add the notes and warnings about the input, and the fewest nodes in ``compaction`` trials."""
+    if named and _has_only_a_gap_in_nodes(found.comparison):
+        note = "the only gap is in nodes, for which no witness is sought"
+        found = replace(found, comparison=replace_lazily(found.comparison, witness_note=note))
+    found = replace(found, caveats=(*found.caveats, *lineup.caveats))
+    if isinstance(source, JobTable):
+        plans = {label: _without_commands_for(source, plan) for label, plan in found.plans.items()}
+        found = replace(found, plans=plans, is_of_table=True, is_of_slurm=source.is_slurm)
+    for_gangs = _compaction(found, compaction, same_pods=False)
+    is_elastic = compaction and any(Feature.ELASTIC in features(own) for own in found.clusters.values())
+    return ComparisonReport(
+        **fields_of(found),
+        snapshot=lineup.snapshot,
+        compaction=for_gangs,
+        same_pods_compaction=_compaction(found, compaction, same_pods=True) if is_elastic else for_gangs,
+        warnings=lineup.warnings_with(found.caveats),
+        has_several_objectives=len(named) > 1,
+    )
+
+
+def _without_commands_for(table: JobTable, plan: AdvisedPlan) -> AdvisedPlan:
+    """Real pods must not be evicted for a job that exists only in a table."""
+    if plan.gang not in table.jobs or not plan.commands:
+        return plan
+    doubt = f"{plan.gang} is only a row of the table: submit it and take a new snapshot before you evict anything"
+    return replace(plan, commands=(), script="", doubts=(doubt, *plan.doubts))
+
+
+def _compaction(found: Compared, trials: int | None, *, same_pods: bool) -> dict[str, tuple[int, ...]]:
+    if not trials:
+        return {}
+    return {
+        label: fewest_nodes(found.clusters[label], policy, trials=trials, same_pods=same_pods)
+        for label, policy in found.policies.items()
+    }
+
+
+def _has_only_a_gap_in_nodes(comparison: Comparison) -> bool:
+    results = comparison.policies
+    return not any(each.gap for each in results) and any(own.gap for each in results for own in each.shown_gaps)
+
+
+def _refuse_for_ray(**arguments: object) -> None:
+    for name, value in arguments.items():
+        if value:
+            raise UsageError(f"`{name}` does not apply to Ray's autoscaler, whose only policy is ray")

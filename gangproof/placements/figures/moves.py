@@ -1,0 +1,80 @@
+"""Draws the nodes that a plan of moves changes, before and after."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection
+from typing import Final
+
+from gangproof.output.owners import with_owners
+from gangproof.placements.figures.units import unit_of
+from model.results.display import counted, drawing
+from model.results.display.drawing import Panel, Row, Segment, Text
+from reference.cluster import Cluster, Node, Placement
+from reference.errors import series
+from solver_placement.comparison.scarce_resource import amount_of
+
+_MAX_NODES: Final = 10
+"""Of each kind: those that are freed, and those that get the moved pods."""
+_GANG, _MOVED, _NEW = drawing.COLOURS[:3]
+
+_Pods = dict[str, list[Segment]]
+"""By node."""
+
+
+def before_and_after(cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str) -> str:
+    """The ``gangs`` have one colour, and the moved pods another."""
+    before, after = _pods(cluster, placement, gangs, resource)
+    freed = dict.fromkeys(cell.node for cell in placement.assignments if cell.application in gangs)
+    freed |= dict.fromkeys(move.source for move in placement.moves)
+    targets = dict.fromkeys(move.target for move in placement.moves if move.target and move.target not in freed)
+    groups = {"for the gang": list(freed), "for the moved pods": list(targets)}
+    nodes = {node.name: node for node in cluster.nodes}
+    title, unit = unit_of(resource, cluster.system)
+
+    def parts(pods: _Pods) -> list[Row | Text]:
+        found: list[Row | Text] = []
+        for purpose, names in groups.items():
+            if names:
+                found.append(Text(f"{title} on {counted(len(names), 'node')} {purpose}"))
+            found += [_row(nodes[name], pods[name], resource, unit) for name in sorted(names[:_MAX_NODES])]
+            if len(names) > _MAX_NODES:
+                found.append(Text(f"and {len(names) - _MAX_NODES:,} more"))
+        return found
+
+    name = with_owners(series(sorted(gangs), 2))
+    panels = [
+        Panel("before", [f"no room for {name}"], parts(before)),
+        Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after)),
+    ]
+    legend = {_GANG: name, _MOVED: "moved pods", _NEW: "other gangs that start", drawing.GREY: "pods that stay"}
+    used = {segment.colour for node in (*freed, *targets) for segment in (*before[node], *after[node])}
+    shown = [(Segment(colour), text) for colour, text in legend.items() if colour in used]
+    return drawing.draw("The nodes before and after the moves", panels, shown)
+
+
+def _pods(cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str) -> tuple[_Pods, _Pods]:
+    bound = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
+    free = cluster.free_by_node()
+    staying = Counter({node.name: amount_of(resource, node.capacity - free[node.name]) for node in cluster.nodes})
+    for name in {*(move.pod for move in placement.moves), *(eviction.victim for eviction in placement.evictions)}:
+        staying[bound[name].node] -= amount_of(resource, bound[name].resources)
+    before = {node: [Segment(drawing.GREY, amount)] * (amount > 0) for node, amount in staying.items()}
+    after = {node: list(segments) for node, segments in before.items()}
+    for move in placement.moves:
+        segment = Segment(_MOVED, amount_of(resource, bound[move.pod].resources))
+        before[move.source].append(segment)
+        if move.target:
+            after[move.target].append(segment)
+    definitions = (status.definition for status in cluster.gangs().values())
+    requests = {(gang.name, group.name): group.pod_resource for gang in definitions for group in gang.task_groups}
+    for cell in placement.assignments:
+        size = amount_of(resource, requests[cell.application, cell.task_group])
+        after[cell.node].append(Segment(_GANG if cell.application in gangs else _NEW, size, cell.count))
+    return before, after
+
+
+def _row(node: Node, segments: list[Segment], resource: str, unit: float) -> Row:
+    capacity = amount_of(resource, node.capacity)
+    note = f"{round(drawing.units(segments) / unit, 3):.15g} of {round(capacity / unit, 3):.15g}"
+    return Row(node.name, capacity, tuple(segment for segment in segments if segment.size), note, unit=resource)

@@ -1,0 +1,1 @@
+"""``fuzz --policy``: tests a policy on generated clusters."""

@@ -1,0 +1,204 @@
+"""The result of ``fuzz`` as text."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from gangproof.output.text import counted, paragraph, percent
+from gangproof.placements.fuzz.api import Fuzzed
+from gangproof.placements.wording.amounts import amount_text
+from gangproof.placements.wording.cluster import cluster_tables
+from gangproof.placements.wording.placement import cut
+from reference.cluster import Cluster, Placement
+from reference.cluster.features import Feature
+from reference.errors import series
+from reference.framework.findings import Check
+from reference.framework.registry import is_external
+from reference.strategies.small import DESCRIPTION
+from reference.validate import Rule
+from solver_placement.fuzzing.gap import Gap
+from solver_placement.fuzzing.packing import Packing, PackingWitness
+from solver_placement.fuzzing.trial import Trial
+
+_EVENTS = {
+    "arrive": "arrives",
+    "start": "starts",
+    "finish": "finishes",
+    "evict": "is evicted",
+    "restart": "has lost a pod, and waits again",
+    "close": "is given up",
+    "add_node": "joins",
+    "remove_node": "is lost",
+}
+_BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLICATIONS, Rule.NODE_CONSTRAINT)}
+
+
+def headline(result: Fuzzed) -> str:
+    """Return the outcome in a sentence."""
+    histories = f" and {counted(result.histories, 'history', 'histories')}" if result.histories else ""
+    clusters = counted(result.clusters, "cluster") + histories
+    seed = "" if result.exhaustive else f", seed {result.seed}"
+    if result.failure:
+        return f"VIOLATED after {clusters}{seed}: {result.failure.messages[0]}"
+    if result.is_cut_short:
+        return f"UNKNOWN: the time limit was reached after {clusters} without a violation."
+    if not result.has_placed:
+        return f"VACUOUS: {result.policy} placed no pod in any of {clusters}{seed}, so no rule was tested."
+    if result.exhaustive:
+        return f"PASSED: {result.policy} keeps the rules in all {clusters} with {DESCRIPTION}."
+    inputs = f"{counted(result.clusters, 'random cluster')}{histories}{seed}"
+    if result.resources_only:
+        return f"PASSED with resources alone: {result.policy} starts whole gangs on nodes with room in {inputs}."
+    return f"PASSED: {result.policy} keeps the rules in {inputs}."
+
+
+def gap_sentence(gap: Gap) -> str:
+    """Return how often and how far the policy is below the optimum."""
+    if not gap.compared:
+        return "No cluster was compared with the optimum."
+    sample = f"the {counted(gap.compared, 'cluster')} that the solver checked"
+    if not gap.suboptimal:
+        return f"It admits the optimal weight in all of {sample}."
+    return (
+        f"It admits less weight than the optimum in {gap.suboptimal:,} of {sample}. "
+        f"The mean gap is {percent(gap.mean)}, and the worst gap is {percent(gap.worst)}."
+    )
+
+
+def packing_sentence(packing: Packing) -> str:
+    """Return how often better packing would start more, or other gangs."""
+    assumed = ", if it takes gangs in order of submission" if packing.is_order_assumed else ""
+    return (
+        f"It has a packing loss in {packing.with_packing_loss:,} of {counted(packing.compared, 'cluster')}, "
+        f"and passes over a gang in {packing.with_passed_over:,}{assumed}."
+    )
+
+
+def packing_witness_sentence(witness: PackingWitness) -> str:
+    """Introduce the cluster that loses by packing alone."""
+    loss = witness.loss
+
+    def pods(placement: Placement) -> str:
+        cells = (cell for cell in placement.assignments if cell.application not in loss.gangs)
+        return ", ".join(f"{c.application}{f' x {c.count}' * (c.count > 1)} on {c.node}" for c in cells) or "nothing"
+
+    return (
+        f"This {'minimal ' * witness.minimal}cluster loses {amount_text(loss.resource, loss.value)} by packing alone. "
+        f"The policy puts {pods(witness.placement)}. With {pods(witness.repacked)}, "
+        f"{series(list(loss.gangs), 3)} could start too."
+    )
+
+
+def notes(result: Fuzzed) -> Iterator[str]:
+    """Yield what a pass does not cover."""
+    if result.declared_partial:
+        clusters = counted(result.declared_partial, "cluster")
+        yield f"In {clusters} the policy bound part of a gang and declared it as partial. That is not a violation."
+    if result.evicting_calls:
+        yield f"It evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
+    for check, count in result.counted.items():
+        inputs = f"In {count:,} of the clusters and histories"
+        if check is Check.NEEDLESS_EVICTION:
+            yield f"{inputs} it evicted pods that were not in the way. That is not a violation."
+        else:
+            yield f"{inputs} it had a violation that it accepts: {check.value}."
+    names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
+    if result.resources_only:
+        yield (
+            "Left out by --resources-only: quotas and other limits of queues, selectors, affinities, taints, cordons, "
+            "limits on pods per node, priorities, partly placed gangs, and all optional features."
+        )
+    elif names and not result.exhaustive:
+        yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."
+
+
+def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str] = ()) -> str:
+    """Return the outcome, and the failing cluster or the witness of the worst gap."""
+    first, *log = headline(result).splitlines()
+    parts = ["\n".join([paragraph(first, indent="  "), *log])]
+    if failure := result.failure:
+        parts += [paragraph(f"Also: {each}", indent="  ") for each in failure.messages[1:4]]
+        what = "history" if failure.trace else "input"
+        title = f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
+        parts += [title, *(cut(head, rows) for head, rows in failure_tables(failure))]
+        if failure.placement:
+            parts.append(_placements({"the policy": failure.placement}))
+        if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
+            parts.append("To test the packing without such rules, add --resources-only.")
+        if result.file and (result.trace_file or not result.trace):
+            files = " and ".join(filter(None, (result.file, result.trace_file)))
+            parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")
+        return "\n\n".join(parts)
+    smallest = result.packing.witness if result.packing else None
+    if result.packing and result.packing.compared:
+        sentences = [packing_sentence(result.packing), *([packing_witness_sentence(smallest)] if smallest else [])]
+        parts.append("\n".join(map(paragraph, sentences)))
+    if smallest:
+        parts.append(_cluster(smallest.cluster))
+    if result.gap:
+        parts.append(paragraph(gap_sentence(result.gap)))
+        if result.gap.witness and smallest and not result.file:
+            parts[-1] = paragraph(f"{gap_sentence(result.gap)} -o FILE shows and saves the cluster with that gap.")
+        elif witness := result.gap.witness:
+            parts += [paragraph(witness.sentence), _cluster(witness.cluster)]
+            parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))
+            parts += [f"This cluster is saved in {result.file}."] if result.file else []
+    return "\n\n".join([*parts, *map(paragraph, notes(result))])
+
+
+def failure_tables(failure: Trial) -> Iterator[tuple[Sequence[str], Sequence[Sequence[object]]]]:
+    """Yield the head and the rows of the failing cluster, and of what happened in a history."""
+    if failure.trace is None:
+        yield from cluster_tables(failure.cluster)
+        return
+    yield from cluster_tables(replace(failure.cluster, applications=tuple(j.application for j in failure.trace.jobs)))
+    if failure.session and (timeline := failure.session.timeline):
+        added = {(each.time, each.name): each.node for each in failure.trace.node_changes if each.node}
+        rows = []
+        for event in timeline.events:
+            text = f"{event.name} {_EVENTS[event.kind]}"
+            if node := added.get((event.time_ms, event.name)):
+                _, ((_, has),) = cluster_tables(Cluster((node,), failure.cluster.queues, ()))[0]
+                if node not in failure.cluster.nodes:
+                    text += f": {has}"
+            if event.kind != "add_node" or node:
+                rows.append((_seconds(event.time_ms), text))
+        yield ("time", "event"), [*rows, (_seconds(timeline.now_ms), "last cycle")]
+
+
+def _seconds(ms: int) -> str:
+    return f"{ms / 1000:.10g} s"
+
+
+def _command(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str]) -> str:
+    if properties and is_external(result.policy):
+        options = {
+            **options,
+            "properties": ",".join([*filter(None, [str(options.get("properties", ""))]), *properties]),
+        }
+    flags = [word for name, value in options.items() for word in ("--option", f"{name}={_value(value)}")]
+    start = ["simulate", result.file, "--trace", result.trace_file] if result.trace else ["schedule", result.file]
+    return shlex.join(["gangproof", *start, "--policy", result.policy, *flags])
+
+
+def _value(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _cluster(cluster: Cluster) -> str:
+    return "\n\n".join(cut(head, rows) for head, rows in cluster_tables(cluster))
+
+
+def _placements(placements: Mapping[str, Placement]) -> str:
+    def text(placement: Placement) -> str:
+        pods = [
+            f"{a.application}/{a.task_group} x{a.count} on {a.node}"
+            for a in (*placement.assignments, *placement.partial)
+        ]
+        pods += [f"evicts {each.victim}" for each in placement.evictions]
+        pods += [f"moves {each.pod} to {each.target}" for each in placement.moves]
+        return ", ".join(pods) or "nothing"
+
+    return cut(["placed by", "pods"], [(name, text(each)) for name, each in placements.items()])

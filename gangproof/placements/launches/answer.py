@@ -1,0 +1,189 @@
+"""The nodes that Ray's autoscaler and the optimum launch, as text."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from decimal import Decimal
+from fractions import Fraction
+from typing import TYPE_CHECKING, Final
+
+from gangproof.output.text import counted, paragraph, percent, table
+from gangproof.placements.wording.placement import caveats_text, placement_text, release_text
+from reference.cluster import MEMORY, VCORE, Caveat
+from reference.cluster.amounts import show
+from reference.errors import sample
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.new_nodes import Launches
+    from gangproof.placements.launches.api import LaunchComparison
+    from gangproof.placements.place.api import Placed
+
+Rows = tuple[list[str], list[list[str]]]
+"""The head and the rows of a table."""
+_SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
+
+
+def comparison_text(result: LaunchComparison) -> str:
+    """Return a row for Ray and one for the optimum, their resources, and the difference in words."""
+    parts = [table(*side_rows(result))]
+    for row in result.rows:
+        head, amounts = resource_rows(sides(row))
+        parts += [paragraph(f"Under {row.name}:")] if result.others else []
+        parts += [table(head, amounts)] if amounts else []
+        parts.append(paragraph(f"{summary(row, 'Ray')} {basis(row)}"))
+    if any(row.placement.pending for row in result.rows):
+        parts.append("To see why demand is pending, run gangproof explain-pending.")
+    if notes := notes_of(result):
+        parts.append("\n".join(paragraph(note, indent="  ") for note in notes))
+    if result.caveats:
+        parts.append(caveats_text(result.caveats))
+    return "\n\n".join(parts) + release_text(result.release)
+
+
+def notes_of(result: LaunchComparison) -> list[str]:
+    """Return the doubts that no caveat states, and the cautions."""
+    notes = []
+    for row in result.rows:
+        own = [*_doubt_notes(row.doubts, result.caveats), *(f"caution: {text}" for text in row.cautions)]
+        notes += [f"{note} (under {row.name})" if result.others else note for note in own]
+    return notes
+
+
+def _doubt_notes(doubts: Mapping[str, str], caveats: Sequence[Caveat]) -> list[str]:
+    stated = {caveat.text for caveat in caveats}
+    return [f"unknown: {subject}: {why}" for subject, why in doubts.items() if why not in stated]
+
+
+def sides(result: LaunchComparison) -> dict[str, Launches]:
+    """Return the launches under the names of their rows."""
+    return {
+        "ray": result.launches,
+        "optimal" if result.proven and not result.doubts else "best found": result.best_launches,
+    }
+
+
+def side_rows(result: LaunchComparison) -> Rows:
+    """Return the admitted gangs, the cost and the new nodes of each side."""
+    has_costs = any(row.launches.cost is not None for row in result.rows)
+    rows = []
+    for row in result.rows:
+        _, best = sides(row)
+        names = (row.name, best if row is result else f"{best} for {row.name}")
+        placements = (row.placement, row.solution.placement)
+        for name, launches, placement in zip(names, sides(row).values(), placements, strict=True):
+            gangs = f"{len(placement.admitted):,} of {len(row.cluster.applications):,}"
+            cost = "-" if launches.cost is None else _number(launches.cost)
+            rows.append([name, gangs, *[cost] * has_costs, _nodes(launches) or "none"])
+    return ["policy", "gangs", *["cost"] * has_costs, "launches"], rows
+
+
+def resource_rows(launches: Mapping[str, Launches]) -> Rows:
+    """Return the launched and the idle amount of each resource, for each side."""
+    head = ["resource", *(f"{side} {column}".strip() for side in launches for column in ("launched", "idle"))]
+    rows = []
+    for name in dict.fromkeys(name for own in launches.values() for name in own.resources):
+        amounts = (part.get(name, Fraction(0)) for own in launches.values() for part in (own.resources, own.idle))
+        rows.append([name, *(_amount(name, amount) for amount in amounts)])
+    return head, rows
+
+
+def placed_headline(result: Placed) -> str:
+    """Return the status of ``place``, and what is admitted."""
+    gangs = counted(len(result.cluster.applications), "gang")
+    head = (
+        f"{'UNKNOWN' if result.doubts else result.status.value}: {len(result.placement.admitted):,} of {gangs} admitted"
+    )
+    if not result.weight_proven:
+        head += f", and at most {result.bound:,} can be"
+    return f"{head} ({result.method}, {result.seconds:.2f} s)"
+
+
+def placed_text(result: Placed, launches: Launches) -> str:
+    """Return the answer of ``place``: the new nodes, their resources, and the demand on each node."""
+    parts = [paragraph(placed_headline(result))]
+    parts[0] += "\n" + paragraph(f"To launch: {_nodes(launches) or 'none'}")
+    if launches.cost is not None:
+        parts[0] += f"\nCost: {_number(launches.cost)}"
+    if unproved := [phase.name for phase in result.phases if not phase.proven]:
+        parts[0] += "\n" + paragraph(f"Not proved to be the best in: {', '.join(unproved)}")
+    if launches.resources:
+        parts.append(table(*resource_rows({"": launches})))
+    parts.append(placement_text(result.cluster, result.placement))
+    parts += [paragraph(note, indent="  ") for note in _doubt_notes(result.doubts, result.cluster.caveats)]
+    if result.cluster.caveats:
+        parts.append(caveats_text(result.cluster.caveats))
+    return "\n\n".join(filter(None, parts)) + release_text(result.release)
+
+
+def summary(result: LaunchComparison, who: str) -> str:
+    """Say what ``who``, a name for Ray, admits and launches, and whether a placement does better."""
+    gangs = counted(len(result.cluster.applications), "gang")
+    text = f"{who} admits {len(result.placement.admitted):,} of {gangs}"
+    if result.launches.nodes:
+        text += f" and launches {_described(result.launches)}"
+    unsure = f", {proviso(result)}" if result.doubts else ""
+    if result.shortfall is None:
+        if result.doubts:
+            return f"{text}. No placement is known to do better{unsure}."
+        return (
+            f"{text}, the best possible."
+            if result.proven
+            else f"{text}. No better placement was found, but one may exist."
+        )
+    best = f"{'The best' if result.proven else 'A better'} placement admits {len(result.solution.placement.admitted):,}"
+    return f"{text}. {best} and launches {_described(result.best_launches)}{unsure}."
+
+
+def basis(result: LaunchComparison) -> str:
+    """Name the objective in which Ray falls short, or else how launches are compared."""
+    if result.shortfall is not None:
+        return f"Ray {shortfall_text(result)}."
+    if result.launches.cost is not None:
+        return "Launches are compared by their prices."
+    return "Without prices, launches are compared by GPUs, then CPUs, memory and nodes."
+
+
+def shortfall_text(result: LaunchComparison) -> str:
+    """Return by how much Ray falls short, as a predicate such as "launches 60.0 % more CPUs"."""
+    assert result.shortfall is not None
+    own = result.shortfall.ray
+    best = result.shortfall.best
+    if result.shortfall.objective == "admission":
+        return f"admits {percent(Fraction(best - own, best))} fewer gangs"
+    more = f"{percent(Fraction(own - best, best))} more" if best else "more"
+    if result.shortfall.objective == "cost":
+        return f"costs {more} than needed"
+    resource = result.shortfall.objective.removeprefix("launched ")
+    return f"launches {more} {_SIZES.get(resource, resource)} than needed"
+
+
+def proviso(result: LaunchComparison) -> str:
+    """Return why the comparison is in doubt, as a clause. It is empty if there is no doubt."""
+    return f"but the input says too little about {sample(list(result.doubts), 2)}" if result.doubts else ""
+
+
+def _described(launches: Launches) -> str:
+    """Return the nodes with their accelerators and CPUs, or with whatever else they have."""
+    if not launches.nodes:
+        return "no node"
+    names = [name for name in launches.resources if name in ("GPU", "TPU", "CPU")] or list(launches.resources)
+    amounts = [
+        f"{_amount(name, launches.resources[name])} {name} ({_amount(name, launches.idle[name])} idle)"
+        for name in names
+    ]
+    text = counted(sum(launches.nodes.values()), "node")
+    if amounts:
+        text += f" with {' and '.join(amounts)}"
+    return text if launches.cost is None else f"{text} for {_number(launches.cost)}"
+
+
+def _nodes(launches: Launches) -> str:
+    return ", ".join(f"{count:,} {name}" for name, count in launches.nodes.items())
+
+
+def _amount(name: str, amount: Fraction) -> str:
+    return show(MEMORY, int(amount)) if name.endswith("memory") else _number(amount)
+
+
+def _number(value: Fraction) -> str:
+    return f"{(Decimal(value.numerator) / value.denominator).normalize():,f}"

@@ -1,0 +1,268 @@
+"""Compares the nodes that Ray's autoscaler launches with the best ones, for ``compare``, ``place`` and ``review``."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from typing import Any, Final
+
+from gangproof.inputs.loading import RAY
+from gangproof.output.answer import Viewed
+from gangproof.placements.compare.new_nodes import Launches
+from gangproof.systems import release_of
+from gangproof.systems.ray.demand import RayAnalysis
+from gangproof.systems.releases import Release
+from reference.cluster import Caveat, Cluster, Placement
+from reference.schedulers.ray import SchedulingRequest
+from reference.schedulers.ray.as_cluster import Decision, decide
+from reference.schedulers.ray.holdings import UNIT, exact
+from reference.schedulers.ray.instance_types import doubt_about_types
+from reference.schedulers.ray.prices import MILLION
+from reference.schedulers.ray.read import load_request
+from reference.schedulers.ray.request import GPU
+from reference.validate import Violation, validate
+from solver_placement import Solution, Status, solve
+from solver_placement.answer import gap
+from solver_placement.classes.launches import size_resources
+
+_ALWAYS_SHOWN: Final = (GPU, "TPU", "CPU", "memory")
+
+
+@dataclass(frozen=True, slots=True)
+class Shortfall:
+    """The first objective in which Ray does worse than the best placement, with the value of each."""
+
+    objective: str
+    ray: int
+    best: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LaunchComparison(Viewed):
+    """One decision of Ray's autoscaler, whose ``placement`` is on ``cluster``, beside the best ``solution``."""
+
+    cluster: Cluster = field(repr=False)
+    placement: Placement = field(repr=False)
+    launches: Launches
+    refusals: tuple[Violation, ...]
+    solution: Solution = field(repr=False)
+    best_launches: Launches
+    objectives: tuple[str, ...]
+    shortfall: Shortfall | None
+    doubts: Mapping[str, str]
+    """The demand and the node types about which the input says too little, each with the reason."""
+    assumptions: tuple[str, ...]
+    cautions: tuple[str, ...]
+    caveats: tuple[Caveat, ...] = ()
+    warnings: tuple[str, ...] = ()
+    release: Release | None = None
+    name: str = RAY
+    """The policy with its options, as on the command line."""
+    others: tuple[LaunchComparison, ...] = ()
+    """The further rows, each with another configuration and with an optimum of its own."""
+
+    @property
+    def rows(self) -> tuple[LaunchComparison, ...]:
+        """This comparison, and the ``others``."""
+        return self, *self.others
+
+    @property
+    def all_refusals(self) -> list[str]:
+        """The rules that any placement breaks, each after the name of its row."""
+        refusals = [f"{row.name}: {refusal}" for row in self.rows for refusal in row.refusals]
+        return refusals + [f"optimal: {refusal}" for row in self.rows for refusal in row.solution.refusals]
+
+    @property
+    def is_valid(self) -> bool:
+        """Whether the placement passes validation. If not, ``gap`` means nothing."""
+        return not self.refusals
+
+    @property
+    def gap(self) -> Fraction:
+        """The share of the bound on the admitted gangs that Ray misses."""
+        return gap(len(self.placement.admitted), self.solution.bound)
+
+    @property
+    def proven(self) -> bool:
+        """Whether the optimum is known. With prices, the size only breaks ties and needs no proof."""
+        phases = self.solution.phases
+        return all(phase.proven for phase in (phases[:2] if "cost" in self.objectives else phases))
+
+
+def compare_launches(request: SchedulingRequest, time_limit: float, seed: int = 0) -> LaunchComparison:
+    """Let Ray decide, solve the same question within ``time_limit`` seconds, and validate both. Raises InputError."""
+    decision = decide(request)
+    solution = best_launches(request, decision, time_limit=time_limit, seed=seed)
+    launched = dict(sorted(decision.reply.to_launch.items()))
+    return LaunchComparison(
+        cluster=replace(decision.answered, system=RAY),
+        placement=decision.placement,
+        launches=launches_of(request, decision, decision.answered, decision.placement),
+        refusals=tuple(validate(decision.answered, decision.placement)),
+        solution=solution,
+        best_launches=launches_of(request, decision, solution.cluster, solution.placement),
+        objectives=_objectives(request),
+        shortfall=_shortfall(request, decision, launched, solution),
+        doubts=doubts_about(request),
+        assumptions=tuple(_assumptions(request, decision)),
+        cautions=tuple(_cautions(decision)),
+    )
+
+
+def compare_files(
+    paths: Sequence[str], time_limit: float, seed: int, configs: Mapping[str, str | None]
+) -> LaunchComparison:
+    """Like ``compare_launches``, with the caveats and warnings of the files. ``configs`` has the file of each row."""
+    inputs = {name: load_request(paths, config=config) for name, config in configs.items()}
+    first, *others = (
+        replace(
+            compare_launches(request, time_limit / len(inputs), seed),
+            name=name,
+            caveats=files.caveats,
+            warnings=tuple(map(str, files.warnings)),
+            release=release_of(RAY, request.release),
+        )
+        for name, (request, files) in inputs.items()
+    )
+    return replace(
+        first,
+        others=tuple(others),
+        caveats=tuple(dict.fromkeys(each for row in (first, *others) for each in row.caveats)),
+        warnings=tuple(dict.fromkeys(each for row in (first, *others) for each in row.warnings)),
+    )
+
+
+def _objectives(request: SchedulingRequest) -> tuple[str, ...]:
+    return ("admission", "cost", "size") if request.export.prices else ("admission", "size")
+
+
+def best_launches(
+    request: SchedulingRequest,
+    decision: Decision,
+    *,
+    time_limit: float,
+    objectives: Sequence[str] = (),
+    gangs: Sequence[str] = (),
+    launch: bool = True,
+    **options: Any,
+) -> Solution:
+    """Place the demand, or only ``gangs``. The ``options`` are those of ``solve``."""
+    deadline = time.monotonic() + time_limit
+
+    def solved(asked: Decision) -> Solution:
+        question = asked.question if launch else replace(asked.question, node_types=())
+        if gangs:
+            from solver_placement.explain import waiting_gang
+
+            question = replace(
+                question, applications=tuple(waiting_gang(question, name) for name in dict.fromkeys(gangs))
+            )
+        has_start = launch and not gangs and not validate(asked.answered, asked.placement)
+        return solve(
+            question,
+            time_limit=max(deadline - time.monotonic(), 0),
+            objectives=objectives or _objectives(request),
+            launch=launch,
+            max_launches=asked.max_launches,
+            starts=[asked.placement] if has_start else [],
+            **options,
+        )
+
+    relaxed = solved(decision)
+    if decision.fits_cards(relaxed.cluster, relaxed.placement):
+        return relaxed
+    return _with_bounds_of(relaxed, solved(decide(request, round_up=True)))
+
+
+def _with_bounds_of(relaxed: Solution, valid: Solution) -> Solution:
+    """A bound of the relaxation holds as long as the valid placement has the same values in the phases before it.
+
+    After that, zero bounds what is minimised. Nothing bounds what is maximised, so such a phase is left out.
+    """
+    phases = []
+    is_equal = True
+    for loose, own in zip(relaxed.phases, valid.phases, strict=True):
+        if is_equal or own.sign < 0:
+            phases.append(replace(own, bound=loose.bound if is_equal else 0))
+        is_equal = is_equal and loose.value == own.value
+    is_proven = len(phases) == len(valid.phases) and all(phase.proven for phase in phases)
+    status = Status.OPTIMAL if is_proven else Status.FEASIBLE
+    return replace(valid, phases=tuple(phases), bound=relaxed.bound, nodes_bound=0, status=status)
+
+
+def launches_of(request: SchedulingRequest, decision: Decision, cluster: Cluster, placement: Placement) -> Launches:
+    """Measure the nodes of ``cluster`` that the question of ``decision`` does not have."""
+    present = {node.name for node in decision.question.nodes}
+    nodes = Counter(node.node_type for node in cluster.nodes if node.name not in present)
+    total = Counter[str]()
+    for name, count in nodes.items():
+        amounts = exact(request.node_types[name].resources.items(), request.arithmetic.unit)
+        total.update({resource: amount * count for resource, amount in amounts.items()})
+    idle = total.copy()
+    for cell in placement.assignments:
+        if cell.node not in present:
+            bundle = decision.bundles[cell.application, cell.task_group]
+            idle.subtract({resource: amount * cell.count for resource, amount in bundle.items()})
+    shown = [name for name in dict.fromkeys((*_ALWAYS_SHOWN, *sorted(request.asked))) if total[name]]
+    prices = request.export.prices
+    return Launches(
+        dict(sorted(nodes.items())),
+        {name: Fraction(total[name], UNIT) for name in shown},
+        {name: Fraction(idle[name], UNIT) for name in shown},
+        Fraction(sum(prices.get(name, 0) * count for name, count in nodes.items()), MILLION) if prices else None,
+    )
+
+
+def _shortfall(
+    request: SchedulingRequest, decision: Decision, launched: Mapping[str, int], best: Solution
+) -> Shortfall | None:
+    admitted = len(decision.placement.admitted)
+    if admitted != best.objective.weight:
+        return Shortfall("admission", admitted, best.objective.weight) if admitted < best.objective.weight else None
+    types = decision.question.node_types
+    measures = {"cost": {kind.name: kind.price for kind in types}}
+    if not request.export.prices:
+        resources = size_resources(decision.question)
+        measures = {f"launched {name}": {kind.name: kind.capacity.amount(name) for kind in types} for name in resources}
+        measures["launched nodes"] = {kind.name: 1 for kind in types}
+    for objective, by_type in measures.items():
+        own, least = (sum(by_type[name] * count for name, count in side.items()) for side in (launched, best.launched))
+        if own != least:
+            return Shortfall(objective, own, least) if own > least else None
+    return None
+
+
+def doubts_about(request: SchedulingRequest) -> dict[str, str]:
+    """Return what ``explain-pending`` cannot say about the present, and the node types of unknown size."""
+    doubts = {}
+    for diagnosis in RayAnalysis(request, time_limit=0).pending:
+        if diagnosis.status.is_open:
+            doubts[diagnosis.gang] = str(diagnosis.reason)
+    if doubt := doubt_about_types(request):
+        doubts["the node types"] = doubt
+    return doubts
+
+
+def _assumptions(request: SchedulingRequest, decision: Decision) -> Iterator[str]:
+    yield "this is one decision of the autoscaler; each placement group and each request has weight 1"
+    if request.export.prices:
+        yield "the optimum serves the most demand at the lowest cost; Ray does not know the prices"
+    else:
+        yield "without prices, the optimum launches the fewest declared GPUs, then CPUs, memory and nodes"
+    yield "nodes for min_workers and request_resources are launched as Ray does, in both placements"
+    yield "preferences among label selectors and node types bind only Ray"
+    if decision.question.running:
+        yield "the input does not say which GPU a running share is on, so the optimum may assume any"
+
+
+def _cautions(decision: Decision) -> Iterator[str]:
+    for node in decision.reply.to_terminate:
+        if node.cause:
+            yield f"Ray terminates {node.instance or node.node_type}: {node.cause.value}"
+    if not decision.reply.constraint_is_met:
+        yield "request_resources cannot be satisfied"
+    if not decision.question.applications:
+        yield "the input has no demand, so nothing is placed: add a JSON file with requests or gangs"

@@ -1,0 +1,50 @@
+"""The JSON of ``compare`` for Ray's autoscaler. It has the keys of any other comparison where they apply."""
+
+from __future__ import annotations
+
+from gangproof.output.json_views import At, View, each
+from gangproof.placements.json import PLACEMENT
+from gangproof.placements.launches.api import LaunchComparison
+from gangproof.placements.place.json import PHASE, SOLUTION
+
+
+def _weight(result: LaunchComparison) -> int:
+    return len(result.placement.admitted)
+
+
+def _nodes_used(result: LaunchComparison) -> int:
+    return result.placement.nodes_used()
+
+
+def _as_policies(result: LaunchComparison) -> list[LaunchComparison]:
+    return list(result.rows)
+
+
+_OPTIMUM = View(
+    "BestLaunches",
+    "The best placement. objective and bound count admitted gangs.",
+    At("solution", SOLUTION),
+    "solution.launched solution.refusals",
+    launches="best_launches",
+    phases=each("solution.phases", PHASE),
+)
+_RAY = View(
+    "RayPolicy",
+    """Ray's decision. gap refers to the admitted gangs, and shortfall to the first objective in which it is worse.
+    doubts are the demand and the node types about which the input says too little.
+    own_optimum is the best placement under this row's configuration.""",
+    "gap is_valid shortfall doubts launches refusals",
+    At("placement", PLACEMENT),
+    name="name",
+    objective=_weight,
+    nodes_used=_nodes_used,
+    launched="launches.nodes",
+    own_optimum=_OPTIMUM,
+)
+COMPARE_RAY = View(
+    "RayCompareAnswer",
+    "One decision of Ray's autoscaler beside the optimum.",
+    "objectives assumptions cautions caveats warnings release",
+    policies=each(_as_policies, _RAY),
+    optimal=_OPTIMUM,
+)

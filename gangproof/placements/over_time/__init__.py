@@ -1,0 +1,1 @@
+"""``simulate`` with several policies or seeds."""

@@ -1,0 +1,138 @@
+"""A comparison of policies over time as text."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator
+from fractions import Fraction
+
+from gangproof.output.owners import showing_owners
+from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime
+from gangproof.placements.simulate.answer import span, unit_for
+from gangproof.placements.wording.placement import caveats_text, release_text
+from reference.errors import series
+from reference.simulation.estimates import Estimate
+from reference.simulation.jobs import JobState
+
+_MAX_LABEL = 24
+_LAST_COLUMN = 16
+"""The room that ``table`` keeps for wrapping its last column."""
+
+
+def over_time_text(result: ComparedOverTime) -> str:
+    """Return the table, what it means, and the caveats."""
+    with showing_owners(result.display_names):
+        figures = "\n\n".join(_tables(*columns(result)))
+        parts = [paragraph(headline(result)), figures, "\n".join(map(paragraph, notes(result)))]
+        parts.append(caveats_text(result.caveats) if result.caveats else "")
+        return "\n\n".join(filter(None, parts)) + release_text(result.release)
+
+
+def _tables(head: list[str], rows: list[list[str]]) -> Iterator[str]:
+    """Yield the table, and another with the columns that do not fit. A very long label gets a line of its own."""
+    widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
+    first, room = list(range(1, len(head))), WIDTH - min(widths[0], _MAX_LABEL)
+    for name in ("p99 wait", "queued", "slowdown"):
+        if sum(2 + widths[i] for i in first) > room:
+            first = [i for i in first if not head[i].startswith(name)]
+    for kept in filter(None, (first, [i for i in range(1, len(head)) if i not in first])):
+        titles, *cells = ([row[i] for i in (0, *kept)] for row in (head, *rows))
+        # The last column holds figures, which need no room for wrapping.
+        yield table(titles, cells, WIDTH + max(_LAST_COLUMN - widths[kept[-1]], 0))
+
+
+def headline(result: ComparedOverTime) -> str:
+    """Return what was simulated."""
+    jobs, seeds = result.rows[0].samples[0].metrics.submitted, result.seeds
+    which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
+    parts = [f"{counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}", which]
+    common = (
+        f"{n}={value}" for row in result.rows for n, value in row.first.options.items() if n not in row.own_options
+    )
+    parts += dict.fromkeys(common)
+    if result.skipped_rows:
+        parts.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
+    return ", ".join(parts)
+
+
+def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
+    """Return the head and the rows of the table. All times have one unit, so that they compare at a glance."""
+    unit, size = _unit(result)
+
+    def time(ms: float) -> str:
+        return f"{ms / size:,.1f}"
+
+    def jobs(count: float) -> str:
+        return f"{count:,.1f}".removesuffix(".0")
+
+    cells = {
+        f"completion, {unit}": [_cell(row.completion, time) for row in result.rows],
+        f"wait, {unit}": [_cell(row.wait, time) for row in result.rows],
+        f"queued, {unit}": [_cell(row.queued, time) for row in result.rows],
+        f"p99 wait, {unit}": [_cell(row.p99_wait, time) for row in result.rows],
+        "slowdown": [_cell(row.bounded_slowdown, "{:,.2f}".format) for row in result.rows],
+    }
+    if all(row.queued == row.wait for row in result.rows):
+        del cells[f"queued, {unit}"]
+    if any(row.never_started.mean for row in result.rows):
+        cells["never start"] = [_cell(row.never_started, jobs, has_margin=False) for row in result.rows]
+    if any(row.unfinished.mean != row.never_started.mean for row in result.rows):
+        cells["never end"] = [_cell(row.unfinished, jobs, has_margin=False) for row in result.rows]
+    if result.status:
+        cells["gap, %"] = list(map(_gap_cell, result.rows))
+    labels = [row.label for row in result.rows]
+    return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
+
+
+def _unit(result: ComparedOverTime) -> tuple[str, int]:
+    return unit_for(min((row.completion.mean for row in result.rows if row.completion), default=0) // 10)
+
+
+def _cell(estimate: Estimate | None, show: Callable[[float], str], *, has_margin: bool = True) -> str:
+    if estimate is None:
+        return "-"
+    margin = f" ± {show(estimate.margin)}" if has_margin and estimate.margin is not None else ""
+    return show(float(estimate.mean)) + margin
+
+
+def _gap_cell(row: PolicyOverTime) -> str:
+    """Return the gap, or the range in which it lies, rounded outwards."""
+    if row.gap is None or row.least_gap is None or row.gap == row.least_gap:
+        return _cell(row.gap, lambda share: f"{100 * share:,.1f}")
+    digits = 0 if row.gap.mean - row.least_gap.mean > Fraction(1, 20) else 1
+    low, high = math.floor(row.least_gap.mean * 100 * 10**digits), math.ceil(row.gap.mean * 100 * 10**digits)
+    return f"{low / 10**digits:,.{digits}f} to {high / 10**digits:,.{digits}f}"
+
+
+def notes(result: ComparedOverTime) -> Iterator[str]:
+    """Yield how to read the table."""
+    yield from dict.fromkeys(each.text for row in result.rows for each in row.dropped_rules)
+    if len(result.seeds) > 1:
+        yield "Figures are means over the seeds, with 95 % confidence intervals."
+    if len({row.unfinished.mean for row in result.rows}) > 1:
+        yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
+    for row in result.rows:
+        if failed := [job for job in row.first.run.jobs if job.state is JobState.FAILED]:
+            example = f"{failed[0].name}: {failed[0].reason}"
+            yield f"Under {row.label}, {counted(len(failed), 'job')} failed, such as {example}."
+    if (bound := result.completion_bound) is not None:
+        yield bound_text(bound, is_proved=result.status == "optimal", unit=_unit(result))
+        if others := [row.label for row in result.rows if row.first.status][1:]:
+            yield f"A policy with other quotas or rules is measured against its own optimum: {series(others)}."
+        resuming = [row.label for row in result.rows if any(each.metrics.preemptions for each in row.samples)]
+        if resuming:
+            yield f"There is no gap for {series(resuming)}: jobs that resume after preemption can beat that optimum."
+        if any(row.gap is None and row.label not in resuming for row in result.rows):
+            yield "A policy has no gap if it finishes other jobs than optimal, or ignores a rule such as topology."
+
+
+def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> str:
+    """Return what the gap refers to. ``unit`` is that of the table above it."""
+    time = f"{float(bound / unit[1]):,.1f} {unit[0]}" if unit else span(bound)
+    if is_proved:
+        return f"The gap is to the least mean completion time without preemption, {time}."
+    return (
+        "The optimum is not proved, so each gap is a range. Without preemption, the least mean completion time lies "
+        f"between the proved bound of {time} and that of optimal. A larger --time-limit may narrow the range."
+    )

@@ -1,0 +1,244 @@
+"""Runs several policies and seeds on the same jobs, on the workers of a sweep."""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from gangproof.inputs.job_table import Nodes
+from gangproof.inputs.loading import Input, policy_name
+from gangproof.inputs.node_reading import file_of
+from gangproof.inputs.setups import CONFIG
+from gangproof.inputs.simulation_input import SimulationInput, check_outputs, read_inputs
+from gangproof.output.spreadsheet import csv_lines
+from gangproof.placements.over_time.result import (
+    ComparedOverTime,
+    PolicyOverTime,
+    Result,
+    Sample,
+    compared,
+    is_same_problem,
+)
+from gangproof.placements.policy_grid import PolicyWithOptions, Setting, setting_text, settings_of
+from gangproof.placements.simulate.api import (
+    OPTIMAL,
+    OVER_TIME,
+    Choice,
+    knows_durations,
+    run_policy,
+    starts_from_snapshot,
+)
+from gangproof.runtime.arguments import StrPath, check_limits, value_text
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import write_text
+from gangproof.runtime.progress import counting, shows_progress
+from reference.external.guard import RESERVED_OPTIONS
+from reference.framework import PolicyLike, get_policy
+from reference.framework.registry import is_external
+from reference.simulation import Workload
+from reference.simulation.job_table import COLUMNS, job_rows
+
+MAX_SEEDS = 10_000
+
+
+@shows_progress(counting("runs"))
+def compare_over_time(
+    cluster: Input | None = None,
+    policies: PolicyLike | Iterable[PolicyWithOptions] | None = None,
+    *,
+    trace: StrPath | Workload | None = None,
+    settings: StrPath | None = None,
+    seed: int = 0,
+    seeds: int = 1,
+    options: Mapping[str, object] | None = None,
+    order: str = "fifo",
+    strict: bool = False,
+    time_limit: float | None = None,
+    steps_per_second: int = 10,
+    throughputs: StrPath | None = None,
+    gpu_type: str | None = None,
+    system: str | None = None,
+    backend: str = "loky",
+    workers: int | None = None,
+    address: str | None = None,
+    progress: Callable[[int, int], None] | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+    jobs_csv: StrPath | None = None,
+) -> ComparedOverTime:
+    """Simulate each policy, by default the cluster's own, on the same jobs with ``seeds`` seeds from ``seed`` on.
+
+    ``order`` and ``strict`` apply to the policies that have them, and ``options`` to all but ``optimal``. A policy has
+    its own options as ``"easy:backfill=none,any"`` or ``("easy", {"backfill": ["none", "any"]})``, with a row for each
+    combination. The option ``config`` names a file that replaces a reference scheduler's configuration.
+    Such grids and several seeds run on a ``backend`` of `sweep`. ``progress`` gets the finished and the
+    total number of runs. The other arguments are those of `simulate_cluster`.
+    """
+    check_limits(time_limit=time_limit, steps_per_second=steps_per_second, workers=workers)
+    if not (hasattr(seeds, "__index__") and 1 <= seeds <= MAX_SEEDS):
+        raise UsageError(f"`seeds` must be an integer from 1 to {MAX_SEEDS:,}, not {seeds!r}")
+    given = [policies] if isinstance(policies, str) or not isinstance(policies, Iterable) else list(policies)
+    if not given:
+        raise UsageError("no policy; name at least one")
+    grid = [setting for each in given for setting in settings_of(each)]
+    grid = [each for number, each in enumerate(grid) if each not in grid[:number]]
+    names = [policy_name(policy, *OVER_TIME) for policy, _ in grid]
+    choices = list(map(with_own_options, _choices(names, Choice(None, options, order, strict, time_limit)), grid))
+    check_outputs([jobs_csv], cluster, trace, settings, throughputs, file_of(nodes))
+    files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
+    reads = read_inputs([(each.policy, each.options) for each in choices], *files)
+    read = reads[names.index(OPTIMAL) if OPTIMAL in names else 0]
+    all_seeds = tuple(range(seed, seed + seeds))
+    warnings = list(read.warnings)
+    is_grid = len(grid) > len(given)
+    for number in _other_questions(read, reads):
+        setting = _setting(choices[number], reads[number])
+        note = f"with {setting_text(setting)}, {names[number] or 'the scheduler'} has other quotas or rules"
+        warnings.append(f"{note}, and so its own optimum" if OPTIMAL in names else note)
+        if OPTIMAL in names:
+            grid.append((OPTIMAL, setting))
+            choices.append(choices[names.index(OPTIMAL)])
+            reads.append(reads[number])
+    may_replay = not any(knows_durations(each.policy) for each in choices)
+    is_live = any(starts_from_snapshot(*each, may_replay=may_replay) for each in zip(reads, choices, strict=True))
+    if seeds > 1 and not is_live and not _is_random(read):
+        all_seeds = (seed,)
+        warnings.append("nothing is random in a trace without random failures, so only the first seed was run")
+    tasks = [
+        _Task(own, policy, choice, each, each == seed, is_live, jobs_csv is not None)
+        for (policy, _), choice, own in zip(grid, choices, reads, strict=True)
+        for each in all_seeds
+    ]
+    is_parallel = len(all_seeds) > 1 or is_grid or (backend, workers, address) != ("loky", None, None)
+    results = _run_all(tasks, (backend, workers, address) if is_parallel else None, progress)
+    by_policy = [results[start : start + len(all_seeds)] for start in range(0, len(results), len(all_seeds))]
+    found = compared(read, [[result for result, _ in runs] for runs in by_policy], all_seeds, warnings, reads)
+    rows = tuple(_labelled(row, own) for row, (_, own) in zip(found.rows, grid, strict=True))
+    if jobs_csv is not None:
+        jobs = ((row.label, *job) for row, runs in zip(rows, by_policy, strict=True) for _, own in runs for job in own)
+        write_text(Path(jobs_csv), csv_lines(itertools.chain([COLUMNS], jobs)))
+    return replace(found, rows=rows)
+
+
+def _other_questions(main: SimulationInput, reads: Sequence[SimulationInput]) -> list[int]:
+    """Return the first policy of each input whose optimum may differ from that of ``main``."""
+    found: list[int] = []
+    for number, read in enumerate(reads):
+        if not any(is_same_problem(read, other) for other in (main, *(reads[each] for each in found))):
+            found.append(number)
+    return found
+
+
+def _setting(choice: Choice, read: SimulationInput) -> dict[str, object]:
+    """Return what gives a policy an input of its own."""
+    options = choice.options or {}
+    return {CONFIG: options[CONFIG]} if CONFIG in options else {"system": read.cluster.system}
+
+
+def _labelled(row: PolicyOverTime, own: Mapping[str, object]) -> PolicyOverTime:
+    if row.policy == OPTIMAL:  # it has no options, but may have the input of a policy that has
+        row = replace(row, first=replace(row.first, options={name: value_text(own[name]) for name in own}))
+    return replace(row, own_options=tuple(name for name in own if name in row.first.options))
+
+
+def with_own_options(choice: Choice, setting: Setting) -> Choice:
+    """Let a policy's own options replace the common ones. For a bundled policy, they include its flags."""
+    own = dict(setting[1])
+    if not is_external(choice.policy or ""):
+        order, strict = own.pop("order", choice.order), own.pop("strict", choice.strict)
+        if strict not in (True, False):
+            raise UsageError(f"the option strict must be true or false, not {strict!r}")
+        choice = replace(choice, order=str(order), strict=bool(strict))
+    return replace(choice, options={**(choice.options or {}), **own}) if own else choice
+
+
+def _choices(names: Sequence[str | None], flags: Choice) -> list[Choice]:
+    """Give each policy the flags that it has. A flag that none has goes to all, which refuse it."""
+
+    def has(name: str | None, flag: str) -> bool:
+        if knows_durations(name):
+            return flag == "strict" and name != OPTIMAL
+        return name is None or flag in get_policy(name).simulator_flags
+
+    def options_of(name: str | None) -> Mapping[str, object] | None:
+        if name == OPTIMAL and len(names) > 1:
+            return None
+        if not flags.options or is_external(name or "") or not any(is_external(each or "") for each in names):
+            return flags.options
+        return {key: value for key, value in flags.options.items() if key not in RESERVED_OPTIONS}
+
+    if flags.time_limit is not None and OPTIMAL not in names:
+        raise UsageError("`time_limit` applies only to the policy optimal")
+    unknown = {flag for flag in ("order", "strict") if not any(has(name, flag) for name in names)}
+    return [
+        Choice(
+            name,
+            options_of(name),
+            flags.order if has(name, "order") or "order" in unknown else "fifo",
+            flags.strict and (has(name, "strict") or "strict" in unknown),
+            flags.time_limit,
+        )
+        for name in names
+    ]
+
+
+def _is_random(read: SimulationInput) -> bool:
+    return read.trace is None or bool(read.given.settings.pod_mtbf_ms or read.given.settings.node_mtbf_ms)
+
+
+@dataclass(frozen=True, slots=True)
+class _Task:
+    """``policy`` is as the caller gave it, because another process cannot find a function by its name."""
+
+    read: SimulationInput
+    policy: PolicyLike | None
+    choice: Choice
+    seed: int
+    is_first: bool
+    is_live: bool
+    lists_jobs: bool
+
+
+_Outcome = tuple[Result, list[Sequence[object]]]
+"""A result, and the rows of its jobs without their label."""
+
+
+def _run_all(
+    tasks: Sequence[_Task],
+    where: tuple[str, int | None, str | None] | None,
+    progress: Callable[[int, int], None] | None,
+) -> list[_Outcome]:
+    def collect(results: Iterable[_Outcome]) -> list[_Outcome]:
+        found: list[_Outcome] = []
+        for result in results:
+            found.append(result)
+            if progress:
+                progress(len(found), len(tasks))
+        return found
+
+    if where is None:
+        return collect(map(_run, tasks))
+    from joblib import Parallel, cpu_count, delayed
+
+    from gangproof.runtime.backends import workers_of
+
+    backend, workers, address = where
+    with workers_of(backend, min(workers or cpu_count(), len(tasks)), address):
+        calls = (delayed(_run_elsewhere)(task, os.getcwd()) for task in tasks)  # noqa: PTH109
+        return collect(Parallel(return_as="generator", batch_size=1)(calls))
+
+
+def _run_elsewhere(task: _Task, directory: str) -> _Outcome:
+    if os.path.isdir(directory):  # noqa: PTH112 - a worker is reused, and a policy's path may be relative
+        os.chdir(directory)
+    return _run(replace(task, choice=replace(task.choice, policy=policy_name(task.policy, *OVER_TIME))))
+
+
+def _run(task: _Task) -> _Outcome:
+    result = run_policy(task.read, task.choice, task.seed, task.is_live)
+    sample = Sample(task.seed, result.run.metrics, result.completion_bound, violations=result.violations)
+    _, *jobs = job_rows([("", task.seed, result.run)] if task.lists_jobs else [])
+    return (sample, result if task.is_first else None), [job[1:] for job in jobs]

@@ -1,0 +1,191 @@
+"""The result of `compare_over_time`: the means of each policy, and its gap to the optimum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from typing import Literal
+
+from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.simulation_input import SimulationInput
+from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_one
+from gangproof.placements.simulate.api import Simulated
+from reference.cluster import Caveat, Cluster
+from reference.cluster.features import RULES, Feature, features
+from reference.simulation import Metrics
+from reference.simulation.estimates import Estimate
+from solver_placement.comparison.same_question import is_same_question
+
+_LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, Feature.POD_AFFINITY, Feature.SPREAD})
+"""The rules without which a policy has an easier problem."""
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """One policy under one seed. ``gap`` is None unless it finished the same jobs as ``optimal``, by the same rules."""
+
+    seed: int
+    metrics: Metrics
+    completion_bound: Fraction | None
+    gap: Fraction | None = None
+    violations: tuple[str, ...] = ()
+    least_gap: Fraction | None = None
+    """The gap to the best schedule found. ``gap`` is to the bound, so the gap to the optimum lies between them."""
+
+
+@dataclass(frozen=True, slots=True)
+class PolicyOverTime:
+    """The results of one policy, as means over the seeds. ``first`` is the whole run of the first seed.
+
+    Times are in milliseconds, and cover only the jobs that started or finished. ``unfinished`` jobs include those that
+    ``never_started``.
+    """
+
+    policy: str
+    order: str
+    strict: bool
+    completion: Estimate | None
+    wait: Estimate | None
+    p99_wait: Estimate | None
+    never_started: Estimate
+    unfinished: Estimate
+    gap: Estimate | None
+    samples: tuple[Sample, ...] = field(repr=False)
+    first: Simulated = field(repr=False)
+    least_gap: Estimate | None = None
+    bounded_slowdown: Estimate | None = None
+    queued: Estimate | None = None
+    own_options: tuple[str, ...] = ()
+    """The names of the options that were given to this policy alone."""
+    dropped_rules: tuple[DroppedRule, ...] = ()
+    """The rules of the input that this policy ignores. Other rows may keep them."""
+
+    @property
+    def label(self) -> str:
+        """The policy with its own options and its flags."""
+        text = ":".join([self.policy, *(f"{name}={self.first.options[name]}" for name in self.own_options)])
+        if self.order != "fifo":
+            text += f" by {self.order}"
+        return f"{text}, strict" if self.strict else text
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedOverTime(AboutCluster):
+    """``rows`` are in the order of the policies. ``completion_bound`` is the mean of the bounds of ``optimal``."""
+
+    rows: tuple[PolicyOverTime, ...]
+    seeds: tuple[int, ...]
+    completion_bound: Fraction | None
+    status: Literal["optimal", "feasible"] | None
+    """Whether ``optimal`` proved its schedule for every seed. None if it is not among the policies."""
+    snapshot: Cluster = field(repr=False)
+    caveats: tuple[Caveat, ...]
+    warnings: tuple[str, ...]
+    skipped_rows: int
+
+    @property
+    def policy_names(self) -> list[str]:
+        """The policy of each row."""
+        return [row.policy for row in self.rows]
+
+    @property
+    def violations(self) -> tuple[str, ...]:
+        """The checks that users' policies have failed, under any seed."""
+        samples = ((row.policy, sample) for row in self.rows for sample in row.samples)
+        return tuple(f"{name}, seed {sample.seed}: {each}" for name, sample in samples for each in sample.violations)
+
+
+Result = tuple[Sample, Simulated | None]
+"""The figures of a run, and for the first seed the whole run."""
+
+
+def is_same_problem(first: SimulationInput, second: SimulationInput) -> bool:
+    """Return whether two inputs have the same jobs, nodes and rules, and so the same optimum."""
+    return first is second or (is_same_question(first.cluster, second.cluster) and first.trace == second.trace)
+
+
+def compared(
+    read: SimulationInput,
+    by_policy: Sequence[Sequence[Result]],
+    seeds: tuple[int, ...],
+    warnings: list[str],
+    inputs: Sequence[SimulationInput] = (),
+) -> ComparedOverTime:
+    """Return the comparison, from the results of each policy in the order of ``seeds``.
+
+    ``inputs`` has the input of each policy, by default ``read``. A gap is to the optimum of the same problem.
+    """
+    runs = [(first, [sample for sample, _ in results]) for results in by_policy if (first := results[0][1])]
+    inputs = inputs or [read] * len(runs)
+    optima = [(own, run) for own, run in zip(inputs, runs, strict=True) if run[0].status]
+    rows = []
+    for own, (first, samples) in zip(inputs, runs, strict=True):
+        optimum = next((run for other, run in optima if is_same_problem(own, other)), None)
+        # A policy that drops the topology solves an easier problem.
+        if optimum and Feature.TOPOLOGY not in features(optimum[0].cluster) - features(first.cluster):
+            row = _row(first, list(map(_with_gap, samples, optimum[1])))
+        else:
+            row = _row(first, samples)
+        rows.append(replace(row, dropped_rules=_dropped_rules(own, first)))
+    is_unproved = any(sample.gap for row in rows if row.first.status for sample in row.samples)
+    best = next((row for row in rows if row.first.status), None)
+    bound = _estimate(each.completion_bound for each in best.samples) if best else None
+    return ComparedOverTime(
+        tuple(rows),
+        seeds,
+        bound.mean if bound else None,
+        None if best is None else "feasible" if is_unproved else "optimal",
+        read.cluster,
+        tuple(dict.fromkeys(each for first, _ in runs for each in first.caveats)),
+        tuple(dict.fromkeys((*warnings, *(each for first, _ in runs for each in first.warnings)))),
+        read.skipped_rows,
+    )
+
+
+def _dropped_rules(read: SimulationInput, run: Simulated) -> tuple[DroppedRule, ...]:
+    cluster = read.cluster
+    # Beside a trace, the gangs of the input may not be among the jobs.
+    if read.trace is not None:
+        jobs = {job.name for job in run.run.jobs} & {app.name for app in run.cluster.applications}
+        cluster = replace(cluster, applications=tuple(app for app in cluster.applications if app.name in jobs))
+    kept = features(run.cluster) & RULES
+    return dropped_for_one(run.policy, (features(cluster) - kept) & _LIMITING, kept)
+
+
+def _with_gap(sample: Sample, best: Sample) -> Sample:
+    times, bound = sample.metrics.completion, best.completion_bound
+    if not times or not bound or sample.metrics.finished != best.metrics.finished:
+        return sample
+    if sample.metrics.preemptions or times.mean < bound:  # the bound is not about such a run
+        return sample
+    assert best.metrics.completion
+    least_gap = max(times.mean / best.metrics.completion.mean - 1, Fraction(0))
+    return replace(sample, gap=times.mean / bound - 1, least_gap=least_gap)
+
+
+def _row(first: Simulated, samples: Sequence[Sample]) -> PolicyOverTime:
+    metrics = [each.metrics for each in samples]
+    return PolicyOverTime(
+        first.policy,
+        first.order,
+        first.strict,
+        _estimate(m.completion.mean if m.completion else None for m in metrics),
+        _estimate(m.wait.mean if m.wait else None for m in metrics),
+        _estimate(m.wait.percentiles[99] if m.wait else None for m in metrics),
+        Estimate.of([m.submitted - m.admitted for m in metrics]),
+        Estimate.of([m.submitted - m.finished for m in metrics]),
+        _estimate(each.gap for each in samples),
+        tuple(samples),
+        first,
+        _estimate(each.least_gap for each in samples),
+        _estimate(m.bounded_slowdown for m in metrics),
+        _estimate(m.queued.mean if m.queued else None for m in metrics),
+    )
+
+
+def _estimate(values: Iterable[Fraction | int | None]) -> Estimate | None:
+    """A mean over only the seeds that have a value would flatter the policy."""
+    given = list(values)
+    known = [each for each in given if each is not None]
+    return Estimate.of(known) if len(known) == len(given) else None

@@ -1,0 +1,209 @@
+"""Computes the best placement on a snapshot."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from typing import Any
+
+import solver_placement
+from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.gang_rows import gang_rows
+from gangproof.inputs.job_table import Nodes, Table, objectives_for, with_table
+from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, reading
+from gangproof.placements.compare.new_nodes import Launches
+from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import shows_progress
+from reference.cluster import Caveat, Cluster
+from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.reasons import CaveatCode
+from reference.framework.policy import with_gangs_on_hold
+from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.scarce_resource import checked_resource, needed_by
+from solver_placement.comparison.yardstick import decisive, with_guarantees
+from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource, without_resource
+from solver_placement.reservations import reservation_caveats
+from solver_placement.solve import DEFAULT, READS, supported_features
+
+
+def _solve(
+    cluster: Cluster, *, gangs: Sequence[str] = (), objectives: Sequence[str] = (), launch: bool = False, **options: Any
+) -> solver_placement.Solution:
+    """Place ``gangs``, by default all that wait. The result's cluster has a caveat for each rule that was ignored."""
+    reduced, dropped = reduce_with_caveats(cluster, supported_features(objectives, launch=launch), "the solver")
+    dropped = tuple(_with_objective_named(each, objectives) for each in dropped)
+    if gangs:
+        from solver_placement.explain import waiting_gang
+
+        chosen = {app.name: app for app in (waiting_gang(reduced, name) for name in gangs)}
+        reduced = replace(reduced, applications=tuple(chosen.values()))
+    if not (launch and reduced.node_types):
+        reduced = with_guarantees(reduced)
+    elif with_guarantees(reduced) is not reduced:  # what they leave depends on the size of the cluster
+        dropped += (Caveat("guarantee", "with new nodes, the solver ignores the guarantees of other queues"),)
+    solution = solver_placement.solve(reduced, objectives=objectives, launch=launch, **options)
+    answered = replace(solution.cluster, caveats=(*cluster.caveats, *dropped, *reservation_caveats(reduced)))
+    return replace(solution, cluster=answered, placement=with_gangs_on_hold(reduced, solution.placement))
+
+
+def _with_objective_named(caveat: Caveat, objectives: Sequence[str]) -> Caveat:
+    """A preference that some objective reads is left out by the caller's choice, and is not unsupported."""
+    for name, features in READS.items():
+        if Feature(caveat.subject) in features:
+            earlier = without_resource(decisive(objectives or DEFAULT))
+            names = (name, *earlier) if name == "priority" else (*earlier, name)
+            text = f"the objectives leave out the {caveat.subject}: use `--objective {','.join(names)}`"
+            return replace(caveat, text=text)
+    return caveat
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Placed(solver_placement.Solution, AboutCluster):
+    """The best ``placement`` found, and a ``bound`` on any other."""
+
+    snapshot: Cluster = field(repr=False)
+    """The whole input."""
+    warnings: tuple[str, ...]
+    launches: Launches | None = None
+    """For Ray, the resources and the cost of the new nodes."""
+    doubts: Mapping[str, str] = field(default_factory=dict)
+    """The gangs, or Ray's node types, about which the input says too little, each with the reason."""
+
+    @property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """What is not modelled."""
+        return self.cluster.caveats
+
+    @property
+    def rows(self) -> list[dict[str, object]]:
+        """One row for each waiting gang, for ``pandas.DataFrame``."""
+        return gang_rows(self.snapshot, self.placement)
+
+
+def _place_demand(paths: Sequence[str], **options: Any) -> Placed:
+    """Place the demand of a Ray cluster."""
+    from gangproof.placements.launches.api import best_launches, doubts_about, launches_of
+    from reference.schedulers.ray.as_cluster import decide
+    from reference.schedulers.ray.read import load_request
+
+    request, files = load_request(paths)
+    decision = decide(request)
+    solution = best_launches(request, decision, **options)
+    known = replace(solution.cluster, system=RAY, release=request.release, caveats=files.caveats)
+    return Placed(
+        **fields_of(replace(solution, cluster=known)),
+        snapshot=replace(decision.question, system=RAY, release=request.release),
+        warnings=tuple(map(str, files.warnings)),
+        launches=launches_of(request, decision, solution.cluster, solution.placement),
+        doubts=doubts_about(request),
+    )
+
+
+@shows_progress()
+def place(
+    cluster: Input | Table,
+    time_limit: float = 60.0,
+    *,
+    method: str = "auto",
+    gap: Fraction | float | str = "0",
+    steps: int | None = None,
+    objectives: Sequence[str] = (),
+    gangs: Sequence[str] = (),
+    seed: int = 0,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    launch: bool | None = None,
+    watch: solver_placement.Watch | None = None,
+    raise_if_invalid: bool = True,
+    resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> Placed:
+    """Compute the best placement of the waiting gangs.
+
+    ``launch`` adds nodes of the input's node types if that admits more. It is on by default, except for a bare
+    `Cluster`, whose placement then names only its own nodes. ``watch`` reports progress and can stop the search.
+    Without ``raise_if_invalid``, a placement that fails validation is returned with its ``refusals``.
+    Files for Ray's autoscaler are detected. A table of jobs, and the ``resource`` of the objective ``amount``, are
+    given as for `compare`.
+    """
+    check_limits(time_limit=time_limit, steps=steps)
+    check_choice("method", method, solver_placement.METHODS)
+    fraction, chosen = _gap(gap), objectives_of(objectives)
+    options: dict[str, Any] = {
+        "gangs": [gangs] if isinstance(gangs, str) else gangs,
+        "objectives": chosen,
+        "launch": not isinstance(cluster, Cluster) if launch is None else launch,
+        "time_limit": time_limit,
+        "method": method,
+        "gap": fraction,
+        "steps": steps,
+        "seed": seed,
+        "watch": watch,
+    }
+    with pipes_read_once():
+        cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+        if resource is not None and AMOUNT not in (chosen or objectives_for(cluster)):
+            raise UsageError(f"`resource` needs the objective {AMOUNT}; add `objectives` {AMOUNT},nodes")
+        if asks_ray(cluster, system):
+            if resource is not None:
+                raise UsageError("`resource` does not apply to Ray's autoscaler")
+            result = _place_demand(paths_of(cluster), **options)
+        else:
+            with reading(cluster, system, gang_seed, shared_gpus, uses_order=False) as loaded:
+                options["objectives"] = _objectives(chosen, cluster, loaded.cluster, resource)
+                solution = _solve(loaded.cluster, **options)
+            warnings = loaded.warnings_with(solution.cluster.caveats)
+            doubts = _doubts(loaded.cluster, solution, is_about_all=not gangs)
+            result = Placed(**fields_of(solution), snapshot=loaded.cluster, warnings=warnings, doubts=doubts)
+    if raise_if_invalid:
+        result.accepted()
+    return result
+
+
+def _doubts(cluster: Cluster, solution: solver_placement.Solution, *, is_about_all: bool) -> dict[str, str]:
+    """The proof is about the requests and the room that we have read. Caveats about the scheduler do not touch it."""
+    if not any(caveat.gang for caveat in cluster.caveats):
+        return {}
+    from gangproof.analysis.start_status import doubts_about_slurm
+    from gangproof.analysis.support import Support
+
+    placement, support = solution.placement, Support(cluster, ())
+    asked = {gang.name for gang in solution.cluster.applications}
+    doubts = {gang: why for gang, why in doubts_about_slurm(cluster, placement).items() if gang in asked}
+    for caveat in cluster.caveats:
+        if caveat.gang in placement.admitted:
+            hides_room = caveat.subject == "unreadable object" and support.may_block(caveat, caveat.gang)
+            if hides_room or (is_about_all and caveat.code is CaveatCode.WAITING_RIVAL):
+                doubts.setdefault(caveat.gang, caveat.text)
+    return doubts
+
+
+def _objectives(chosen: tuple[str, ...], source: Input, cluster: Cluster, resource: str | None) -> tuple[str, ...]:
+    """The most GPUs alone would start no job of a table that asks only for CPUs, although it has room."""
+    resource = None if resource is None else checked_resource(cluster, resource)
+    names = with_resource(chosen or objectives_for(source), cluster, resource)
+    if chosen or (counted := counted_resource(*names)) is None:
+        return names
+    has_other_gangs = not all(needed_by(gang, counted) for gang in cluster.applications)
+    return (*decisive(names), *["admission"] * has_other_gangs, *["cost"] * bool(cluster.node_types), "nodes")
+
+
+def objectives_of(names: Sequence[str]) -> tuple[str, ...]:
+    """Return the distinct objectives. Raise UsageError for an unknown one."""
+    for name in (chosen := names_of(names)):
+        check_choice("objectives", name, solver_placement.OBJECTIVES)
+    return chosen
+
+
+def _gap(given: Fraction | float | str) -> Fraction:
+    gap, text = given, str(given)
+    if re.fullmatch(r"(\d{1,9}|\d{0,9}\.\d{1,20})(e-\d{1,2})?%?", text):
+        gap = Fraction(text.removesuffix("%")) / (100 if text.endswith("%") else 1)
+    if not (isinstance(gap, Fraction) and 0 <= gap < 1):
+        raise UsageError(f"`gap` must be a fraction below 1 such as 0.001, or a percentage such as 0.1%, not {text!r}")
+    return gap

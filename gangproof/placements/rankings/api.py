@@ -1,0 +1,183 @@
+"""Ranks policies against the optimum on random workloads, for ``compare --samples``."""
+
+from __future__ import annotations
+
+import random
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from fractions import Fraction
+from pathlib import Path
+
+from gangproof.analysis.start_status import doubts_of, statuses_in_run
+from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
+from gangproof.inputs.loading import Input, reading
+from gangproof.inputs.setups import Setups
+from gangproof.inputs.simulation_input import check_outputs
+from gangproof.placements.compare.contenders import Row, chosen_policies
+from gangproof.placements.policy_grid import PolicyWithOptions
+from gangproof.placements.rankings.lineup import line_up
+from gangproof.placements.rankings.results import Ending, RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
+from gangproof.placements.rankings.scoring import Disqualified, Scorer
+from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst
+from gangproof.runtime.arguments import StrPath, with_checked_limits
+from gangproof.runtime.files import make_directory, write_text
+from gangproof.runtime.progress import Status, shows_progress
+from gangproof.systems import default_policy, run_scheduler, scheduler_of
+from reference.cluster import Caveat, Effect, Placement
+from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.scarce_resource import checked_resource, scarce_resource
+from solver_placement.effort import Watch
+
+Progress = Callable[[int, int, str], None]
+
+
+@with_checked_limits
+@shows_progress(lambda done, total, things: Status(f"{done:,} of {total:,} {things}", done, total))
+@pipes_read_once()
+def rank(
+    cluster: Input | Table,
+    policies: PolicyWithOptions | Sequence[PolicyWithOptions] = (),
+    *,
+    samples: int = 100,
+    resource: str | None = None,
+    options: Mapping[str, object] | None = None,
+    seed: int = 0,
+    time_limit: float | None = None,
+    worst_case: StrPath | None = None,
+    steps: int = 500,
+    plots: StrPath | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    progress: Progress | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> Ranking:
+    """Rank policies by the share of ``resource`` that they leave waiting, on random workloads that would fit.
+
+    Each workload copies gangs of the input, and arrives at once on its idle nodes. Policies, and a table of jobs, are
+    given as for `compare`. The default is the cluster's own scheduler, its placement settings and a few packers. The
+    folder ``worst_case`` gets each policy's worst input, after a search of ``steps`` workloads. After ``time_limit`` or
+    Ctrl-C, the result has the samples so far. ``progress`` gets the number done, their total, and what they count.
+    """
+    chosen = chosen_policies(policies)
+    source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    with (
+        _stopping_after(time_limit) as watch,
+        reading(source, system, gang_seed, shared_gpus, uses_order=False) as loaded,
+    ):
+        lineup = line_up(
+            chosen, options, loaded, Setups(source, loaded, system, gang_seed, shared_gpus), policy_for(source)
+        )
+        idle = lineup.rows[0].cluster
+        resource = scarce_resource(idle, Placement((), ())) if resource is None else checked_resource(idle, resource)
+        sampler = Sampler(lineup.rows, resource, watch)
+        for folder in (plots, worst_case):
+            if folder is not None:
+                make_directory(Path(folder))
+        files = {} if worst_case is None else worst_files(Path(worst_case), lineup.rows)
+        check_outputs(list(files.values()), source)
+        scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
+        doubts = _doubts(lineup.rows)
+        report = progress or (lambda *_: None)
+        rounds, ended_by = _play(sampler, scorers, samples, steps, seed, report, keeps_worst=bool(files))
+    unranked = [
+        RankedPolicy(
+            label,
+            scorer.row.policy,
+            samples=() if scorer.failure else tuple(losses[label] for losses in rounds),
+            failure=scorer.failure,
+            setting=lineup.settings.get(label),
+            worst_case=write_worst(scorer, files[label], resource) if files else None,
+            complexity=list(lineup.settings).index(label) if label in lineup.settings else 0,
+            started=dict(scorer.started),
+            held_back_example=scorer.held_back_example,
+        )
+        for label, scorer in scorers.items()
+    ]
+    requested = sum(next(iter(losses.values())).requested for losses in rounds)
+    caveats = [
+        Caveat("not drawn", f"no workload has it, because it cannot start: {why}", gang, effects=Effect.NONE)
+        for gang, why in sampler.left_out.items()
+    ]
+    caveats += (*lineup.caveats, *(caveat for scorer in scorers.values() for caveat in scorer.caveats.values()))
+    ranking = Ranking(
+        policies=tuple(with_ranks(unranked)),
+        resource=resource,
+        samples=len(rounds),
+        seed=seed,
+        fill=Fraction(requested, sampler.capacity * len(rounds) or 1),
+        shapes=len(sampler.sizes),
+        subject=default_policy(idle) if idle.system and default_policy(idle) in scorers else lineup.rows[0].label,
+        ended_by=ended_by,
+        snapshot=loaded.cluster,
+        dropped_rules=lineup.dropped_rules,
+        caveats=tuple(dict.fromkeys(caveats)),
+        warnings=lineup.warnings,
+        doubts=doubts,
+    )
+    if plots is not None:
+        from gangproof.placements.rankings.figure import dot_plot
+
+        write_text(Path(plots, "ranking.svg"), dot_plot(ranking))
+    return ranking
+
+
+def _doubts(rows: Sequence[Row]) -> dict[str, str]:
+    """Return the doubts of `compare` about the emptied cluster. Only a cluster's own scheduler is a prediction."""
+    for row in rows:
+        if row.cluster.system and row.policy == default_policy(row.cluster):
+            run = run_scheduler(row.cluster, row.policy, row.options)
+            return doubts_of(statuses_in_run(row.cluster, run, scheduler_of(row.policy, row.options)))
+    return {}
+
+
+def _play(
+    sampler: Sampler,
+    scorers: Mapping[str, Scorer],
+    samples: int,
+    steps: int,
+    seed: int,
+    progress: Progress,
+    *,
+    keeps_worst: bool,
+) -> tuple[list[dict[str, SampleLoss]], Ending | None]:
+    """Return the losses by sample and policy. A sample counts only once all policies have had it."""
+    rounds = []
+    try:
+        for number in range(samples):
+            sample = sampler.draw(random.Random(f"{seed}/{number}"))
+            losses = {}
+            for label, scorer in scorers.items():
+                if not scorer.failure:
+                    with suppress(Disqualified):
+                        losses[label] = scorer.score(sample, tie_seed=f"{seed}/{number}/ties", is_random=True)
+            if not losses:
+                break
+            rounds.append(losses)
+            progress(len(rounds), samples, "workloads")
+        for number, scorer in enumerate(scorers.values()):
+            if keeps_worst and not scorer.failure:
+                progress(number, len(scorers), "worst cases")
+                with suppress(Disqualified):
+                    search_worst(scorer, steps, seed)
+    except Stopped:
+        return rounds, "time limit"
+    except KeyboardInterrupt:
+        return rounds, "interrupt"
+    return rounds, None
+
+
+@contextmanager
+def _stopping_after(seconds: float | None) -> Iterator[Watch]:
+    """The solver never learns the time limit, because it would divide its work by it."""
+    watch = Watch()
+    timer = threading.Timer(NO_TIME_LIMIT if seconds is None else min(seconds, NO_TIME_LIMIT), watch.stop)
+    timer.daemon = True
+    timer.start()
+    try:
+        yield watch
+    finally:
+        timer.cancel()

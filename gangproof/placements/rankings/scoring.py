@@ -1,0 +1,104 @@
+"""Runs one policy on samples, and keeps its worst."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+from fractions import Fraction
+from typing import Final
+
+from gangproof.placements.compare.contenders import Row
+from gangproof.placements.compare.tie_outcomes import draws_ties
+from gangproof.placements.rankings.results import SampleLoss
+from gangproof.placements.rankings.sampling import Sample, Sampler
+from gangproof.systems import scheduler_of
+from reference.cluster import Caveat, Cluster, Placement, ReasonCode
+from reference.dynamics import Cycle
+from reference.external.errors import PolicyError
+from reference.framework import PolicyRun, get_policy
+from reference.framework.registry import without_validation
+from reference.framework.ties import TIE_SEED, DrawnTies
+from reference.validate import validate
+from solver_placement.comparison.held_back import LIMITS, cause_of
+
+_RULES: Final = frozenset({ReasonCode.FAIR_SHARE, ReasonCode.OVERCOMMIT, ReasonCode.PREDICATE_CACHE})
+
+
+class Disqualified(Exception):
+    """The policy has crashed, or its placement is invalid."""
+
+
+class Scorer:
+    """``worst`` is the sample with the largest loss so far, or the one that caused the ``failure``.
+
+    A scheduler that breaks ties at random draws them from a seed. By name, it would be first fit wherever all nodes
+    tie. ``worst_tie_seed`` repeats the worst loss, and is empty if ties by name do.
+    """
+
+    def __init__(self, row: Row, sampler: Sampler) -> None:
+        self.row = row
+        self.sampler = sampler
+        self._policy = get_policy(without_validation(row.policy))
+        self.draws_ties = draws_ties(row) and TIE_SEED not in (row.options or {})
+        self.failure: str | None = None
+        self.worst: Sample | None = None
+        self.worst_loss = Fraction(0)
+        self.worst_tie_seed = ""
+        self.caveats: dict[str, Caveat] = {}
+        """The first caveat about each subject."""
+        self.started = Counter[str]()
+        self.held_back_example: str | None = None
+
+    def placement(self, sample: Sample, tie_seed: str = "") -> Placement:
+        """Run the policy. Raises Disqualified and Stopped."""
+        self.sampler.check_time()
+        workload = self.sampler.workload(sample, self.row)
+        try:
+            run = self._run(workload, tie_seed)
+        except PolicyError as error:
+            raise self._disqualify(sample, str(error)) from None
+        for violation in validate(workload, run.placement):
+            raise self._disqualify(sample, str(violation))
+        for eviction in run.placement.evictions:
+            raise self._disqualify(sample, f"it evicts {eviction.victim}, although every gang fits beside that pod")
+        for caveat in run.caveats:
+            self.caveats.setdefault(caveat.subject, replace(caveat, gang=""))
+        return run.placement
+
+    def _run(self, workload: Cluster, tie_seed: str) -> PolicyRun | Cycle:
+        if not (tie_seed and self.draws_ties):
+            return self._policy.run(workload, self.row.options)
+        scheduler = scheduler_of(self.row.policy, self.row.options)
+        scheduler.choices = DrawnTies(tie_seed)
+        return scheduler.cycle(workload)
+
+    def score(self, sample: Sample, *, tie_seed: str = "", is_random: bool = False) -> SampleLoss:
+        """Return the loss on a sample that fits. Raises Disqualified and Stopped."""
+        placement = self.placement(sample, tie_seed)
+        admitted = set(placement.admitted)
+        sizes = {name: self.sampler.sizes[shape] for name, shape in sample.shape_of.items()}
+        waiting = [name for name in sizes if name not in admitted]
+        # The sample fits the quotas. So Kueue lacks quota only after a bad choice of flavors, which is packing.
+        rules = _RULES if placement.flavors else _RULES | LIMITS
+        held = [name for name in waiting if sizes[name] and cause_of(placement.pending.get(name, "")) in rules]
+        found = SampleLoss(
+            requested=sum(sizes.values()),
+            waiting=sum(sizes[name] for name in waiting),
+            gangs=len(sizes),
+            waiting_gangs=len(waiting),
+            held_back=sum(sizes[name] for name in held),
+        )
+        if is_random:  # the search for a worst case must not change the advice
+            self.started.update(shape for name, shape in sample.shape_of.items() if name in admitted)
+            if held and not self.held_back_example:
+                self.held_back_example = f"{sample.shape_of[held[0]]}: {placement.pending[held[0]]}"
+        if found.loss >= self.worst_loss:
+            self.worst = sample
+            self.worst_tie_seed = tie_seed if self.draws_ties else ""
+            self.worst_loss = found.loss
+        return found
+
+    def _disqualify(self, sample: Sample, failure: str) -> Disqualified:
+        self.failure = failure
+        self.worst = sample
+        return Disqualified()

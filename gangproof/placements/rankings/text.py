@@ -1,0 +1,137 @@
+"""A ranking of policies as text."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from fractions import Fraction
+from itertools import takewhile
+from typing import Final
+
+from gangproof.output.text import WIDTH, counted, paragraph, percent, table
+from gangproof.placements.compare.answer.losses import nothing_placed_hint
+from gangproof.placements.compare.answer.notes import caveat_paragraphs
+from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
+from gangproof.placements.rankings.results import RankedPolicy, Ranking
+from gangproof.placements.wording.amounts import resource_noun
+from gangproof.placements.wording.placement import doubts_first, release_text
+from reference.errors import one_line, series
+from reference.framework.registry import is_external
+
+WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
+_TABLE_WIDTH: Final = WIDTH + 3
+"""`table` keeps 16 columns for wrapping the last cell, which needs only 13 here."""
+_SHOWN_CAVEATS: Final = 3
+_SHOWN_OWN_POLICIES: Final = 2
+
+
+def ranking_text(ranking: Ranking, *, verbose: bool = False) -> str:
+    """Return the answer, the table, and what they cover."""
+    parts = ["\n".join(paragraph(sentence, indent="  ") for sentence in answer(ranking))]
+    if ranking.samples:
+        parts += [
+            table(*ranking_table(ranking, verbose=verbose), _TABLE_WIDTH),
+            paragraph(scope(ranking, verbose=verbose)),
+        ]
+    if command := worst_command(ranking):
+        parts.append(f"{paragraph(WORST_INPUTS)}\n  {command}")
+    caveats = caveat_paragraphs(doubts_first(ranking.caveats), None if verbose else _SHOWN_CAVEATS)
+    if caveats:
+        parts.append("\n".join(paragraph(caveat, indent="  ") for caveat in caveats))
+    return "\n\n".join(parts) + release_text(ranking.release)
+
+
+def answer(ranking: Ranking) -> Iterator[str]:
+    """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
+    if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
+        more = f" (and {counted(len(causes) - 1, 'more doubt')})" if causes[1:] else ""
+        yield one_line(f"What {ranking.subject} really does is unknown: {causes[0]}{more}.")
+        yield "The loss and the advice below are those of the model, and may not apply."
+    if ranked := [policy for policy in ranking.policies if policy.rank]:
+        yield from _losses(ranking, ranked)
+    for policy in ranking.policies:
+        if policy.failure:
+            yield one_line(f"INVALID, and not ranked: {policy.name}: {' '.join(policy.failure.splitlines())}")
+    if ranking.ended_by and ranking.samples:
+        yield f"The {ranking.ended_by} ended the run early, with {counted(ranking.samples, 'workload')} done."
+    elif ranking.ended_by:
+        yield f"UNKNOWN: the {ranking.ended_by} ended the run before the first workload was done."
+    yield from (rule.text for rule in ranking.dropped_rules)
+
+
+def _losses(ranking: Ranking, ranked: list[RankedPolicy]) -> Iterator[str]:
+    subject = subject_of(ranking)
+    resource = resource_noun(ranking.resource)
+    if subject.optimal_samples == ranking.samples:
+        yield f"{subject.name} starts every gang in {counted(ranking.samples, 'random workload')} that fit."
+    elif subject.worst_loss:
+        yield f"{subject.name} leaves {_mean(subject)} of the requested {resource} waiting, although all would fit."
+    else:
+        yield f"{subject.name} starts all requested {resource}, but leaves other gangs waiting that would fit."
+    yield from _held_back(subject)
+    advice = advised(ranking)
+    own = [policy for policy in ranked if is_external(policy.policy) and policy not in (subject, advice)]
+    for policy in filter(None, (advice, *own[:_SHOWN_OWN_POLICIES])):
+        excess = policy.excess_over(subject)
+        wins = f"{sum(share < 0 for share in excess):,} of {counted(ranking.samples, 'workload')}"
+        yield f"{policy.name} leaves {_mean(policy)}: less in {wins}, more in {sum(share > 0 for share in excess):,}."
+        if policy.setting:
+            yield f"For that, {policy.setting}."
+    # The table would suggest a setting that stands above the advised one.
+    above = takewhile(lambda policy: policy not in (advice, subject), shown_policies(ranking))
+    if harmful := [policy.name for policy in above if policy.policy == subject.policy and does_harm(policy, subject)]:
+        yield f"Not advised, because other gangs then wait: {series(harmful, 3)}."
+    for policy in ranked:
+        if is_external(policy.policy) and not policy.started:
+            yield f"{policy.name} starts no gang at all. {nothing_placed_hint(ranking.snapshot)}"
+
+
+def _held_back(policy: RankedPolicy) -> Iterator[str]:
+    if held := sum(sample.held_back for sample in policy.samples):
+        share = Fraction(held, sum(sample.waiting for sample in policy.samples))
+        part = "all" if share == 1 else percent(share)
+        yield f"Its own rules cause {part} of that, not its packing. Another policy may rank higher by ignoring them."
+        yield one_line(f"For example, {policy.held_back_example}.")
+
+
+def _mean(policy: RankedPolicy) -> str:
+    assert policy.loss
+    return percent(policy.loss.mean)
+
+
+def ranking_table(ranking: Ranking, *, verbose: bool = False) -> tuple[list[str], list[list[str]]]:
+    """Return the head, and a row for each policy."""
+    head = ["policy", "rank", "mean loss, %", "worst", "gangs waiting"]
+    if is_searched := any(policy.worst_case for policy in ranking.policies):
+        head.insert(-1, "searched")
+    rows = []
+    for policy in ranking.policies if verbose else shown_policies(ranking):
+        mean = "INVALID"
+        if loss := policy.loss:
+            mean = _share(loss.mean) + ("" if loss.margin is None else f" ± {100 * loss.margin:.1f}")
+        row = [policy.name, str(policy.rank or "-"), mean, _share(policy.worst_loss)]
+        if is_searched:
+            row.append(_share(policy.worst_case.loss if policy.worst_case else None))
+        rows.append([*row, "-" if policy.waiting_gangs is None else percent(policy.waiting_gangs)])
+    return head, rows
+
+
+def _share(value: Fraction | None) -> str:
+    return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
+
+
+def scope(ranking: Ranking, *, verbose: bool = False) -> str:
+    """Return what was measured, and what was not."""
+    hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
+    more = f"; --verbose adds {counted(hidden, 'tied variant')} of +pack" if hidden else ""
+    return (
+        f"{counted(ranking.samples, 'random workload')} of your {counted(ranking.shapes, 'job shape')}, seed "
+        f"{ranking.seed}. Each is one burst onto your {counted(len(ranking.snapshot.nodes), 'idle node')}, and fills "
+        f"{percent(ranking.fill)} of the {resource_noun(ranking.resource)} on average. Equal ranks cannot be told "
+        f"apart{more}. For throughput and waiting times, use `simulate`."
+    )
+
+
+def worst_command(ranking: Ranking) -> str | None:
+    """Return the command that repeats a failure, or else the subject's worst input."""
+    policies = sorted(ranking.policies, key=lambda policy: (not policy.failure, policy.name != ranking.subject))
+    return next((policy.worst_case.command for policy in policies if policy.worst_case), None)

@@ -1,0 +1,1 @@
+"""``scenario``: runs test scenarios on the reference schedulers."""

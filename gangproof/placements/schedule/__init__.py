@@ -1,0 +1,1 @@
+"""``schedule``: one scheduler's placement."""

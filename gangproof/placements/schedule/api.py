@@ -1,0 +1,179 @@
+"""Runs a scheduler on a snapshot and validates its placement."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, overload
+
+from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
+from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
+from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.gang_rows import gang_rows
+from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
+from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
+from gangproof.inputs.setups import CONFIG, Setups, without_config
+from gangproof.inputs.usage import Usage, usage
+from gangproof.output.answer import Viewed
+from gangproof.placements.policy_grid import one_setting
+from gangproof.runtime.arguments import StrPath
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import shows_progress
+from gangproof.systems import default_policy, release_of, run_scheduler, scheduler_of
+from gangproof.systems.releases import Release
+from reference.cluster import Caveat, Cluster
+from reference.framework import PolicyLike
+from reference.framework.registry import without_validation
+from reference.manifests import LoadResult
+from reference.parsing.pipes import pipes_read_once
+from reference.schedulers.result import ScheduleResult
+from reference.validate import Violation, validate
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingReply
+
+_DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "strict"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Scheduled(ScheduleResult, AboutCluster):
+    """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless the policy has a bug."""
+
+    cluster: Cluster = field(repr=False)
+    """The input without the rules that the policy does not support."""
+    snapshot: Cluster = field(repr=False)
+    """The whole input."""
+    refusals: tuple[Violation, ...]
+    seconds: float
+    warnings: tuple[str, ...]
+    after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
+    doubts: Mapping[str, str] = field(default_factory=dict)
+    """The gangs of which it is unknown whether they start now, whatever ``placement`` says, with the reason."""
+
+    @property
+    def violations(self) -> tuple[str, ...]:
+        """The checks that a user's policy has failed, although its placement is valid."""
+        return tuple(str(each) for each in self.findings if each.is_violation)
+
+    @property
+    def usage(self) -> list[Usage]:
+        """The resources of each namespace in each queue."""
+        return usage(self.snapshot, self.placement)
+
+    @property
+    def rows(self) -> list[dict[str, object]]:
+        """One row for each waiting gang, for ``pandas.DataFrame``."""
+        return gang_rows(self.snapshot, self.placement)
+
+
+@dataclass(frozen=True, slots=True)
+class Autoscaled(Viewed):
+    """One decision of Ray's autoscaler."""
+
+    reply: SchedulingReply
+    seconds: float
+    warnings: tuple[str, ...]
+    caveats: tuple[Caveat, ...]
+    release: Release | None = None
+
+
+@overload
+def schedule(
+    cluster: Cluster | LoadResult | Table,
+    policy: PolicyLike | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> Scheduled: ...
+@overload
+def schedule(
+    cluster: StrPath | Sequence[StrPath],
+    policy: PolicyLike | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> Scheduled | Autoscaled: ...
+@shows_progress()
+def schedule(
+    cluster: Input | Table,
+    policy: PolicyLike | None = None,
+    *,
+    options: Mapping[str, object] | None = None,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> Scheduled | Autoscaled:
+    """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
+
+    Files with node types and demand of Ray get the policy ``ray`` and return `Autoscaled`. A table of jobs is
+    given as for `compare`.
+    """
+    policy, options = one_setting(policy, options)
+    policy = policy_name(policy, RAY)
+    with pipes_read_once():
+        cluster = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+        policy = policy or policy_for(cluster)
+        if asks_ray(cluster, system, policy):
+            return _autoscale(paths_of(cluster), options)
+        with reading(cluster, system, gang_seed, shared_gpus) as loaded:
+            if CONFIG in (options or ()):
+                loaded = Setups(cluster, loaded, system, gang_seed, shared_gpus).of(policy, options)
+                options = without_config(policy or default_policy(loaded.cluster), options)
+            started = time.monotonic()
+            chosen = without_validation(policy) if policy else _owner_of(options, loaded.cluster)
+            run = run_scheduler(loaded.cluster, chosen, options)
+            seconds = time.monotonic() - started
+    scheduler = scheduler_of(run.policy, options)
+    refusals = tuple(validate(run.cluster, run.placement))
+    snapshot = loaded.cluster
+    statuses = statuses_in_run(snapshot, run, scheduler)
+    later = timeouts_of(statuses)
+    notes: list[Caveat] = []
+    if not refusals:
+        notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
+        notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, scheduler, later))
+        notes += lost_victims(snapshot, run, scheduler)
+    return Scheduled(
+        run.policy,
+        run.placement,
+        run.log,
+        (*run.caveats, *notes),
+        cluster=run.cluster,
+        snapshot=snapshot,
+        refusals=refusals,
+        findings=run.findings,
+        seconds=seconds,
+        after_timeouts=later,
+        doubts=doubts_of(statuses),
+        warnings=loaded.warnings_with(run.caveats),
+    )
+
+
+def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | None:
+    """An option that only the policy ``yunikorn`` has selects it. It was the default for YuniKorn's clusters."""
+    is_selected = cluster.system == "yunikorn" and _DESIGN_OPTIONS.intersection(options or ())
+    return "yunikorn" if is_selected else None
+
+
+def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Autoscaled:
+    from gangproof.systems.ray.releases import release_caveats
+    from reference.schedulers import ray
+    from reference.schedulers.ray.read import load_request
+
+    if options:
+        raise UsageError(f"`options` {next(iter(options))}: the policy ray has no options")
+    request, files = load_request(paths)
+    started = time.monotonic()
+    reply = ray.schedule(request)
+    seconds, warnings = time.monotonic() - started, tuple(map(str, files.warnings))
+    caveats = (*files.caveats, *release_caveats(request, reply))
+    return Autoscaled(reply, seconds, warnings, caveats, release_of(RAY, request.release))

@@ -1,0 +1,1 @@
+"""``simulate --policy``: jobs that arrive, run and finish."""

@@ -1,0 +1,140 @@
+"""A simulation of a cluster as text."""
+
+from __future__ import annotations
+
+from fractions import Fraction
+
+from gangproof.inputs.about import DESIGN_POLICY
+from gangproof.output.owners import showing_owners
+from gangproof.output.text import counted, paragraph, percent, table
+from gangproof.placements.simulate.api import Simulated
+from gangproof.placements.wording.placement import caveats_text, cut, release_text
+from reference.cluster.amounts import resource_name
+from reference.simulation import Metrics
+from reference.simulation.jobs import JobState
+from reference.simulation.metrics import Times
+
+_MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
+
+
+def cluster_simulation_text(result: Simulated) -> str:
+    """Return the metrics, the unfinished gangs and the caveats."""
+    with showing_owners(result.display_names):
+        return _text(result) + release_text(result.release)
+
+
+def _text(result: Simulated) -> str:
+    cluster, run = result.cluster, result.run
+    m = run.metrics
+    nodes = counted(len(cluster.nodes), "node")
+    policy = " ".join([run.policy, *map("=".join, result.options.items())])
+    head = (
+        f"{policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
+        f"seed {result.seed} ({result.seconds:.2f} s)"
+    )
+    others = [
+        f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
+    ]
+    if m.restarts > m.preemptions:  # a preemption counts as a restart too
+        others.append(counted(m.restarts - m.preemptions, "restart") + (" from the beginning" if m.preemptions else ""))
+    if m.preemptions:
+        others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
+    if result.skipped_rows:
+        others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
+    parts = [paragraph(head, indent="  ")]
+    if others:
+        parts.append(paragraph(", ".join(others)))
+    if m.killed:
+        parts.append(paragraph(_killed_text(result)))
+    if result.completion_bound is not None:
+        parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
+    parts += ["", _metrics_text(m, cluster.system or "kubernetes"), "", _times_text(m)]
+    if len(m.queues) > 1:
+        shown = [
+            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait)) for q in m.queues
+        ]
+        parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
+    lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
+    lost += [(job.name, job.why_unfinished) for job in run.jobs if not job.state.is_over]
+    if lost:
+        parts += ["", cut(["gang", "not finished because"], lost)]
+    return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+
+
+def _killed_text(result: Simulated) -> str:
+    killed = [job for job in result.run.jobs if job.state is JobState.KILLED]
+    # A job keeps only the text of its reason.
+    timeouts = sum("placeholder timeout" in job.reason or "ReservationTimeout" in job.reason for job in killed)
+    if not timeouts:
+        return f"{killed[0].name} was killed: {killed[0].reason}."
+    gentler = "--policy yunikorn-current, where Soft gangs go on" if result.policy == DESIGN_POLICY else "Soft gangs"
+    return (
+        f"YuniKorn killed {counted(timeouts, 'gang')} that had only some pods reserved at the placeholder timeout. "
+        f"Try {gentler}, or --policy first-fit, which has no timeout."
+    )
+
+
+def _metrics_text(m: Metrics, system: str) -> str:
+    rows: list[tuple[str, str]] = [("admission rate", percent(m.admission_rate))]
+    if m.weighted_admission_rate is not None:
+        rows.append(("weighted", percent(m.weighted_admission_rate)))
+    rows.append(("makespan", "none finished" if m.makespan is None else span(m.makespan)))
+    if m.bounded_slowdown is not None:
+        rows.append(("bounded slowdown", f"{float(m.bounded_slowdown):,.2f}"))
+    rows += [
+        (
+            f"utilisation, {resource_name(name, system)}",
+            f"{percent(share)} (allocated {percent(m.allocation[name])})",
+        )
+        for name, share in m.utilisation.items()
+    ]
+    if m.fragmentation is not None:
+        idle = m.fragmentation.of_idle
+        of_idle = f", {percent(idle)} of idle GPUs" if idle is not None else ""
+        rows.append(("fragmentation", f"{float(m.fragmentation.mean) / 1000:,.2f} GPUs{of_idle}"))
+    hours = sum(m.node_hours.values(), Fraction(0))
+    rows.append(("cost", f"{float(m.cost):,.2f} for {float(hours):,.2f} node-hours"))
+    if m.jain is not None:
+        rows.append(("Jain's index", f"{float(m.jain):.3f} of {counted(len(m.queues), 'queue')}"))
+    return table(["metric", "value"], rows)
+
+
+def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
+    if not gap:
+        return f"OPTIMAL: no schedule without preemption has a mean completion time below {span(bound)}."
+    return (
+        f"FEASIBLE: the mean completion time is 0 to {percent(gap)} above the optimum, "
+        f"which is proved to be at least {span(bound)}. "
+        "A larger --time-limit may improve both."
+    )
+
+
+def _times_text(m: Metrics) -> str:
+    head = ["time", "mean", "median", "p90", "p99", "max"]
+    queued = None if m.queued == m.wait else m.queued
+    rows = [
+        (
+            name,
+            span(times.mean),
+            span(times.median),
+            *map(span, (times.percentiles[90], times.percentiles[99], times.largest)),
+        )
+        for name, times in (("wait", m.wait), ("total queued", queued), ("completion", m.completion))
+        if times is not None
+    ]
+    return table(head, rows) if rows else "No gang was admitted."
+
+
+def _mean(times: Times | None) -> str:
+    return "none admitted" if times is None else span(times.mean)
+
+
+def span(ms: int | Fraction) -> str:
+    """Format a duration: ``1.5 h``, ``90.0 s``, ``0 s``."""
+    unit, size = unit_for(ms)
+    return f"{float(Fraction(ms, size)):,.{int(size > 1)}f} {unit}" if ms else "0"
+
+
+def unit_for(ms: int | Fraction) -> tuple[str, int]:
+    """Return the unit in which to show a duration, and its length in milliseconds."""
+    return next((each for each in _MS.items() if ms >= 2 * each[1]), ("ms", 1))

@@ -1,0 +1,1 @@
+"""Amounts, clusters and placements in words, for every answer about a cluster."""

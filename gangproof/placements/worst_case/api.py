@@ -1,0 +1,153 @@
+"""Searches for the worst workload of a policy on the user's own nodes and job shapes."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from pathlib import Path
+
+from gangproof.inputs.about import AboutCluster
+from gangproof.inputs.job_table import Nodes, Table, objectives_for, policy_for, with_table
+from gangproof.inputs.loading import Input, reading
+from gangproof.inputs.setups import Setups, unread_settings, without_config
+from gangproof.inputs.simulation_input import check_outputs
+from gangproof.placements.compare.contenders import chosen_policies, rows_of
+from gangproof.placements.compare.tie_outcomes import draws_ties
+from gangproof.placements.place.api import objectives_of
+from gangproof.placements.policy_grid import PolicyWithOptions
+from gangproof.runtime.arguments import StrPath, with_checked_limits
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import write_text
+from gangproof.runtime.progress import Status, shows_progress
+from gangproof.systems import default_policy
+from reference.cluster import Caveat, Cluster, Placement
+from reference.framework import get_policy
+from reference.framework.ties import TIE_SEED
+from reference.manifests import to_native
+from reference.parsing.pipes import pipes_read_once
+from solver_placement.comparison.scarce_resource import checked_resource
+from solver_placement.comparison.worst_case import find_worst_workload, worth
+from solver_placement.comparison.yardstick import decisive
+from solver_placement.objectives.amount import AMOUNT, counted_resource, with_resource
+
+
+@dataclass(frozen=True, slots=True)
+class WorstCase(AboutCluster):
+    """All gangs of ``cluster`` fit, as ``planted`` shows, but the policy leaves out the weight ``loss``.
+
+    That is only a lower bound on the worst case. ``mean_loss`` is over ``samples`` random, full workloads.
+    """
+
+    policy: str
+    cluster: Cluster = field(repr=False)
+    placement: Placement = field(repr=False)
+    planted: Placement = field(repr=False)
+    loss: int
+    mean_loss: Fraction
+    samples: int
+    steps: int
+    """The number of workloads that were tried."""
+    is_out_of_time: bool
+    """Whether the time limit ended the search, so that the same seed may give another result."""
+    seed: int
+    snapshot: Cluster = field(repr=False)
+    caveats: tuple[Caveat, ...]
+    warnings: tuple[str, ...]
+    resource: str | None = None
+    """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
+    tie_seed: int | None = None
+    """The policy's option that repeats the loss. None if ties by name lose as much."""
+
+    @property
+    def weight(self) -> int:
+        """The weight of all gangs, which is the optimum."""
+        return sum(worth(gang, self.resource) for gang in self.cluster.applications)
+
+
+@with_checked_limits
+@shows_progress(lambda tried, loss: Status(f"{tried:,} workloads  worst loss {loss:,}"))
+@pipes_read_once()
+def worst_case(
+    cluster: Input | Table,
+    policy: PolicyWithOptions | None = None,
+    *,
+    output: StrPath | None = None,
+    options: Mapping[str, object] | None = None,
+    seed: int = 0,
+    steps: int = 10_000,
+    time_limit: float = 60.0,
+    system: str | None = None,
+    gang_seed: int = 1,
+    shared_gpus: bool = False,
+    progress: Callable[[int, int], None] | None = None,
+    objectives: Sequence[str] = (),
+    resource: str | None = None,
+    nodes: Nodes = (),
+    columns: Mapping[str, str] | None = None,
+) -> WorstCase:
+    """Search for the counts and the order of the input's job shapes on which a policy loses most.
+
+    The search tries ``steps`` workloads, unless ``time_limit`` ends it first. ``output`` gets the worst as an input
+    for `compare`. ``progress`` gets the number of workloads tried and the largest loss so far. The loss is in
+    weight, or under the objective ``amount`` in ``resource``. A table of jobs is given as for `compare`.
+    """
+    chosen = [] if policy is None else chosen_policies(policy)
+    if len(chosen) > 1:
+        raise UsageError("the search for the worst case takes one policy, with one value of each option")
+    source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+    check_outputs([output], source)
+    named = decisive(objectives_of(objectives) or objectives_for(source))
+    if named not in ((), ("admission",), (AMOUNT,)):
+        raise UsageError(
+            f"the search for the worst case has the objective admission or {AMOUNT}, not {','.join(named)}"
+        )
+    if resource is not None and AMOUNT not in named:
+        raise UsageError(f"in the search for the worst case, `resource` needs the objective {AMOUNT}")
+    with reading(source, system, gang_seed, shared_gpus, uses_order=False) as loaded:
+        resource = None if resource is None else checked_resource(loaded.cluster, resource)
+        resource = counted_resource(*with_resource(named, loaded.cluster, resource))
+        (row,) = rows_of(
+            chosen or [(policy_for(source) or default_policy(loaded.cluster), {})], options, loaded.cluster
+        )
+        own = Setups(source, loaded, system, gang_seed, shared_gpus).of(row.policy, row.options)
+        scheduler = get_policy(row.policy)
+        own_options = dict(without_config(row.policy, row.options) or {})
+        tie_seed = seed if TIE_SEED not in own_options and draws_ties(replace(row, options=own_options)) else None
+        drawing = own_options if tie_seed is None else {**own_options, TIE_SEED: tie_seed}
+        found = find_worst_workload(
+            own.cluster,
+            lambda workload: scheduler.run(workload, drawing).placement,
+            seed=seed,
+            steps=steps,
+            time_limit=time_limit,
+            progress=progress or (lambda tried, loss: None),
+            resource=resource,
+        )
+    run = scheduler.run(found.cluster, own_options)
+    loss = sum(worth(gang, resource) for gang in found.cluster.applications if gang.name not in run.placement.admitted)
+    if tie_seed is not None and loss < found.loss:
+        run = scheduler.run(found.cluster, drawing)
+    else:
+        tie_seed = None
+    if output is not None:
+        write_text(Path(output), json.dumps(to_native(found.cluster, omit_defaults=True), indent=1) + "\n")
+    caveats = (*run.caveats, *unread_settings(own.cluster, own.other_systems, row.policy))
+    return WorstCase(
+        policy=row.label,
+        cluster=found.cluster,
+        placement=run.placement,
+        planted=found.planted,
+        loss=max(loss, found.loss),
+        mean_loss=found.mean_loss,
+        samples=found.samples,
+        steps=found.steps,
+        is_out_of_time=found.steps < steps,
+        seed=seed,
+        snapshot=own.cluster,
+        caveats=caveats,
+        warnings=own.warnings_with(caveats),
+        tie_seed=tie_seed,
+        resource=resource,
+    )

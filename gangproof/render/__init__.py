@@ -1,1 +1,0 @@
-"""Turns results into text for an 80-column terminal, and into JSON."""

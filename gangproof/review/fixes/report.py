@@ -1,0 +1,260 @@
+"""Fixes as text and files."""
+
+from __future__ import annotations
+
+import itertools
+import re
+import shlex
+import textwrap
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Final
+
+from gangproof.analysis.conditions import provided_that
+from gangproof.analysis.editing.shell import block
+from gangproof.analysis.editing.steps import Attachment
+from gangproof.analysis.verification import Result, Verdict
+from gangproof.output.text import counted, paragraph
+from gangproof.placements.compare.answer.moves import plan_details, plan_text
+from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.runtime.files import write_text
+from gangproof.systems.moves.results import AdvisedPlan
+from reference.errors import one_line, series
+
+_SHOWN: Final = 5
+_MAX_FIXES: Final = 3
+_HOW_TO_APPLY: Final = (
+    "Each fix is checked alone. Apply one, in the order of its steps, then review again. Paste each block as a whole. "
+    "The block of a fix stops at a failed step or Ctrl-C, and undoes nothing: go on from the step that it printed last."
+)
+_OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|ClusterQueue) [\w.-]+")
+
+
+def describe(fix: Fix, *, verbose: bool = True) -> str:
+    """Return the harm that a fix does, the change, its effects, and whether it lasts. Cautions need ``verbose``."""
+    basis = (
+        f"Not proved, but seen in {counted(fix.orders_tried, 'order')} of events" if fix.orders_tried else "Verified"
+    )
+    if fix.provided:
+        basis += f", {provided_that(fix.provided)}"
+    parts = list(_in_short(fix.changes))
+    changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
+    lasts = [lasting_text(fix.lasting)] if fix.lasting else []
+    if fix.edits_workloads and fix.lasting and fix.lasting.verdict is Verdict.HOLDS:
+        lasts = ["It lasts if new gangs get the same change."]
+    if fix.lasts_for:
+        own = series(fix.lasts_for, 3)
+        if fix.edits_workloads:
+            own += " with the same change"
+        lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
+    effects = "; ".join(_effects(fix)) or "it resolves the problem"
+    if fix.assumptions:
+        basis, effects, lasts = "Not verified", f"it helps only if {', and '.join(fix.assumptions)}", []
+    text = f"{changes[0].upper()}{changes[1:]}. {basis}: {effects}."
+    cautions = [f"Caution: {each}" for each in fix.cautions]
+    if cautions and not verbose:
+        cautions = ["First read its caution, with --verbose."]
+    return one_line(" ".join([*_harms(fix), text, *_costs(fix), *lasts, *cautions]))
+
+
+def _harms(fix: Fix) -> Iterator[str]:
+    if fix.loses:
+        yield f"This change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
+    if fix.deleted_pods:
+        yield f"It deletes {counted(fix.deleted_pods, 'running pod')}."
+    for question, _, after in fix.verdicts:
+        if question in fix.worsens:
+            yield f"With it, '{question.title}' becomes {after.name}."
+    if fix.at_risk:
+        yield f"With it, {series(fix.at_risk, 3)} can be left behind work that may never end."
+
+
+def _costs(fix: Fix) -> Iterator[str]:
+    if fix.still_pending:
+        pods = [
+            f"{each.pending} of the {counted(each.waiting, 'waiting pod')} of {each.gang}" for each in fix.still_pending
+        ]
+        yield f"It leaves {series(pods, 3)} pending."
+    if fix.prices:
+        yield f"Price: {'; '.join(fix.prices)}."
+
+
+def _effects(fix: Fix) -> Iterator[str]:
+    yield from _better_verdicts(fix)
+    if fix.gains:
+        yield f"{series(fix.gains)} can start"
+    if fix.unblocks:
+        yield f"{series(fix.unblocks)} can start after other work ends"
+    if fix.may_time_out:
+        yield f"{series(fix.may_time_out)} may still time out before other work ends"
+    if fix.orders_tried:
+        yield from (f"'{question.title}' holds" for question in fix.likely_holds)
+        if fix.likely_starts:
+            yield f"{series(fix.likely_starts)} can start"
+    if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
+        yield f"the effect on {series(unknown, 3)} is unknown"
+    if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
+        yield "no gang is worse off"
+
+
+def _better_verdicts(fix: Fix) -> Iterator[str]:
+    better = [(f"'{q.title}'", after) for q, _, after in fix.verdicts if q not in fix.worsens]
+    if holding := [title for title, after in better if after is Verdict.HOLDS]:
+        yield f"{series(holding)} {'become' if holding[1:] else 'becomes'} HOLDS"
+    yield from (f"{title} becomes {after.name}" for title, after in better if after is not Verdict.HOLDS)
+
+
+def _in_short(changes: Sequence[str]) -> Sequence[str]:
+    """Name a change that is made in many objects only once."""
+    alike: dict[str, list[str]] = {}
+    for each in changes:
+        alike.setdefault(_OBJECT.sub("", each), []).append(each)
+    parts: list[tuple[str, int]] = []
+    for own in alike.values():
+        is_many = len(own) > _SHOWN // 2 and len(changes) > _SHOWN
+        parts += [(f"{own[0]} (likewise for {len(own) - 1} more)", len(own))] if is_many else [(e, 1) for e in own]
+    shown = [text for text, _ in parts[:_SHOWN]]
+    if more := sum(count for _, count in parts[_SHOWN:]):
+        shown.append(f"make {counted(more, 'more change')}")
+    return shown
+
+
+def lasting_text(result: Result) -> str:
+    """Say whether a verdict holds when more gangs of the same shapes arrive."""
+    if result.verdict is Verdict.HOLDS:
+        return "It lasts for any number of such gangs."
+    if result.verdict is Verdict.VIOLATED:
+        return f"It does not last: {result.summary}."
+    return "Whether it lasts when more gangs arrive is unknown."
+
+
+def without_fix(problem: Problem) -> str:
+    """Say why a problem has no fix."""
+    if problem.likely:
+        return "No fix is proved. The likely ones resolve it in all the orders that were tried."
+    if problem.suggestions:
+        return "No fix is verified. The suggestions depend on nodes that the input does not show."
+    if not problem.complete and problem.is_outlook_unknown:
+        return "Whether this gang needs a fix is unknown. Name it with --gang to search for one."
+    if not problem.complete and problem.only_waits:
+        return "A gang that only waits needs no fix. Name one with --gang to search for a way to start it now."
+    if not problem.complete:
+        return "The search ran out of time; --time-limit gives it more, within --total-time-limit."
+    if problem.unplaceable:
+        pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
+        cause = f"No setting helps: a {pod} of {series(problem.unplaceable)} fits no node that it may use"
+        advice = f"its requests, selectors or tolerations{where}, or add another type of node."
+        if problem.occupants:
+            return f"{cause}, with {series(problem.occupants, 3)} holding room there. Free that room, change {advice}"
+        return f"{cause}, even an empty one. Change {advice}"
+    if not problem.rejected:
+        return "No setting applies to this cause: another person or controller must act."
+    change, reason = problem.rejected[0]
+    return one_line(f"No remedy for this cause passes verification. If you {change}, {reason.removesuffix('.')}.")
+
+
+def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> str:
+    """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
+    texts: dict[object, tuple[str, list[str]]] = {}
+    for each in (each for each in (fixes.problems if among is None else among) if not each.only_waits):
+        offered = each.offered or fixes.also_resolving(each)
+        text = describe(offered[0], verbose=verbose) if offered else without_fix(each)
+        texts.setdefault(offered[0].changes if offered else text, (text, []))[1].append(each.name)
+    lines = [
+        f"{'No fix' if key == text else 'Fix'} for {series(names, 3)}: {text}" for key, (text, names) in texts.items()
+    ]
+    rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
+    shown = (*lines[:_MAX_FIXES], *rest, *_about_waiting(fixes))
+    return "\n".join(paragraph(one_line(each), indent="   ") for each in shown)
+
+
+def _about_waiting(fixes: Fixes) -> list[str]:
+    lines = []
+    if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in fixes.problems):
+        own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
+        lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
+    if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
+        lines.append(
+            f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
+        )
+    return lines
+
+
+def write_fixes(fixes: Fixes, directory: Path, plan: AdvisedPlan | None = None) -> None:
+    """Write each fix into an existing directory, with a README.txt that says how to apply it."""
+    lines = [paragraph(_HOW_TO_APPLY) if fixes.problems or plan else "No fix is proposed."]
+    if plan:
+        lines += ["", f"== Move running pods for {one_line(plan.gang)}"]
+        lines.append("\n\n".join([paragraph(plan_text(plan)), *plan_details(plan)]))
+    first: dict[tuple[str, ...], str] = {}
+    skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.offered)]
+    for number, problem in enumerate(fixes.problems, 1):
+        if problem in skipped:
+            continue
+        lines += ["", f"== {one_line(problem.name)}", *_introduction(problem, fixes)]
+        for stem, fix in named(number, problem):
+            steps = _write_fix(stem, fix, fixes.base, directory)
+            same = first.setdefault(fix.changes, stem)
+            lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
+    if skipped:
+        lines += ["", f"== {one_line(series([each.name for each in skipped]))}", paragraph(without_fix(skipped[0]))]
+    write_text(directory / "README.txt", "\n".join(lines) + "\n")
+
+
+def _introduction(problem: Problem, fixes: Fixes) -> Iterator[str]:
+    """Yield what README.txt says about a problem before its fixes."""
+    if problem.only_waits and problem.fixes:
+        yield (
+            "This gang may or may not start. With these changes it is sure to."
+            if problem.is_outlook_unknown
+            else "This gang only waits, and needs no fix. These changes would start it now."
+        )
+    if not problem.offered and (others := fixes.also_resolving(problem)):
+        yield paragraph(f"A fix of another problem resolves this too. {describe(others[0])}")
+        return
+    if not problem.offered:
+        yield paragraph(without_fix(problem))
+    elif not problem.offered[0].risk.is_costly:
+        return
+    elif problem.rejected:
+        yield "These remedies do not resolve it alone:"
+    for change, why in problem.rejected:
+        yield paragraph(one_line(f"  Tried: {change}. Then {why.removesuffix('.')}."), indent="    ")
+
+
+def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:
+    """Write the files of a fix, and return its lines in README.txt."""
+    lines = ["", paragraph(describe(fix))]
+    if len(fix.changes) > _SHOWN:
+        lines += [paragraph(one_line(f"  - {each}"), indent="    ") for each in fix.changes]
+    if fix.diff:
+        write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
+        command = ["patch", "-p1", "--binary", "-d", str(base), "-i", str(file)]
+        lines.append(f"  To your files:  {shlex.join(command)}")
+    files = attachments(stem, fix)
+    for attachment, name in files.items():
+        write_text(directory / name, attachment.content)
+    paths = {attachment: str(directory.resolve() / name) for attachment, name in files.items()}
+    for are_commands, steps in itertools.groupby(fix.steps, key=lambda step: bool(step.words)):
+        if are_commands:
+            commands = (step.command(paths[step.attachment] if step.attachment else "") for step in steps)
+            # -x shows how far it got. -C keeps a second attempt from emptying the only copy of a deleted workload.
+            lines += ["  To the cluster:", textwrap.indent(block(commands, "Cx"), "    ")]
+        else:
+            lines += (f"  By hand:        {one_line(step.by_hand)}" for step in steps)
+    return lines
+
+
+def attachments(stem: str, fix: Fix) -> dict[Attachment, str]:
+    """Return the name of each file that the steps of a fix read. The patches have the first numbers."""
+    files = sorted(
+        dict.fromkeys(each.attachment for each in fix.steps if each.attachment),
+        key=lambda each: each.suffix != ".jsonpatch",
+    )
+    return {each: f"{stem}-{i}{each.suffix}" for i, each in enumerate(files, 1)}
+
+
+def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
+    """Yield each fix of a problem with the stem of its files."""
+    slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
+    return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.offered))

@@ -1,0 +1,137 @@
+"""The results of a search for fixes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from gangproof.analysis.conditions import Condition
+from gangproof.analysis.editing.steps import Step
+from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.review.fixes.patches import ObjectPatch
+from gangproof.systems.remedies.setting import Risk
+
+
+@dataclass(frozen=True, slots=True)
+class PendingPods:
+    """Of the waiting pods of a gang, pending do not start with the others."""
+
+    gang: str
+    pending: int
+    waiting: int
+
+
+@dataclass(frozen=True, slots=True)
+class Fix:
+    """A change and its effects. ``diff`` is empty if the input cannot be edited as text."""
+
+    changes: tuple[str, ...]
+    gains: tuple[str, ...]
+    """Gangs that start only after the change, with nothing else happening."""
+    loses: tuple[str, ...]
+    """Gangs that no longer start, that may no longer start later, or that lose pods."""
+    verdicts: tuple[tuple[Question, Verdict, Verdict], ...]
+    """The checks whose verdict changes, with the verdict before and after."""
+    diff: str
+    patches: tuple[ObjectPatch, ...]
+    manual: tuple[str, ...] = ()
+    """The changes that no patch of a live object can make."""
+    steps: tuple[Step, ...] = ()
+    """All that an operator does to the cluster, in order. The patches are among them."""
+    unblocks: tuple[str, ...] = ()
+    """Gangs that are better off, and start at the latest when other work has finished, in whatever order."""
+    risk: Risk = Risk.LIMIT
+    """That of its riskiest part."""
+    lasting: Result | None = None
+    """Whether the problem stays resolved when more gangs of the same shapes arrive."""
+    lasts_for: tuple[str, ...] = ()
+    """If only the affected part of the cluster was examined, and the fix lasts there: the gangs of that part."""
+    at_risk: tuple[str, ...] = ()
+    """Gangs that can then be left waiting behind work that may never end, such as a RayJob that keeps its cluster."""
+    undecided: tuple[str, ...] = ()
+    """Gangs that are neither known to be worse off, nor proved not to be."""
+    likely_holds: tuple[Question, ...] = ()
+    """The violated checks that then hold in all the orders that were tried, without a proof."""
+    likely_starts: tuple[str, ...] = ()
+    """Gangs that are better off in all the orders that were tried, without a proof."""
+    orders_tried: int = 0
+    """For one of ``Problem.likely``: in how many orders it resolved the problem."""
+    cautions: tuple[str, ...] = ()
+    """What to check before applying it, because the input cannot show it."""
+    still_pending: tuple[PendingPods, ...] = ()
+    """The gangs that it starts with only some of their waiting pods."""
+    may_time_out: tuple[str, ...] = ()
+    """The gangs of the resolved checks that start only if other work ends before their own timeout."""
+    deleted_pods: int = 0
+    """How many running pods its steps end. Their gangs are in ``loses``."""
+    prices: tuple[str, ...] = ()
+    """What the new settings cost from then on."""
+    assumptions: tuple[str, ...] = ()
+    """For one of ``Problem.suggestions``: what its effects depend on, and the input does not show."""
+    edits_workloads: bool = False
+    """Whether it changes workloads. ``lasting`` is then about gangs that have the same change."""
+    provided: tuple[Condition, ...] = ()
+    """The conditions on admission policies under which it has these effects."""
+
+    @property
+    def worsens(self) -> tuple[Question, ...]:
+        """The checks whose verdict gets worse."""
+        return tuple(q for q, old, new in self.verdicts if Verdict.VIOLATED is new or Verdict.HOLDS is old)
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are verified, the best first."""
+
+    question: Question | None
+    gangs: tuple[str, ...]
+    fixes: tuple[Fix, ...] = ()
+    complete: bool = False
+    """Whether the search ended within the time limit."""
+    queues: tuple[str, ...] = ()
+    unplaceable: tuple[str, ...] = ()
+    """Those of the gangs that have a pod which fits no node."""
+    has_placeholders: bool = False
+    """Whether those pods are YuniKorn placeholders, which a task group describes."""
+    rejected: tuple[tuple[str, str], ...] = ()
+    """The candidates that did not resolve it, each with the reason."""
+    only_waits: bool = False
+    """Whether nobody has asked about this gang, and nothing is known to block it. Its fixes make it start now."""
+    is_outlook_unknown: bool = False
+    """Whether such a gang is not known to start either."""
+    likely: tuple[Fix, ...] = ()
+    """Further changes that resolve it in all the orders that were tried, which were not all."""
+    suggestions: tuple[Fix, ...] = ()
+    """Further changes that resolve it only if an autoscaler adds nodes of a kind that the input does not show."""
+    occupants: tuple[str, ...] = ()
+    """The pods outside the queues, such as services, on nodes that an ``unplaceable`` pod would fit without them."""
+
+    @property
+    def offered(self) -> tuple[Fix, ...]:
+        """The verified fixes, the likely ones, and then the suggestions."""
+        return (*self.fixes, *self.likely, *self.suggestions)
+
+    @property
+    def name(self) -> str:
+        """The name of the check or of the gang."""
+        return self.question.value if self.question else self.gangs[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Fixes:
+    """The result of a search. The paths in the diffs start at ``base``."""
+
+    problems: tuple[Problem, ...] = ()
+    base: Path = Path()
+    is_quick: bool = False
+
+    def also_resolving(self, problem: Problem) -> tuple[Fix, ...]:
+        """Return the verified fixes of other problems that resolve this one too."""
+
+        def resolves(fix: Fix) -> bool:
+            if problem.question:
+                return any(q is problem.question and after is Verdict.HOLDS for q, _, after in fix.verdicts)
+            return not problem.only_waits and problem.name in (*fix.gains, *fix.unblocks)
+
+        others = (fix for each in self.problems if each is not problem for fix in each.fixes)
+        return tuple({fix.changes: fix for fix in others if resolves(fix)}.values())

@@ -1,0 +1,247 @@
+"""The JSON of ``review``."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, TypedDict
+
+from gangproof.analysis.diagnosis import Diagnosis
+from gangproof.output.json_views import At, View, each, plain
+from gangproof.placements.compare.new_nodes import Launches
+from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
+from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
+from gangproof.review.actions import Action, actions
+from gangproof.review.api import Reviewed
+from gangproof.review.build import Review
+from gangproof.review.checks import Check
+from gangproof.review.difference import Change, Changes
+from gangproof.review.fixes.report import attachments, named, without_fix
+from gangproof.review.fixes.results import Fix, Fixes, Problem
+from gangproof.review.lint.json import FINDING
+from gangproof.review.placing import Placed
+from model.results.verdict import Verdict
+
+
+def _no_mapping(check: Check) -> list[dict[str, str]]:
+    return []
+
+
+def _dropped(check: Check) -> list[str]:
+    return list(dict.fromkeys(caveat.text for caveat in check.result.caveats))
+
+
+@dataclass(frozen=True, slots=True)
+class _NamedFix:
+    name: str
+    fix: Fix
+
+
+@dataclass(frozen=True, slots=True)
+class _NamedProblem:
+    problem: Problem
+    alternatives: tuple[_NamedFix, ...]
+    likely: tuple[_NamedFix, ...]
+    suggestions: tuple[_NamedFix, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Rejected:
+    """A candidate that does not resolve the problem, and why."""
+
+    change: str
+    reason: str
+
+
+def _problems(review: Review) -> list[_NamedProblem]:
+    return _named(review.fixes or Fixes())
+
+
+def _named(fixes: Fixes) -> list[_NamedProblem]:
+    found = []
+    for number, own in enumerate(fixes.problems, 1):
+        every = tuple(_NamedFix(*pair) for pair in named(number, own))
+        verified, tried = len(own.fixes), len(own.fixes) + len(own.likely)
+        found.append(_NamedProblem(own, every[:verified], every[verified:tried], every[tried:]))
+    return found
+
+
+def _actions(review: Review) -> list[Action]:
+    return list(actions(review))
+
+
+def _verdicts(own: _NamedFix) -> dict[str, str]:
+    return {question.value: after.value for question, _, after in own.fix.verdicts}
+
+
+def _steps(own: _NamedFix) -> list[str]:
+    files = attachments(own.name, own.fix)
+    return [step.by_hand or step.command(files[step.attachment] if step.attachment else "") for step in own.fix.steps]
+
+
+def _rejected(own: _NamedProblem) -> list[Rejected]:
+    return [Rejected(*pair) for pair in own.problem.rejected]
+
+
+def _why_none(own: _NamedProblem) -> str | None:
+    return None if own.alternatives else without_fix(own.problem)
+
+
+def _diagnoses(review: Review) -> list[Diagnosis]:
+    return [waiting.diagnosis for waiting in review.waiting if waiting.diagnosis]
+
+
+def _snapshot(review: Review) -> SnapshotSummary:
+    return summarise(review.placed.cluster, review.placed.greedy, review.caveats)
+
+
+def _changes(changed: Changes) -> Sequence[Change]:
+    return (*changed.effects, *changed.settings)
+
+
+_COUNTEREXAMPLE = View(
+    "Counterexample",
+    "A violation, and the steps that lead to it. in_snapshot means that it has already happened.",
+    "summary in_snapshot",
+    gangs=At("reasons", reasons_json),
+    steps=each("steps", View("Step", "A step of a counterexample.", "event gangs nodes text")),
+)
+_LASTING = View(
+    "Lasting",
+    "Whether a verdict that holds still does when any number of gangs of the same shapes keep arriving.",
+    "question verdict summary",
+    violations=each("violations", _COUNTEREXAMPLE),
+)
+_FIX = View(
+    "Fix",
+    "A verified fix. name is the stem of its files, verdicts are those that it changes, and steps are its commands.",
+    "name fix.changes fix.gains fix.unblocks fix.loses fix.at_risk fix.undecided fix.risk fix.lasts_for",
+    "fix.cautions fix.may_time_out fix.still_pending fix.deleted_pods fix.prices fix.provided",
+    verdicts=_verdicts,
+    steps=_steps,
+    lasting=At("fix.lasting", _LASTING),
+)
+_LIKELY_FIX = View(
+    "LikelyFix",
+    "A fix that is not proved. The keys of a verified fix have only what is proved, and the likely ones the rest.",
+    At("", _FIX),
+    "fix.likely_holds fix.likely_starts fix.orders_tried",
+)
+_SUGGESTION = View(
+    "Suggestion",
+    "A change that is not verified. It helps only if its assumptions about new nodes are true.",
+    "name fix.changes fix.assumptions fix.loses fix.risk fix.cautions fix.still_pending fix.deleted_pods fix.prices",
+    steps=_steps,
+)
+_PROBLEM = View(
+    "Problem",
+    "A violated check or a pending gang, with its fixes. complete is false if the search ran out of time.",
+    "problem.gangs problem.complete problem.only_waits",
+    check="problem.question",
+    alternatives=each("alternatives", _FIX),
+    likely_alternatives=each("likely", _LIKELY_FIX),
+    suggestions=each("suggestions", _SUGGESTION),
+    why_none=_why_none,
+    rejected=_rejected,
+)
+_ACTION = View(
+    "Action",
+    "A problem to act on. idle is the amount of resource that it leaves unused, in thousandths of a GPU or CPU.",
+    "title cause gangs is_present resource idle",
+)
+_CHECK = View(
+    "Check",
+    "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.\n"
+    "likely is set if the verdict is unknown only because not every order was tried.",
+    "title result.question result.summary result.by_design result.gangs result.queues result.resources result.caveats",
+    "result.depends_on_order result.after_timeouts result.likely",
+    At("verdict", Verdict.to_json),
+    violations=each("result.violations", _COUNTEREXAMPLE),
+    mapping=_no_mapping,
+    dropped=_dropped,
+)
+_NOT_CHECKED = View(
+    "NotChecked", "A question that verification does not cover for this system.", "question", reason="summary"
+)
+_GREEDY = View(
+    "Greedy",
+    "The scheduler's placement. objective is the weight of the admitted gangs.",
+    "policy launched after_timeouts",
+    At("greedy", PLACEMENT),
+    objective="weight",
+)
+_BEST = View(
+    "Best",
+    "The best placement found, and a bound on the weight of any other.",
+    "bound gap status method launched",
+    At("placement", PLACEMENT),
+    objective="objective.weight",
+)
+_OUTLOOK = View(
+    "GangOutlook",
+    "Whether waiting helps a pending gang. message is the real scheduler's.",
+    "gang outlook advice message depends_on_order after_timeouts holders is_sampled owner likely orders_tried",
+    "provided",
+)
+
+
+class LaunchesJson(TypedDict):
+    """What Ray's autoscaler and the optimum launch, and about what the input says too little."""
+
+    greedy: Launches
+    optimal: Launches
+    doubts: Mapping[str, str]
+
+
+def _launches(review: Review) -> LaunchesJson | None:
+    ray = review.placed.ray
+    return None if ray is None else {"greedy": ray.launches, "optimal": ray.best_launches, "doubts": ray.doubts}
+
+
+def _stranded(review: Review) -> Stranded | None:
+    placed = review.placed
+    return stranded(placed.compared, placed.result) if placed.compared and placed.result else None
+
+
+_REVIEW = View(
+    "Review",
+    "The review of one input. dropped lists the rules that both placements ignore.",
+    "subject.title subject.system subject.release advisories placed.gap",
+    At("placed", Placed.idle_json),
+    "placed.dropped placed.refusals cautions subject.warnings samples loops",
+    At(_snapshot, SNAPSHOT),
+    checks=each("checks", _CHECK),
+    launches=_launches,
+    stranded=At(_stranded, STRANDED),
+    fixes=each(_problems, _PROBLEM),
+    lasting=each("lasting", _LASTING),
+    actions=each(_actions, _ACTION),
+    not_checked=each("not_checked", _NOT_CHECKED),
+    greedy=At("placed", _GREEDY),
+    optimal=At("placed.solution", _BEST),
+    findings=each("subject.findings", FINDING),
+    outlooks=each(_diagnoses, _OUTLOOK),
+)
+REVIEW = View(
+    "ReviewAnswer",
+    "The review of a cluster. For BEFORE and AFTER it is that of AFTER, with the keys before and changes.",
+    At("review", _REVIEW),
+    At("changes", View("Changes", "", before=At("before", _REVIEW), changes=_changes)),
+)
+
+
+def fixes_json(fixes: Fixes) -> list[dict[str, Any]]:
+    """Return the JSON of each problem."""
+    return [plain(_PROBLEM(each)) for each in _named(fixes)]
+
+
+def review_json(review: Review) -> dict[str, Any]:
+    """Return the JSON of one review."""
+    answer: dict[str, Any] = plain(_REVIEW(review))
+    return answer
+
+
+def changes_json(changed: Changes) -> dict[str, Any]:
+    """Return the JSON of a comparison of two reviews."""
+    answer: dict[str, Any] = plain(REVIEW(Reviewed(changed.after, changed)))
+    return answer

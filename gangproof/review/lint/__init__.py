@@ -1,0 +1,1 @@
+"""``lint``: known mistakes in manifests."""

@@ -1,0 +1,1 @@
+"""``explain-pending``: why each gang waits."""

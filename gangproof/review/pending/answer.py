@@ -1,0 +1,223 @@
+"""The terminal output of ``explain-pending``."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.holders import in_words
+from gangproof.inputs.loading import RAY
+from gangproof.output.owners import showing_owners
+from gangproof.output.text import counted, paragraph
+from gangproof.placements.wording.placement import caveats_text, cut, release_text
+from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
+from gangproof.review.loops import loop_paragraphs, loops_clause
+from gangproof.review.messages import evidence
+from gangproof.review.pending.api import PendingReport
+from reference.cluster import ReasonCode
+from reference.errors import sample, series
+from solver_placement.explain import Explanation, Kind, Status
+
+_MAX_LINES: Final = 48
+"""The release follows."""
+_SHOWN: Final = 3
+_SEARCH: Final = "To search for a verified fix, run gangproof review --fixes DIR --gang {} on the same input."
+_SMALLER: Final = " A smaller change may be enough for it to start later."
+_OWN_CAUSES: Final = (ReasonCode.OTHER, ReasonCode.UNSUPPORTED, ReasonCode.REJECTED, ReasonCode.MISSING_OBJECT)
+"""Gangs with one of these codes need not have anything in common."""
+
+
+class _Size(NamedTuple):
+    """How many causes each outlook shows, how many of them with advice, and how many caveats follow. None is all."""
+
+    causes: int | None
+    advised: int | None
+    caveats: int | None
+
+
+_SIZES: Final = (
+    *(_Size(count, None, None) for count in (4, 3)),
+    *(_Size(count, 1, 5) for count in (3, 2, 1)),
+    _Size(1, 0, 3),
+)
+
+
+def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
+    """Render the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
+    with showing_owners(report.display_names):
+        for size in [_Size(None, None, None)] if verbose or report.explanation else _SIZES:
+            if (text := _text(report, size, verbose)).count("\n") < _MAX_LINES:
+                break
+        return text + release_text(report.release)
+
+
+def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
+    parts = list(_one(report, report.explanation, verbose) if report.explanation else _summary(report, size))
+    if report.loops:
+        if report.explanation:
+            parts[0] = paragraph(f"{' '.join(parts[0].split()).removesuffix('.')} ({loops_clause(report.loops)}).")
+        parts.insert(1, "\n".join(loop_paragraphs(report.loops)))
+    if samples := list(samples_in_words(report.samples)):
+        parts.append("\n".join(paragraph(each, indent="  ") for each in samples))
+    if report.to_launch:
+        parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
+    return "\n\n".join([*parts, caveats_text(report.caveats, size.caveats)] if report.caveats else parts)
+
+
+def headline(report: PendingReport) -> str:
+    """Return how many gangs wait, and the eviction loops."""
+    text = f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
+    return f"{text} ({loops_clause(report.loops)})" if report.loops else text
+
+
+def _summary(report: PendingReport, size: _Size) -> Iterator[str]:
+    if not report.pending and not report.starting and not report.to_launch:
+        yield "UNKNOWN: objects that may have pods were skipped." if report.has_unread_work else "Nothing is waiting."
+        return
+    yield paragraph(headline(report))
+    for own in by_outlook(report.pending):
+        yield "\n".join([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
+    if report.policy == RAY and report.starting:  # the user has not named the tasks, and may not know of them
+        yield paragraph(f"Can start: {sample(list(report.starting))}.")
+    if reported := report.last_reported:
+        items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
+        items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
+        yield _list("Predicted to start, but the cluster last reported:", items)
+    if report.pending:
+        more = "; --verbose lists every cause" if size.causes else ""
+        yield f"Add a gang's name to see what would make it fit{more}."
+
+
+def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
+    if found.status is Status.UNKNOWN and report.pending:
+        yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
+        yield from (paragraph(line, indent="  ") for line in evidence(report.pending[0]))
+        yield paragraph(f"Will it start? {_without_repeated_doubt(report.pending[0])}", indent="  ")
+        if constraints := [each.text for each in found.blocking if each.kind is not Kind.SCHEDULER]:
+            yield _list("In the model, these constraints together block it:", constraints)
+        return
+    if found.status is Status.UNKNOWN:
+        yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
+        if report.message:
+            yield paragraph(f"The cluster reports: {report.message}", indent="  ")
+        return
+    yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
+
+
+def _without_repeated_doubt(gang: Diagnosis) -> str:
+    start, _, doubt = gang.advice.partition(", but ")
+    return f"{start}." if doubt and gang.reason.startswith(doubt) else gang.advice
+
+
+def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
+    if found.placement is not None:
+        how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
+        victims = [each.victim for each in found.placement.evictions]
+        yield paragraph(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
+        if report.message:
+            yield paragraph(f"The cluster last reported: {report.message}", indent="  ")
+        if rows := [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]:
+            yield cut(["node", "pods"], rows)
+
+
+def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
+    if not report.pending:
+        yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
+    for each in report.pending:
+        yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {report.policy}.")
+        held = [f"Held by: {_holders(each)}"] if each.holders else []
+        lines = [f"Cause: {each.reason}", *held, f"Will waiting help? {each.advice}"]
+        lines += [f"The cluster reports: {each.message}"] if each.message else []
+        yield "\n".join(paragraph(line, indent="  ") for line in lines)
+    if first := found.placed_first:
+        yield paragraph(f"Pods of {series(first, _SHOWN)} are not bound yet. They go first, and count as running here.")
+    if found.placement is not None:
+        yield "It fits the free nodes and queue maxima: only the scheduler's rules block it."
+    if not any(each.kind is Kind.SCHEDULER for each in found.blocking):
+        yield from _constraints(found, verbose)
+    if not found.in_time:
+        yield "The time limit was reached, so the constraints may be incomplete or not minimal."
+    elif not found.complete:
+        yield "There may be more blocking sets and more corrections."
+    if report.pending and report.policy != RAY:
+        yield paragraph(_SEARCH.format(found.gang) + (_SMALLER if found.corrections else ""))
+
+
+def _state(gang: Diagnosis) -> str:
+    if gang.reason.code is ReasonCode.REJECTED:
+        return "is refused by"
+    return "does not get all its pods at once under" if gang.is_one_by_one else "stays pending under"
+
+
+def _constraints(found: Explanation, verbose: bool) -> Iterator[str]:
+    others, corrections = (found.other_blocking, found.corrections) if verbose else ((), found.corrections[:_SHOWN])
+    yield _list("These constraints together block it:", (each.text for each in found.blocking))
+    for other in others:
+        yield _list("So do these:", (each.text for each in other))
+    for i, correction in enumerate(corrections):
+        changes = "this change" if len(correction.steps) == 1 else "all of these changes"
+        yield _list(f"{'Or' if i else 'It fits now'} with {changes}:", correction.steps)
+    if (others, corrections) != (found.other_blocking, found.corrections):
+        sets, ways = counted(len(found.other_blocking) + 1, "blocking set"), counted(len(found.corrections), "way")
+        yield f"--verbose lists {sets} and {ways} to make it fit."
+
+
+def _holders(gang: Diagnosis, count: int | None = None) -> str:
+    named = [f"{each.workload} ({in_words(each.resource, each.amount)})" for each in gang.holders[:count]]
+    return series(named, len(named))
+
+
+def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
+    """Explain each cause once, for its first gang."""
+    groups = _by_cause(gangs)
+    shown = groups[: size.causes]
+    for number, (first, *others) in enumerate(shown):
+        progress = "" if "placeholders" in first.reason.details else _progress(first)
+        yield paragraph(f"- {about(first.gang + progress, first.reason)}.", indent="  ")
+        lines = list(_advice(first)) if size.advised is None or number < size.advised else []
+        if not lines and first.provided and number == 0:
+            lines.append(f"Will waiting help? {first.advice}")
+        elif first.provided and number and first.advice == shown[number - 1][0].advice:
+            lines = [line.replace(first.advice, "As above.") for line in lines]
+        lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
+        if others:
+            lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
+        yield from (paragraph(f"  {line}", indent="  ") for line in lines)
+    if rest := Counter(each.reason.code.value.replace("_", " ") for own in groups[len(shown) :] for each in own):
+        yield paragraph(f"- Not shown: {', '.join(f'{code} ({n:,})' for code, n in rest.most_common())}.", indent="  ")
+
+
+def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
+    """Return the commonest cause of each code first, and then the others."""
+    causes: dict[object, list[Diagnosis]] = {}
+    for each in gangs:
+        is_own = each.cause.code in _OWN_CAUSES or not (each.cause.details or each.starts_in_likeliest_order)
+        conditions = tuple(condition.code for condition in each.provided)
+        causes.setdefault(
+            (cause_key(each.cause), each.status.is_open, each.gang if is_own else "", each.message, conditions), []
+        ).append(each)
+    groups, leading = sorted(causes.values(), key=len, reverse=True), dict[ReasonCode, Diagnosis]()
+    for own in groups:
+        leading.setdefault(own[0].reason.code, own[0])
+    return sorted(groups, key=lambda own: leading[own[0].reason.code] is not own[0])
+
+
+def _advice(gang: Diagnosis) -> Iterator[str]:
+    """Advice that only repeats the heading is left out."""
+    if gang.risk:
+        yield f"It {gang.risk}."
+    is_plain = gang.outlook is Outlook.WAIT or (gang.likely is Outlook.WAIT and gang.is_probable and not gang.risk)
+    if gang.after_timeouts or gang.times_out or gang.provided or not is_plain:
+        yield f"Will waiting help? {_without_repeated_doubt(gang)}"
+    if is_plain and not gang.after_timeouts and gang.holders and "holder" not in gang.reason.details:
+        yield f"Held by {_holders(gang, 2)}."
+
+
+def _progress(gang: Diagnosis) -> str:
+    return f" ({gang.bound} bound, minimum {gang.minimum})" if gang.bound else ""
+
+
+def _list(head: str, items: Iterable[str]) -> str:
+    return "\n".join([paragraph(head), *(paragraph(f"- {item}", indent="  ") for item in items)])

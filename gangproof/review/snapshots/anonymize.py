@@ -1,0 +1,221 @@
+"""Replaces the names in a snapshot without changing its answers.
+
+Names are replaced word by word, so a pod's name still starts with that of its Job. The replacements sort like the
+words that they replace, because schedulers break ties by name.
+"""
+
+from __future__ import annotations
+
+import bisect
+import difflib
+import itertools
+import re
+import string
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, Final
+
+from gangproof.review.snapshots.devices import with_selector_results
+from gangproof.review.snapshots.redact import redact
+from gangproof.review.snapshots.rules import Names, Population
+from reference.manifests.core.objects import RUN_SUFFIX
+from reference.manifests.core.pods import SCHEDULER_NAMES
+from reference.parsing.pruning import REMOVED
+
+Objects = Mapping[str, list[dict[str, Any]]]
+
+_WORD: Final = re.compile(r"(?<=ip-)\d+-\d+-\d+-\d+|(?!0\.0\.0\.0)\d+\.\d+\.\d+\.\d+|[^\W_]+")
+_LONGEST_INDEX: Final = 5
+_CONSONANTS: Final = "bcdfghjklmnpqrstvwz"
+_RESERVED: Final = frozenset(
+    """
+    default root nobody dot namespace parentqueue recovery autogen uniqueautogen unmanaged
+    kube system node cluster critical autoscaler scheduler plugins kubernetes volcano yunikorn kueue kai runai
+    configs defaults configmap podgroup job pod pods main
+    driver executor spark head headgroup worker leader submitter launcher master chief evaluator ps server trainer
+    ray metrics pytorchjob tfjob xgboostjob jaxjob port singleuser
+    train build inference non preemptible true false t f yes no enabled disabled hard soft
+    linux windows amd64 arm64 csi
+    karpenter eks gke gk3 nap grp vmss
+    """.split()  # noqa: SIM905 - a table of words
+)
+"""The words of names and label values that mean something to a scheduler, a controller or a reader."""
+_BOUNDS: Final = frozenset({"root", "main", "g", "h", "p", "q"})
+"""A replacement is on the same side of each. So it keeps the initial g or p of an instance type with GPUs."""
+_PUBLIC_KEY: Final = re.compile(
+    r"(?!node-r(ole|estriction)\.|feature\.node\.)"
+    r"([\w.-]+\.)?(kubernetes\.io|k8s\.io|x-k8s\.io|volcano\.sh|yunikorn\.apache\.org"
+    r"|kai\.scheduler|run\.ai|runai|ray\.io|kubeflow\.org|codeflare\.dev|gangproof\.dev|istio\.io|linkerd\.io"
+    r"|nvidia\.com|amd\.com|google\.com|gke\.io|amazon(aws)?\.com|eksctl\.io|azure\.com"
+    r"|aws\.com|k8s\.aws|karpenter\.(sh|k8s\.\w+))/.*"
+    r"|queue|applicationId|project|priorityClassName|component|job-name|controller-uid|istio-injection|metadata\.name"
+    r"|ToBeDeletedByClusterAutoscaler|DeletionCandidateOfClusterAutoscaler"
+    r"|spark-role|spark-app-selector|pod-template-hash|controller-revision-hash|pod-group\.scheduling\.sigs\.k8s\.io"
+)
+_OF_A_CLASS: Final = re.compile(
+    r".+(?=\.(storageclass\.storage|deviceclass\.resource)\.k8s\.io/)|(?<=^deviceclass\.resource\.kubernetes\.io/).+"
+)
+"""The name of a StorageClass or a DeviceClass inside the name of a resource."""
+_STANDARD_RESOURCES: Final = """
+    cpu vcore memory gpu tpu pods storage ephemeral-storage hugepages- object_store_memory podgroups workloads
+    services services.nodeports services.loadbalancers configmaps secrets persistentvolumeclaims
+    replicationcontrollers resourcequotas nodes
+    """.split()  # noqa: SIM905 - a table of words
+_BUILT_IN_GROUPS: Final = ("", "apps", "batch", "policy", "autoscaling")
+_CONDITIONS: Final = frozenset(
+    """
+    Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable
+    PodScheduled Initialized ContainersReady PodReadyToStartContainers PodResizePending DisruptionTarget
+    Created Running Suspended Succeeded Complete Completed Failed SuccessCriteriaMet FailureTarget Available Progressing
+    Scheduled Unschedulable PodGroupScheduled Active QuotaReserved Admitted Evicted Preempted Requeued PodsReady
+    Finished ReplicaFailure DisruptionAllowed
+    """.split()  # noqa: SIM905 - a table of words
+)
+"""The standard types of conditions, which include all that a reader looks for. Any controller can add others."""
+_SCHEDULERS: Final = [name.removesuffix("-scheduler") for name in SCHEDULER_NAMES]
+
+
+def anonymize(objects: Objects) -> Objects:
+    """Return redacted objects with other names."""
+    objects = with_selector_results(_without_node_patterns(objects))
+    census = _Census()
+    for obj in itertools.chain.from_iterable(objects.values()):
+        redact(obj, census)
+    names = _Pseudonyms(census)
+    return {resource: list(filter(None, (redact(obj, names) for obj in own))) for resource, own in objects.items()}
+
+
+def _is_public_group(group: str) -> bool:
+    return group in _BUILT_IN_GROUPS or _PUBLIC_KEY.fullmatch(f"{group}/") is not None
+
+
+class _Anonymous(Names):
+    """Passes every private text to ``name``."""
+
+    def key(self, text: str) -> str:
+        return text if _PUBLIC_KEY.fullmatch(text) else self.name(text)
+
+    def resource(self, text: str) -> str:
+        prefix, name = re.fullmatch(r"(\s*(?:requests\.|limits\.)?)(.*)", text, re.DOTALL).groups()  # type: ignore[union-attr]
+        if _OF_A_CLASS.search(name):
+            return prefix + _OF_A_CLASS.sub(lambda found: self.name(found[0]), name, count=1)
+        if name.startswith("count/"):
+            plural, dot, group = name.removeprefix("count/").partition(".")
+            is_public = plural in _STANDARD_RESOURCES or _is_public_group(group)
+            return f"{prefix}count/{plural if is_public else self.name(plural)}{dot}{self.group(group)}"
+        if "/" in name:
+            return prefix + self.key(name)
+        # Kueue excludes resources by a prefix of their names.
+        word = name.strip().lower()
+        is_standard = word.startswith("hugepages-") or any(each.startswith(word) for each in _STANDARD_RESOURCES)
+        return text if is_standard or _PUBLIC_KEY.fullmatch(f"{word}/") else prefix + self.name(name)
+
+    def group(self, text: str) -> str:
+        return text if _is_public_group(text) else self.name(text)
+
+    def condition(self, text: str) -> str:
+        return text if text in _CONDITIONS else self.name(text)
+
+    def scheduler(self, text: str) -> str:
+        # The readers report a misspelled name.
+        is_known = difflib.get_close_matches(text.removesuffix("-scheduler"), _SCHEDULERS, 1, 0.8)
+        return text if is_known else self.name(text)
+
+    def tag(self, text: str) -> str:
+        version = re.match(r"v?[0-9]+(\.[0-9]+)+", text)
+        return version[0] if version else "unknown"
+
+    def message(self, text: str) -> str:
+        return REMOVED if text else text
+
+
+class _Census(_Anonymous):
+    """Collects the names."""
+
+    def __init__(self) -> None:
+        self.names: dict[Population, set[str]] = {"": set(), "namespace": {"default"}, "user": {"nobody"}}
+
+    def name(self, text: str, population: Population = "") -> str:
+        self.names[population].add(text)
+        return text
+
+
+class _Pseudonyms(_Anonymous):
+    def __init__(self, census: _Census) -> None:
+        self._populations = census.names
+        names = set[str]().union(*census.names.values())
+        words = {word.lower() for name in names for word in _WORD.findall(name)}
+        kept = {word for word in words if word in _RESERVED or (word.isdecimal() and len(word) <= _LONGEST_INDEX)}
+        numbers = (words & names) - kept
+        numbers = {word for word in numbers if word.isascii() and word.isdecimal()}
+        self._words = dict(_numbers(numbers)) | dict(_in_order(words - kept - numbers, kept | _BOUNDS))
+
+    def name(self, text: str, population: Population = "") -> str:
+        return _WORD.sub(self._word, text)
+
+    def _word(self, found: re.Match[str]) -> str:
+        word = found[0]
+        new = self._words.get(word.lower())
+        if new is None or word == word.lower():
+            return new or word
+        # YuniKorn ignores the case of queue names, and selectors do not.
+        return new.upper() if word == word.upper() else re.sub("[a-z]", lambda letter: letter[0].upper(), new, count=1)
+
+    def pattern(self, text: str, population: Population) -> str:
+        matching = _matching(text.strip(), self._populations[population])
+        return f"^({'|'.join(re.escape(self.name(each)) for each in matching)})$"
+
+
+def _numbers(words: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """A label can be compared as a number, so a long number becomes its rank among those of the same length."""
+    for length, same in itertools.groupby(sorted(words, key=lambda word: (len(word), word)), len):
+        yield from ((word, str(10 ** (length - 1) + rank)) for rank, word in enumerate(same))
+
+
+def _in_order(words: set[str], kept: set[str]) -> Iterator[tuple[str, str]]:
+    """Yield each word with a replacement that has the same position among all words."""
+    bounds = sorted({*kept, "", "9~", "~"})
+    for position, group in itertools.groupby(sorted(words), lambda word: bisect.bisect(bounds, min(word, "z~"))):
+        own, low, high = list(group), bounds[position - 1], bounds[position]
+        prefixes = (low[:i] + last for i in range(len(low) + 1) for last in string.ascii_lowercase + string.digits)
+        prefix = next((p for p in prefixes if low < p < high and not high.startswith(p)), low + "0")
+        width = next(n for n in itertools.count(1) if len(_CONSONANTS) ** n >= len(own))
+        for word, rank in zip(own, itertools.product(_CONSONANTS, repeat=width), strict=False):
+            yield word, _shaped_like(word, f"{prefix}{''.join(rank)}x")
+
+
+def _shaped_like(word: str, new: str) -> str:
+    """Durations are estimated from jobs whose names differ in a number or a hash, so only those may look like one."""
+    if RUN_SUFFIX.fullmatch(f"-{word}"):
+        return f"{new}0".ljust(5, "0")
+    while RUN_SUFFIX.fullmatch(f"-{new}"):
+        new += "x"
+    return new
+
+
+def _matching(pattern: str, names: Iterable[str]) -> list[str]:
+    try:
+        return sorted(filter(re.compile(pattern).search, names))
+    except (re.error, OverflowError, RecursionError):
+        return []
+
+
+def _without_node_patterns(objects: Objects) -> Objects:
+    """Replace each regular expression in a HyperNode by the members that it matches."""
+    everything = list(itertools.chain.from_iterable(objects.values()))
+
+    def members(member: Any) -> Iterator[Any]:
+        match member:
+            case {"selector": {"regexMatch": {"pattern": pattern}}}:
+                kind = member.get("type")
+                names = _matching(str(pattern), (obj["metadata"]["name"] for obj in everything if obj["kind"] == kind))
+                yield from ({"type": kind, "selector": {"exactMatch": {"name": name}}} for name in names)
+            case _:
+                yield member
+
+    def expanded(obj: dict[str, Any]) -> dict[str, Any]:
+        match obj:
+            case {"kind": "HyperNode", "spec": {"members": list(listed)} as spec}:
+                return obj | {"spec": {**spec, "members": [one for each in listed for one in members(each)]}}
+        return obj
+
+    return {resource: list(map(expanded, own)) for resource, own in objects.items()}

@@ -1,0 +1,130 @@
+"""Lists every kind that the loader reads and that the cluster serves."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from gangproof.output.answer import Viewed
+from gangproof.review.snapshots.anonymize import anonymize
+from gangproof.review.snapshots.config_maps import InvalidConfiguration
+from gangproof.review.snapshots.kubectl import Kubectl, KubectlError
+from gangproof.review.snapshots.redact import Redact, redacting
+from reference.errors import InputError
+from reference.manifests.admission_policies import POLICY_GROUP, POLICY_KINDS
+from reference.manifests.collect import CONTEXT, NOT_COLLECTED, SERVICE, TAKEN_AT, WITH_SERVICES, known_kinds
+from reference.manifests.core.objects import CORE
+from reference.manifests.systems import QUEUE_SYSTEMS
+from reference.parsing.progress import Progress
+
+# Pods come first, so that the node, owner and PodGroup of a pod exist by the time that they are listed.
+_ESSENTIAL: Final = {(CORE, "Pod"): "pods", (CORE, "Node"): "nodes"}
+
+
+@dataclass(frozen=True, slots=True)
+class Missing:
+    """A resource that could not be listed. ``reason`` is Forbidden if RBAC denied it; ``message`` is kubectl's."""
+
+    resource: str
+    reason: str
+    message: str
+
+
+@dataclass(frozen=True, slots=True)
+class Snapshot(Viewed):
+    """The redacted objects of a cluster, by resource."""
+
+    objects: Mapping[str, list[dict[str, Any]]]
+    missing: tuple[Missing, ...] = ()
+    taken_at: datetime | None = None
+    """When the pods were listed."""
+    context: str = ""
+    """The kubectl context, if it has a name. Printed commands use it."""
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """What could not be listed."""
+        denied = [missing.resource for missing in self.missing if missing.reason == "Forbidden"]
+        others = (missing for missing in self.missing if missing.resource not in denied)
+        failed = tuple(f"cannot list {missing.resource}: {missing.message}" for missing in others)
+        return (f"RBAC denied listing {', '.join(denied)}", *failed) if denied else failed
+
+    def anonymized(self) -> Snapshot:
+        """Return the snapshot with other names, and the same answers."""
+        return replace(self, objects=anonymize(self.objects), context="")
+
+    def lines(self) -> Iterator[str]:
+        """Yield the snapshot as a Kubernetes List in JSON, with one object on each line."""
+        encode = msgspec.json.Encoder(decimal_format="number").encode
+        metadata: dict[str, object] = {TAKEN_AT: self.taken_at, WITH_SERVICES: True} if self.taken_at else {}
+        if self.context:
+            metadata[CONTEXT] = self.context
+        if self.missing:
+            metadata[NOT_COLLECTED] = {each.resource: each.reason for each in self.missing}
+        yield f'{{"apiVersion":"v1","kind":"List","metadata":{encode(metadata).decode()},"items":['
+        for number, obj in enumerate(obj for listed in self.objects.values() for obj in listed):
+            yield (",\n" if number else "\n") + encode(obj).decode()
+        yield "\n]}\n"
+
+
+def collected_kinds() -> list[tuple[str, str]]:
+    """Return the API group and kind of every object that a snapshot lists, in that order."""
+    policies = ((POLICY_GROUP, kind) for kind in POLICY_KINDS)
+    return list(dict.fromkeys((*_ESSENTIAL, *known_kinds(), SERVICE, *policies)))
+
+
+def take_snapshot(
+    context: str | None = None, *, kubeconfig: Path | str | None = None, timeout: float = 600
+) -> Snapshot:
+    """Collect a snapshot. Raise InputError if kubectl cannot reach the cluster or list its nodes and pods."""
+    context = context or Kubectl(None, kubeconfig, timeout).current_context()
+    kubectl = Kubectl(context, kubeconfig, timeout)
+    served, broken = kubectl.resources()
+    served |= _ESSENTIAL
+    objects: dict[str, list[dict[str, Any]]] = {}
+    missing: list[Missing] = []
+    taken_at = datetime.now(UTC).replace(microsecond=0)
+    with Progress() as progress, redacting() as redact:
+        for group, kind in collected_kinds():
+            resource = served.get((group, kind))
+            if resource is None:
+                if group in broken:
+                    missing.append(Missing(f"{kind}.{group}", "Failed", "API discovery failed"))
+                continue
+            progress.stage(f"Listing {resource}")
+            try:
+                listed = kubectl.objects(resource, progress)
+            except KubectlError as error:
+                if (group, kind) in _ESSENTIAL:
+                    raise InputError(f"cannot list {resource}, which every review needs: {error}", "") from None
+                missing.append(Missing(resource, error.reason, str(error)))
+                listed = _config_maps_by_namespace(kubectl, objects["pods"], progress) if kind == "ConfigMap" else []
+            objects[resource] = list(_redacted(listed, redact, missing))
+    return Snapshot(objects, tuple(missing), taken_at, context)
+
+
+def _redacted(listed: list[dict[str, Any]], redact: Redact, missing: list[Missing]) -> Iterator[dict[str, Any]]:
+    for obj in listed:
+        try:
+            if (kept := redact(obj)) is not None:
+                yield kept
+        except InvalidConfiguration:
+            name = "{namespace}/{name}".format_map(obj["metadata"])
+            missing.append(Missing("a scheduler's ConfigMap", "Invalid", f"{name} is not valid YAML"))
+
+
+def _config_maps_by_namespace(kubectl: Kubectl, pods: list[dict[str, Any]], progress: Progress) -> list[dict[str, Any]]:
+    """A user who may not list all ConfigMaps can often list those in the scheduler's namespace."""
+    names = ("scheduler", *(each.system.value for each in QUEUE_SYSTEMS))
+    namespaces = {pod["metadata"]["namespace"] for pod in pods if any(n in pod["metadata"]["name"] for n in names)}
+    found: list[dict[str, Any]] = []
+    for namespace in sorted(namespaces):
+        with contextlib.suppress(KubectlError):  # ConfigMaps are reported as missing already
+            found += kubectl.objects("configmaps", progress, namespace)
+    return found

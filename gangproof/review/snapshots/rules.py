@@ -1,0 +1,228 @@
+"""The building blocks of the keep-list. A rule returns the part of a value that a snapshot may hold."""
+
+from __future__ import annotations
+
+import json
+import re
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Container, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Final, Literal
+
+from gangproof.review.snapshots.messages import known_phrases
+from reference.parsing.pruning import REMOVED
+
+Population = Literal["namespace", "user", ""]
+"""The names that a regular expression in a configuration is matched against."""
+
+
+class Names:
+    """Decides what becomes of the text that users choose. This base class keeps it."""
+
+    def __init__(self, words: Container[str] = ()) -> None:
+        self._known_words = words
+
+    def name(self, text: str, population: Population = "") -> str:
+        """Return the name of an object or a user, or the value of a label."""
+        return text
+
+    def key(self, text: str) -> str:
+        """Return the key of a label or a taint."""
+        return text
+
+    def resource(self, text: str) -> str:
+        """Return the name of a resource, such as ``nvidia.com/gpu``."""
+        return text
+
+    def group(self, text: str) -> str:
+        """Return an API group, or another domain."""
+        return text
+
+    def condition(self, text: str) -> str:
+        """Return the type of a condition."""
+        return text
+
+    def scheduler(self, text: str) -> str:
+        """Return a schedulerName."""
+        return text
+
+    def pattern(self, text: str, population: Population) -> str:
+        """Return a regular expression."""
+        return text
+
+    def tag(self, text: str) -> str:
+        """Return a version, which may end in the name of a private build."""
+        return text
+
+    def message(self, text: str) -> str:
+        """Return a scheduler's message. A name in it stays only if it consists of ``words``."""
+        return known_phrases(text, self._known_words)
+
+
+class Rule(ABC):
+    """What to keep of a value. A rule applies to each element of a list."""
+
+    def apply(self, value: Any, names: Names) -> Any:
+        """Return the kept part of ``value``."""
+        if type(value) is list:
+            return [self.apply(each, names) for each in value]
+        return None if value is None else self._apply(value, names)
+
+    @abstractmethod
+    def _apply(self, value: Any, names: Names) -> Any: ...
+
+    def member(self, key: str) -> Rule | None:
+        """Return the rule of a mapping's member, or None if its value is not kept."""
+        return None
+
+
+def removed(value: Any) -> Any:
+    """Return what stands for a value that is not kept. It shows only whether the value was set."""
+    return REMOVED if value else value
+
+
+@dataclass(frozen=True, slots=True)
+class Scalar(Rule):
+    """A number, a boolean or a text, which goes through ``convert``."""
+
+    convert: Callable[[str, Names], str] | None = None
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        if type(value) is dict:
+            return removed(value)
+        return self.convert(value, names) if self.convert and type(value) is str else value
+
+
+@dataclass(frozen=True, slots=True)
+class Struct(Rule):
+    """A mapping with known fields. With ``keeps_names``, the others keep their names, so that they can be caveats."""
+
+    members: Mapping[str, Rule]
+    keeps_names: bool = True
+    omitted: frozenset[str] = frozenset()
+    """Fields that do not even keep their names."""
+    finish: Callable[[dict[str, Any], dict[str, Any]], dict[str, Any]] | None = None
+    """Receives the original and the kept mapping, for a rule that spans fields."""
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        if type(value) is not dict:
+            return removed(value)
+        kept = {}
+        for key, each in value.items():
+            if (rule := self.members.get(key)) is not None:
+                kept[key] = rule.apply(each, names)
+            elif self.keeps_names and key not in self.omitted:
+                kept[key] = removed(each)
+        return self.finish(value, kept) if self.finish else kept
+
+    def member(self, key: str) -> Rule | None:
+        """Return the rule of a field."""
+        return self.members.get(key)
+
+    def plus(self, values: str = "", /, **rules: Rule) -> Struct:
+        """Return the same rule with more fields."""
+        return replace(self, members={**self.members, **fields(values, **rules).members})
+
+
+@dataclass(frozen=True, slots=True)
+class Map(Rule):
+    """A mapping with keys that users choose. ``special`` has the rules of particular keys."""
+
+    keys: Scalar
+    values: Rule
+    special: Mapping[str, Rule] = field(default_factory=dict)
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        if type(value) is not dict:
+            return removed(value)
+        return {self.keys.apply(key, names): self.member(key).apply(each, names) for key, each in value.items()}
+
+    def member(self, key: str) -> Rule:
+        """Return the rule of a value."""
+        return self.special.get(key, self.values)
+
+
+@dataclass(frozen=True, slots=True)
+class Selected(Rule):
+    """A mapping of which ``select`` chooses the members to keep. ``rename`` converts their keys."""
+
+    select: Callable[[str], Rule | None]
+    rename: Callable[[str, Names], str] = lambda key, names: key
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        if type(value) is not dict:
+            return removed(value)
+        rules = ((key, self.select(key)) for key in value)
+        return {self.rename(key, names): rule.apply(value[key], names) for key, rule in rules if rule}
+
+    def member(self, key: str) -> Rule | None:
+        """Return the rule of a value."""
+        return self.select(key)
+
+
+@dataclass(frozen=True, slots=True)
+class Custom(Rule):
+    """A value that a function reduces. ``inner`` describes its members, if it has any."""
+
+    function: Callable[[Any, Names], Any]
+    inner: Callable[[str], Rule | None] = lambda key: None
+
+    def _apply(self, value: Any, names: Names) -> Any:
+        return self.function(value, names)
+
+    def member(self, key: str) -> Rule | None:
+        """Return the rule of a member."""
+        return self.inner(key)
+
+
+def fields(values: str = "", /, **rules: Rule) -> Struct:
+    """Keep the scalars that ``values`` lists, and the members that have a rule. The others keep only their names."""
+    return Struct({**dict.fromkeys(values.split(), VALUE), **rules})
+
+
+def only(values: str = "", /, **rules: Rule) -> Struct:
+    """Like ``fields``, but omit the others altogether. This is for places where no caveat looks."""
+    return replace(fields(values, **rules), keeps_names=False)
+
+
+def each_of(keys: str, rule: Rule) -> dict[str, Rule]:
+    """Return the same rule for several fields."""
+    return dict.fromkeys(keys.split(), rule)
+
+
+def recursive(rule: Callable[[], Rule]) -> Rule:
+    """Refer to a rule that is not defined yet."""
+    return Custom(lambda value, names: rule().apply(value, names), lambda key: rule().member(key))
+
+
+def in_json(rule: Rule) -> Rule:
+    """Apply a rule to the JSON inside a text. Invalid JSON is removed, and so stays invalid."""
+
+    def reduce(text: Any, names: Names) -> Any:
+        try:
+            value = json.loads(text)
+        except (TypeError, ValueError, RecursionError):
+            return removed(text)
+        return json.dumps(rule.apply(value, names), separators=(",", ":"))
+
+    return Custom(reduce, rule.member)
+
+
+VALUE: Final = Scalar()
+"""A number, a boolean, a time, a quantity or a constant of an API: anything but a name."""
+NAME: Final = Scalar(lambda text, names: names.name(text))
+NAMESPACE: Final = Scalar(lambda text, names: names.name(text, "namespace"))
+USER: Final = Scalar(lambda text, names: names.name(text, "user"))
+KEY: Final = Scalar(lambda text, names: names.key(text))
+RESOURCE: Final = Scalar(lambda text, names: names.resource(text))
+GROUP: Final = Scalar(lambda text, names: names.group(text))
+API_VERSION: Final = Scalar(lambda text, names: re.sub(".+(?=/)", lambda group: names.group(group[0]), text, count=1))
+CONDITION: Final = Scalar(lambda text, names: names.condition(text))
+SCHEDULER: Final = Scalar(lambda text, names: names.scheduler(text))
+MESSAGE: Final = Scalar(lambda text, names: names.message(text))
+TAG: Final = Scalar(lambda text, names: names.tag(text))
+PRESENCE: Final = Custom(lambda value, names: removed(value))
+"""A value of which the readers ask only whether it is set."""
+NUMBER: Final = Custom(lambda value, names: removed(value) if type(value) in (str, dict) else value)
+"""A number or a boolean, where a text is not kept."""
+AMOUNTS: Final = Map(RESOURCE, VALUE)

@@ -1,0 +1,218 @@
+"""The text of ``what-if``."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final
+
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification import Question
+from gangproof.output.owners import showing_owners
+from gangproof.output.text import counted, paragraph
+from gangproof.placements.compare.answer.moves import plan_details, plan_text
+from gangproof.placements.wording.placement import caveats_text, release_text
+from gangproof.review.causes import cause_sentence, is_same_quota
+from gangproof.review.loops import loop_paragraphs, loops_clause
+from gangproof.review.messages import evidence
+from gangproof.review.whatif.results import GangAnswer, Moves, WhatIf
+from gangproof.review.whatif.timing import StartTime
+from reference.cluster import Reason
+from reference.errors import one_line, series
+
+_SHOWN: Final = 5
+_LISTED: Final = 10
+_NEXT_STEP: Final = (
+    "To search for a fix, run gangproof review --fixes DIR on the snapshot and any submitted files. "
+    "To try one, use --patch or --add-nodes."
+)
+_NO_EFFECT: Final = "The reviews before and after show no other effect."
+_SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
+
+
+def what_if_text(result: WhatIf, *, verbose: bool = False) -> str:
+    """Return the answer for each gang, the harm to others, the other effects, and what to try next."""
+    with showing_owners(result.display_names):
+        parts = (
+            _first_line(result),
+            "\n".join(loop_paragraphs(result.loops)),
+            *_answers(result, verbose),
+            "\n".join(_harms(result, verbose)),
+            _effects(result, verbose),
+            _line(_NEXT_STEP) if _needs_help(result) else "",
+            _doubts(result, verbose),
+        )
+        return "\n\n".join(filter(None, parts)) + release_text(result.release)
+
+
+def _first_line(result: WhatIf) -> str:
+    supposed = f"If you {', and '.join(result.supposed)}" if result.supposed else ""
+    if not result.loops:
+        return _line(f"{supposed}:") if supposed else ""
+    opening = f"{supposed}, there" if supposed else "There"
+    return _line(f"{opening} {'are' if result.loops[1:] else 'is'} {loops_clause(result.loops)}.")
+
+
+def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
+    """Yield first the gangs that do not start. A cause that has been given is only referred to."""
+    checks = result.comparison.after.checks if result.comparison else ()
+    may_starve = {
+        name for each in checks if each.result.question is Question.NEVER_STARTS for name in each.result.gangs
+    }
+    groups = sorted(_alike(result.gangs), key=lambda own: own[0].starts)
+    shown, explained = groups if verbose else groups[:_SHOWN], list[Diagnosis]()
+    for own in shown:
+        if (pending := own[0].diagnosis) is None:
+            opening = [_starting(own, may_starve)]
+        else:
+            opening = list(_pending(own, pending, explained))
+            explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
+        yield "\n".join([*map(_line, opening), *_consequences(own, verbose)])
+    if rest := [each for own in groups[len(shown) :] for each in own]:
+        waiting = sum(not each.starts for each in rest)
+        yield _line(f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all")
+
+
+def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
+    harms = (
+        (result.refusing_budgets, "The drain may not finish: PodDisruptionBudget {} refuse{s} an eviction."),
+        (result.delaying_budgets, "PodDisruptionBudget {} make{s} the drain wait until replacements are ready."),
+        (result.lost, "{} lose{s} pods that nothing creates again."),
+        (result.may_be_lost, "In some orders of events, {} lose{s} pods that nothing creates again."),
+        (result.delays, "{} no longer start{s} now."),
+        (result.requeued, "{} lose{s} pods, which are created again."),
+        (result.unanswered, "No answer for {}: its kind is not read, or this scheduler does not get all its pods."),
+    )
+    for names, text in harms:
+        if names:
+            yield _line(text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s"))
+
+
+def _effects(result: WhatIf, verbose: bool) -> str:
+    if result.comparison is None:
+        return ""
+    from gangproof.review.effects import effects_text
+
+    return effects_text(result.comparison, verbose=verbose) if result.comparison.effects else _NO_EFFECT
+
+
+def _needs_help(result: WhatIf) -> bool:
+    """Return whether a gang may never start, or the change makes something worse."""
+    pending = (each.diagnosis for each in result.gangs if each.diagnosis)
+    is_worse = bool(result.comparison and result.comparison.regressions)
+    return is_worse or any(each.outlook in (Outlook.STUCK, Outlook.NEVER) or each.depends_on_order for each in pending)
+
+
+def _doubts(result: WhatIf, verbose: bool) -> str:
+    limit = None if verbose else _SHOWN
+    if result.comparison is None:
+        return caveats_text(result.caveats, limit)
+    from gangproof.review.effects import doubts_text
+
+    return doubts_text(result.comparison, limit)
+
+
+def _line(text: str) -> str:
+    return paragraph(one_line(text), indent="  ")
+
+
+def _alike(answers: Sequence[GangAnswer]) -> list[list[GangAnswer]]:
+    """Put together the gangs of one workload that get the same answer, such as pods that are placed one by one."""
+    groups: dict[object, list[GangAnswer]] = {}
+    for each in answers:
+        why = each.diagnosis and (each.diagnosis.reason, each.diagnosis.advice)
+        state = each.has_finished, bool(each.nodes), each.pods
+        key = each.owner or each.gang, why, state, each.waits_for, each.start_time, each.moves
+        groups.setdefault(key, []).append(each)
+    return list(groups.values())
+
+
+def _subject(alike: Sequence[GangAnswer]) -> tuple[str, str]:
+    """Return the name of these gangs, and the ending of their verb."""
+    return (f"{alike[0].gang} and {len(alike) - 1} more like it", "") if alike[1:] else (alike[0].gang, "s")
+
+
+def _starting(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> str:
+    name, s = _subject(alike)
+    if alike[0].has_finished:
+        return f"{name} {'has' if s else 'have'} finished."
+    if not alike[0].nodes:
+        return f"{name} {'is' if s else 'are'} running."
+    nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), alike[0].pods
+    part = f" with {placed} of its {size} pods" if placed < size else ""
+    is_lucky = any(each.gang in may_starve for each in alike)
+    doubt = " That relies on the order in which the waiting workloads are submitted." if is_lucky else ""
+    return f"{name} start{s} now{part}, on {series(nodes)}.{doubt}"
+
+
+def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[Diagnosis]) -> Iterator[str]:
+    (name, s), reason = _subject(alike), gang.reason
+    if gang.is_race and gang.starts_in_likeliest_order:
+        yield f"{name} start{s} now in the likeliest order of events."
+        yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"
+    elif gang.status.is_open:
+        yield f"It is unknown whether {name} start{s} now: {reason}."
+        yield f"Will waiting help? {gang.advice}"
+    else:
+        placed, size = alike[0].pods
+        in_part = f"get{s} nodes for {placed} of {'its' if s else 'their'} {size} pods now, but not for the rest"
+        what = in_part if 0 < placed < size else f"{'does' if s else 'do'} not start now"
+        yield f"{name} {what}. {_cause(reason, explained)}"
+        yield f"Will waiting help? {gang.advice}"
+    if gang.outlook is Outlook.UNKNOWN:
+        yield from evidence(gang)
+
+
+def _cause(reason: Reason, explained: Sequence[Diagnosis]) -> str:
+    for each in explained:
+        if reason == each.reason:
+            return f"The cause is the same as for {each.gang}."
+        if is_same_quota(reason, each.reason):
+            return f"It lacks the same quota as {each.gang}."
+    return cause_sentence(reason)
+
+
+def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str]:
+    answer, is_one = alike[0], not alike[1:]
+    lost = Counter[tuple[str, int]]()
+    for victim in (victim for each in alike for victim in each.evicts):
+        lost[victim.name, victim.running] += victim.pods
+    if lost or answer.nodes:
+        victims = [f"{victim} ({pods} of {counted(running, 'pod')})" for (victim, running), pods in lost.items()]
+        yield _line(f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}.")
+    if needed := answer.waits_for:
+        names = list(needed.workloads)
+        doubt = " Other work may do as well." if needed.is_minimal else " Less may be enough: the time ran out."
+        yield _line(f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}")
+        if answer.why_no_time:
+            yield _line(f"No time is given, as {answer.why_no_time}.")
+    if answer.start_time:
+        yield _line(_start(answer.start_time))
+    if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
+        hint = " --verbose has the commands." if plan.commands and not verbose else ""
+        yield "\n\n".join([_line(plan_text(plan) + hint), *plan_details(plan, with_commands=verbose)])
+    elif answer.moves:
+        yield _moves(answer.moves)
+
+
+def _start(time: StartTime) -> str:
+    when = " to ".join(dict.fromkeys(map(_clock, (time.earliest, time.latest))))
+    sources = Counter(own.source for _, own in time.durations)
+    used = " and ".join(f"{_SOURCES[name]} ({counted(count, 'workload')})" for name, count in sources.items())
+    text = f"It starts {when} after the snapshot if no new gang arrives, by the durations from {used}."
+    if time.assumed_running:
+        text += f" Work without a known duration is assumed to keep running: {series(time.assumed_running, 3)}."
+    return text
+
+
+def _clock(seconds: int) -> str:
+    hours, minutes = divmod(round(seconds / 60), 60)
+    return f"{seconds} s" if seconds < 120 else f"{hours} h {minutes} min".removeprefix("0 h ").removesuffix(" 0 min")
+
+
+def _moves(found: Moves) -> str:
+    if not found.fits:
+        return "No move of running pods makes it fit." if found.is_proved else "No moves were found in time."
+    if not found.moves:
+        return "It fits without a move: only the scheduler's rules keep it waiting."
+    return _line(f"It fits after {counted(len(found.moves), 'move')}, but no steps were found.")

@@ -1,0 +1,243 @@
+"""Builds and searches drawn points one by one, and shrinks a fault. `faults` says which violations count."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import itertools
+import math
+from collections import deque
+from collections.abc import Collection, Container, Iterable, Iterator
+from dataclasses import replace
+from typing import Final, TypeVar
+
+from gangproof.runtime.deadline import OutOfTime
+from model.language import Machine, PropertyKind
+from model.language.machine.out_of_date import Note
+from model.language.terms.properties import BUILT_IN
+from model.parameters.budget import OutOfWork
+from model.parameters.building import COST_TO_CALL, Failure, machine_at
+from model.parameters.draws import examples
+from model.parameters.draws.counterexamples import Finder, Found
+from model.parameters.draws.faults import promises_progress, with_missing_actions
+from model.parameters.draws.shrinking import lowered, shrunk
+from model.parameters.draws.space import space_of
+from model.parameters.draws.strategies import drawn_points
+from model.parameters.draws.thresholds import numbers_in_source, thresholds_in
+from model.parameters.points import Point
+from model.parameters.shape import Shape
+from model.parameters.trials import Trials
+from model.results.verdict import PropertyVerdict
+from model.results.wording import format_values, listed
+
+T = TypeVar("T")
+
+WORK_TO_SHRINK: Final = 3.0
+"""About fifty points of a spec of one page."""
+_FIRST_EXAMPLES: Final = 7
+"""With two limits, these are all the examples for the first sort, which is usually the gangs."""
+_MAX_ELEMENTS: Final = 200
+"""A spec may mention a number of elements at which it would take minutes to build."""
+
+
+class DrawnSearch:
+    """Searches the space that `space_of` gives for ``asked``, ``fixed`` and ``own``, with ``max_states`` at each point.
+
+    ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
+    violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
+    ``machine`` is the spec at the given point, ``derives_defaults`` is for `Trials`, and ``defaults`` for `Shape`.
+    ``thresholds`` count as numbers that the spec mentions. Raises OutOfTime.
+    """
+
+    def __init__(
+        self,
+        finder: Finder,
+        *,
+        max_states: int,
+        fired: Collection[str],
+        is_claimed: bool = False,
+        asked: Collection[str] | None = None,
+        fixed: Collection[str] = (),
+        own: Collection[str] = (),
+        machine: Machine | None = None,
+        derives_defaults: bool = True,
+        defaults: Point | None = None,
+        thresholds: Collection[int] = (),
+    ) -> None:
+        self.finder: Final = finder
+        self.budget: Final = finder.budget
+        self.max_states: Final = max_states
+        self._thresholds: Final = thresholds
+        self.fired: Final = fired
+        self._is_claimed: Final = is_claimed
+        self.machine: Final = machine or finder.build(**finder.given).finish()
+        self._visited: Final = {tuple(finder.given.values())}
+        trials = Trials(finder.build, finder.given, self.machine, self.budget, derives_defaults=derives_defaults)
+        shape = Shape(trials.brief, finder.given, self.machine, defaults or finder.given)
+        self.space: Final = space_of(shape, trials.full, asked, fixed, own)
+        self.crash: Note | None = None
+        """A warning about the first point at which the spec's function has failed without rejecting it."""
+        self._stuck: Found | None = None
+        """Of the points with a stuck run that is no fault, the one at which the most actions fire."""
+
+    @functools.cached_property
+    def numbers(self) -> list[int]:
+        """The numbers that the spec mentions, without its given values, which most machines contain."""
+        names = [claim.name for claim in self.machine.properties]
+        computed = (n for n in thresholds_in(self.machine, names, ()) if n not in self.space.given.values())
+        return sorted({*numbers_in_source(self.machine), *computed, *self._thresholds}, reverse=True)
+
+    @functools.cached_property
+    def points(self) -> Iterator[Point]:
+        """The points that are left. The sources take turns, so that a small budget reaches each."""
+        small = examples.small_and_unequal(self.space)
+        drawn = drawn_points(self.space, self.numbers)
+        fits = examples.exact_fits(self.space, self.numbers)
+        scaled = examples.scaled_up(self.space, self.numbers)
+        large = in_turns(fits, fits, scaled, examples.many_elements(self.space, self.numbers))
+        return itertools.chain(itertools.islice(small, _FIRST_EXAMPLES), in_turns(large, drawn, small, drawn))
+
+    def visit(self, points: Iterable[Point], names: Container[str] | None, count: int, work: float) -> Iterator[Found]:
+        """Yield the results of `search` at up to ``count`` of ``points``, within ``work``."""
+        end = self.budget.spent + work
+        for point in points:
+            results = self.search(point, names)
+            count -= any(found.search.states for found in results)
+            yield from results
+            if count <= 0 or self.budget.spent >= end:
+                return
+
+    def search(self, point: Point, names: Container[str] | None) -> list[Found]:
+        """Return the result of a search at ``point``, and that of any walks, or nothing if it is rejected or not new.
+
+        Their violations are the faults among the properties ``names``, or among all.
+        """
+        if (key := tuple(point.values())) in self._visited:
+            return []
+        self._visited.add(key)
+        return self.faults_at(point, names)
+
+    def shrunk(self, found: Found, fault: PropertyVerdict, work: float = WORK_TO_SHRINK) -> Found:
+        """Return the point found with the shortest run to ``fault``, which is one of the violations in ``found``.
+
+        Among equals it is the simplest. A stuck run must not lose further actions, or it would shrink to a cluster in
+        which nothing fits.
+        """
+        trials = _Shortening(self, found, fault, end=self.budget.spent + work)
+        halfway = self.budget.spent + work / 2
+        start = found.point
+        steps = trials.shortest
+        low = lowered(self.space, start, lambda point: self.budget.spent < halfway and trials.still_fails(point))
+        best = shrunk(self.space, low if trials.shortest < steps else start, trials.still_fails)
+        with contextlib.suppress(OutOfTime):
+            return trials.confirmed(best) or found
+        return found
+
+    @property
+    def remark(self) -> Note | None:
+        """The sentences on a stuck run that is no fault, if there is one."""
+        if (found := self._stuck) is None:
+            return None
+        return Note(
+            f"Not counted: a run with {format_values(found.search.parameters)} violates {listed(found.violated)}. No "
+            f"run there fires {listed(found.violations[0].missing_actions)}, so perhaps no gang fits. To make it "
+            "count, state how runs end, with `m.terminal` or a liveness property."
+        )
+
+    def built(self, point: Point) -> Machine | None:
+        """The machine at ``point``, or None if the spec rejects it."""
+        self.budget.deadline.check()
+        if any(point.get(size, 0) > _MAX_ELEMENTS for size in self.space.sizes):
+            self.budget.spent += COST_TO_CALL
+            return None
+        machine = machine_at(self.finder.build, point, self.budget)
+        if not isinstance(machine, Failure):
+            return machine
+        if self.crash is None and self._is_mistake(machine, point):
+            sizes = format_values(self.finder.changes(point))
+            self.crash = Note(f"not explored: the spec fails with {sizes}: {machine.error}")
+        return None
+
+    def _is_mistake(self, failure: Failure, point: Point) -> bool:
+        """Whether ``failure`` is a mistake in the spec, and not its way to reject ``point``."""
+        switches = self.space.switches.keys()
+        if not switches >= set(self.space.undeclared(point)):
+            return False  # the author need not have thought of a 0, so a division by it says nothing
+        if failure.is_refusal and self.finder.changes(point).keys() <= switches:
+            return True  # the language rejects sizes, but no switch
+        return failure.is_crash and not isinstance(failure.cause, ValueError)
+
+    def faults_at(self, point: Point, names: Container[str] | None) -> list[Found]:
+        """Like `search`, but also for a point that is not new."""
+        if (machine := self.built(point)) is None:
+            return []
+        claims = [claim.name for claim in machine.properties if claim.kind is not PropertyKind.SOMETIMES]
+        wanted = [name for name in (*claims, *BUILT_IN) if names is None or name in names]
+        results = []
+        for found in self.finder.visit(machine, point, wanted, self.max_states):
+            violations = (violation for violation in found.violations if violation.name in wanted)
+            found = replace(found, violations=with_missing_actions(violations, machine, found.fired, self.fired))
+            results.append(found if self._is_claimed else self._without_excused(found))
+        return results
+
+    def _without_excused(self, found: Found) -> Found:
+        faults = [violation for violation in found.violations if violation.name not in found.machine.known_violations]
+        if not promises_progress(found.machine):
+            stuck = tuple(violation for violation in faults if violation.missing_actions)
+            faults = [violation for violation in faults if not violation.missing_actions]
+            is_best = self._stuck is None or len(found.fired) > len(self._stuck.fired)
+            if stuck and is_best and not self.space.undeclared(found.point):
+                self._stuck = replace(found, violations=stuck)
+        return replace(found, violations=tuple(faults))
+
+
+class _Shortening:
+    """The points that are tried while ``fault`` is shrunk. One is accepted if its run is no longer than any before it.
+
+    The answer for a point never changes, because Hypothesis asks again.
+    """
+
+    def __init__(self, search: DrawnSearch, found: Found, fault: PropertyVerdict, end: float) -> None:
+        self._search: Final = search
+        self._fault: Final = fault
+        self._end: Final = end
+        self._built: Final = {tuple(found.point.values()): found}
+        self._answers: Final = dict.fromkeys(self._built, True)
+        self.shortest = len(fault.trace or ())
+
+    def still_fails(self, point: Point) -> bool:
+        """Raises OutOfWork at a limit. The fault then stands, at the best point so far."""
+        if (key := tuple(point.values())) not in self._answers:
+            if self._search.budget.spent >= self._end:
+                raise OutOfWork
+            try:
+                violations = found.violations if (found := self.confirmed(point)) else ()
+            except OutOfTime:
+                raise OutOfWork from None
+            length = min(self._lengths(violations), default=math.inf)
+            self._answers[key] = length <= self.shortest
+            self.shortest = int(min(self.shortest, length))
+        return self._answers[key]
+
+    def confirmed(self, point: Point) -> Found | None:
+        """The search of the full build at ``point``, if it has the fault."""
+        if (key := tuple(point.values())) not in self._built:
+            for found in self._search.faults_at(point, None):
+                if self._lengths(found.violations):
+                    self._built.setdefault(key, found)
+        return self._built.get(key)
+
+    def _lengths(self, violations: Iterable[PropertyVerdict]) -> list[int]:
+        alike = (violation for violation in violations if violation.name == self._fault.name)
+        missing = set(self._fault.missing_actions)
+        return [len(violation.trace or ()) for violation in alike if missing.issuperset(violation.missing_actions)]
+
+
+def in_turns(*sources: Iterator[T]) -> Iterator[T]:
+    """Yield one item of each source, again and again."""
+    waiting = deque(sources)
+    while waiting:
+        source = waiting.popleft()
+        if (item := next(source, None)) is not None:
+            waiting.append(source)
+            yield item

@@ -1,0 +1,92 @@
+"""What to write in place of a use of a parameter that a proof cannot follow. No verdict depends on this."""
+
+from __future__ import annotations
+
+import ast
+import linecache
+from collections.abc import Iterator
+from typing import Final
+
+from gangproof.runtime.owners import owner_of
+from model.language.data.mappings import IN_BY_SIZE
+from model.language.python.errors import Location, nodes_at
+from model.language.python.watching import WHY_INCOMPLETE
+from model.language.terms.sizes import READ, Use
+
+_LEAVE_FIXED: Final = "That file is a bundled spec, so this parameter must stay fixed"
+_NUMBERS: Final = (
+    "An open parameter may be used in expressions, in comparisons and in integer arithmetic (+, -, *, and // or % "
+    "by a positive number), and given to m.sort, m.constant or init. "
+    "Compute a variable's range, a constant or an excuse inside by_size, as in by_size(lambda: range(size + 1))"
+)
+_TUPLES: Final = (
+    "An open tuple may be given unchanged to m.constant, init, len, max, min or sum, and a loop over it may only "
+    "reject items, as in `if any(size > quota for size in sizes): raise ValueError(...)`. "
+    "Compute with its items in expressions, as in need[j] * request[j], and do anything else inside by_size"
+)
+_RESULTS: Final = "It can only be a range, the values of a constant, or the condition of an excuse"
+_PROBES: Final = "Compare numbers with ==, and tell a number from a tuple with isinstance(size, tuple)"
+_VARIABLES: Final = (
+    "Compute a range inside by_size. Write an initial value without by_size, as in init=jobs // 2, and prove with --any"
+)
+_DECLARATIONS: Final = ("variable", "scalar", "change_variable")
+
+
+def advice_on(use: Use, otherwise: str = _NUMBERS) -> str:
+    """What to do about ``use``. Users cannot edit our own specs."""
+    if WHY_INCOMPLETE in use.what:
+        return "Run the proof in a process without them"
+    if owner_of(use.at.file).is_shipped:
+        return _LEAVE_FIXED
+    if corrected := correction(use):
+        return corrected
+    if not use.name.isidentifier() and "by_size" in use.name:
+        return _RESULTS
+    if use.what.startswith("is tested"):
+        return _PROBES
+    return _TUPLES if use.what == READ else otherwise
+
+
+def advice_on_difference(line: str) -> str:
+    """A further sentence, if ``line`` is a declaration that differs between sizes."""
+    if line.strip("'\"").startswith("mapping "):
+        return f". For a proof, {IN_BY_SIZE}"
+    return f". {_VARIABLES}" if " from [" in line else ""
+
+
+def brief_reason(use: Use) -> str:
+    """Why a parameter stays fixed, with advice only if that is specific."""
+    advice = "" if owner_of(use.at.file).is_shipped else advice_on(use, otherwise="")
+    return f"{use}. {advice}" if advice else str(use)
+
+
+def correction(use: Use) -> str | None:
+    """If ``use`` is in a range or mapping that lacks `by_size`, then a sentence with the corrected line."""
+    line = linecache.getline(use.at.file, use.at.line).encode()  # columns count bytes
+    ranges = [] if owner_of(use.at.file).is_shipped else [*_domains(use.at), *_mapped_lists(use.at)]
+    for call in sorted(ranges, key=lambda call: -call.col_offset):
+        start, stop = call.col_offset, call.end_col_offset
+        line = b"%bby_size(lambda: %b)%b" % (line[:start], line[start:stop], line[stop:])
+    return f"Import by_size from model.language, and write `{line.decode().strip()}`" if ranges else None
+
+
+def _mapped_lists(at: Location) -> Iterator[ast.expr]:
+    for node in nodes_at(at):
+        match node:
+            case ast.Call(func=ast.Attribute(attr="mapping"), args=[_, _, _, values]):
+                if values.lineno == values.end_lineno == at.line and "by_size" not in ast.unparse(values):
+                    yield values
+
+
+def _domains(at: Location) -> list[ast.Call]:
+    """The computed ranges in a line that are given to a declaration or a name. That of a loop cannot be open."""
+    given: list[ast.expr] = []
+    for node in nodes_at(at):
+        match node:
+            case ast.Assign():
+                given.append(node.value)
+            case ast.Call(func=ast.Attribute(attr=method)) if method in _DECLARATIONS:
+                given += [*node.args, *(keyword.value for keyword in node.keywords)]
+    calls = [node for node in given if isinstance(node, ast.Call) and node.lineno == node.end_lineno == at.line]
+    ranges = [call for call in calls if ast.unparse(call.func) == "range"]
+    return [call for call in ranges if not all(isinstance(end, ast.Constant) for end in call.args)]

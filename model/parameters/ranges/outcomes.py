@@ -1,0 +1,135 @@
+"""The verdict of each property at each set of one spec, as the facts of a `Census`.
+
+A property is VACUOUS here at each set that has no case of it, even if the spec excuses that. Only a build of that set
+could read an excuse from `by_size`.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
+from typing import Final, NamedTuple
+
+from model.language import PropertyKind
+from model.language.terms.properties import DOES_NOT_APPLY
+from model.parameters.budget import Budget
+from model.parameters.points import Point
+from model.parameters.ranges.box import Box, Numbers
+from model.parameters.ranges.cases import cases_of
+from model.parameters.ranges.chart import Chart, inhabited
+from model.parameters.ranges.circuit import Sets
+from model.parameters.ranges.diagrams import Diagrams
+from model.parameters.ranges.lengths import lengths_of
+from model.parameters.ranges.one_set import PlainCosts, Rejection, build_set, charge, require_complete, search_set
+from model.parameters.ranges.opening import Opened, open_or_narrow
+from model.parameters.ranges.program import OpenProgram
+from model.parameters.ranges.question import Question
+from model.parameters.ranges.symbolic import SymbolicSearch
+from model.results.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict
+
+
+class Result(NamedTuple):
+    """The fact that the property ``name`` has this ``outcome``."""
+
+    name: str
+    outcome: Outcome
+
+
+ACCEPTED: Final = Result("", Outcome.HOLDS)
+
+
+def outcome_of(result: PropertyVerdict) -> Outcome:
+    """The outcome of a plain check, as the diagrams would have it. They know nothing of excuses and likely slips."""
+    if result.how == DOES_NOT_APPLY:
+        return Outcome.VACUOUS
+    return Outcome.HOLDS if AS_WRITTEN in result.how else result.outcome
+
+
+class Outcomes:
+    """Searches ``opened`` when it is created, and has the sets with each result."""
+
+    def __init__(self, opened: OpenProgram, diagrams: Diagrams, budget: Budget) -> None:
+        self.opened: Final = opened
+        self.search: Final = SymbolicSearch(opened, diagrams, budget)
+        self.sets: Final = self.search.sets
+        self.cases: Final[Mapping[Hashable, Sets]] = {
+            key: self.search.having(case) for key, case in cases_of(opened, exercised=()).items()
+        }
+        """The sets that exercise each action, property and ``when`` block."""
+        violating = dict(self.search.violations())
+        goals = [claim.name for claim in opened.machine.properties if claim.kind is PropertyKind.SOMETIMES]
+        self.of: Final = {name: self._outcomes(name) for name in (*violating, *goals)}
+        """For each property, the sets with each outcome."""
+        self.doubtful: Final = diagrams.circuit.some(self.search.undecided.values())
+
+    def _outcomes(self, name: str) -> dict[Outcome, Sets]:
+        none = self.search.graph.none
+        violated, unknown = self.search.violating.get(name, none), self.search.undecided.get(name, none)
+        others = self.sets & ~violated & ~unknown
+        has_a_case = self.cases.get(("property", name), self.sets)
+        return {
+            Outcome.VIOLATED: violated,
+            Outcome.UNKNOWN: unknown,
+            Outcome.HOLDS: others & has_a_case,
+            Outcome.VACUOUS: others & ~has_a_case,
+        }
+
+
+class OutcomeSurvey:
+    """Asks for the results of the properties ``names``, or of all. ``explore`` checks one machine plainly."""
+
+    accepted: Final = ACCEPTED
+
+    def __init__(
+        self, question: Question, explore: Callable[..., Verdict], budget: Budget, names: Sequence[str]
+    ) -> None:
+        self._question: Final = question
+        self._explore: Final = explore
+        self._budget: Final = budget
+        self._names: Final = names
+        self.costs: Final = PlainCosts()
+
+    def lengths(self, question: Question) -> Mapping[str, int] | None:
+        return lengths_of(question, self._budget.deadline)
+
+    def facts_at(self, point: Point) -> Set[Result]:
+        budget, before = self._budget, self._budget.spent
+        machine = build_set(self._question.build, self._question.given, point, budget)
+        if isinstance(machine, Rejection):
+            return set()
+        limits = {"time_limit": budget.deadline.seconds, "time_spent": budget.deadline.spent}
+        verdict = search_set(functools.partial(self._explore, machine, **limits), point)
+        if isinstance(verdict, Rejection):
+            return set()
+        charge(machine, verdict, budget)
+        require_complete(verdict)
+        self.costs.add(budget.spent - before, verdict.coverage.transitions)
+        return {ACCEPTED, *(Result(result.name, outcome_of(result)) for result in verdict.properties)}
+
+    def open(self, box: Box, *, assuming: bool) -> Opened:
+        question = self._question if assuming else self._question.without_assumption
+        return open_or_narrow(question.build, box, self._budget, self._names)
+
+    def chart(self, box: Box, opening: Opened) -> Chart[Result]:
+        diagrams = Diagrams(opening.programs[0], box, self._budget, lambda: None)
+        searched = [Outcomes(program, diagrams.shared_with(program), self._budget) for program in opening.programs]
+        facts: defaultdict[Result, Sets] = defaultdict(lambda: diagrams.circuit.false)
+        for outcomes in searched:
+            facts[ACCEPTED] |= outcomes.sets
+            for name, by_outcome in outcomes.of.items():
+                for outcome, sets in by_outcome.items():
+                    facts[Result(name, outcome)] |= sets
+        doubtful = diagrams.circuit.some(outcomes.doubtful for outcomes in searched)
+        return Chart(box, diagrams, inhabited(facts), doubtful)
+
+    def is_exact(self, fact: Result) -> bool:
+        return fact == ACCEPTED or fact.outcome is Outcome.VIOLATED
+
+    def examples(self, chart: Chart[Result]) -> Iterable[Numbers]:
+        return ()
+
+
+def columns(facts: Set[Result]) -> dict[str, object]:
+    """The verdict of each property, for a row."""
+    return {name: outcome.value for name, outcome in sorted(facts - {ACCEPTED}, key=lambda fact: fact.name)}

@@ -1,0 +1,114 @@
+"""Counts the sets that a check of ranges has searched, and words its verdict for all of them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Hashable, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from model.language import PropertyKind
+from model.language.terms.properties import BUILT_IN, DOES_NOT_APPLY
+from model.parameters.ranges.findings import Findings, Summary
+from model.parameters.ranges.plain import PlainChecks
+from model.parameters.ranges.set_counts import SetCounts
+from model.results.covered import in_sets
+from model.results.merging import without_blocks
+from model.results.verdict import CHECKS_NOTHING, NOT_REACHED, STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict, Verdict
+
+AFTER_A_VIOLATION: Final = "stopped after a violation"
+_COSTLY_KINDS: Final = {kind.value for kind in PropertyKind if kind.is_liveness or kind is PropertyKind.POSSIBLE}
+"""These go over the graph of all states again."""
+
+
+@dataclass
+class Tally(SetCounts):
+    """Adds to the counts of sets what is known about each property."""
+
+    counted: Collection[str] | None = None
+    """The properties of this search, if a plain check has further ones."""
+    faulty: Counter[str] = field(default_factory=Counter)
+    share_unknown: set[str] = field(default_factory=set)
+    """The properties whose faulty sets the explorer has met, which does not count them."""
+    cut_by_invalid_step: set[str] = field(default_factory=set)
+    partly_trivial: set[str] = field(default_factory=set)
+    """The properties that check nothing in some plain check, and may check something in other sets."""
+    reached_where_excused: set[str] = field(default_factory=set)
+    """The goals that some set reaches, although its plain check leaves them out."""
+    perhaps_required: set[Hashable] = field(default_factory=set)
+    """The cases that no set has, if a violation has ended the search for a set that does not excuse them."""
+
+    def add_set(self, summary: Summary | None) -> None:
+        """Count a set that only a plain check covers."""
+        if summary is None:
+            self.rejected += 1
+        else:
+            self.searched += 1
+            self.faulty.update(summary.violated)
+            self.share_unknown |= summary.undecided
+
+    def add(self, findings: Findings) -> None:
+        """Count the sets of an open program."""
+        self.searched += findings.sets
+        self.faulty.update(findings.faulty)
+        self.share_unknown |= findings.undecided | (findings.witnesses.keys() - findings.faulty.keys())
+        self.cut_by_invalid_step |= findings.undecided
+
+    def verdict(self, merged: Verdict, plain: PlainChecks, ended_by: str | None) -> Verdict:
+        """Turn the ``merged`` verdict of the plain checks into one about all sets."""
+        counted = {name: count for name, count in self.faulty.items() if name not in self.share_unknown}
+        if self.counted is not None:
+            counted = {name: count for name, count in counted.items() if name in (*self.counted, *BUILT_IN)}
+        covered = self.covered(
+            sizes=plain.sizes.fixed, rejection=plain.rejection, faulty=counted, is_complete=not ended_by
+        )
+        parameters = {**merged.parameters, **covered.ranges}
+        derived = plain.parameters.varied - covered.ranges.keys()
+        verdict = replace(
+            without_blocks(merged) if ended_by else merged,
+            parameters={name: value for name, value in parameters.items() if name not in derived},
+            properties=tuple(self._for_all_sets(result, ended_by) for result in merged.properties),
+            left_out=tuple(self._for_all_sets(result, "it was left out") for result in merged.left_out),
+            ranges=covered,
+        )
+        return replace(verdict, coverage=replace(verdict.coverage, complete=not ended_by, budget=ended_by))
+
+    def _for_all_sets(self, result: PropertyVerdict, ended_by: str | None) -> PropertyVerdict:
+        is_reached = result.kind == "sometimes" and result.outcome is Outcome.HOLDS
+        if result.outcome is Outcome.VIOLATED or is_reached:  # one set decides these
+            return result
+        sets = f"{in_sets(self.searched)} of values"
+        if ended_by:
+            return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, f"{ended_by}; {sets} searched")
+        if ("property", result.name) in self.perhaps_required:
+            return replace(result, outcome=Outcome.UNKNOWN, how=AFTER_A_VIOLATION)
+        if result.name in self.cut_by_invalid_step:
+            return replace(result, outcome=Outcome.UNKNOWN, how=STOPS_AT_INVALID_STEP)
+        if result.how.startswith(CHECKS_NOTHING) and result.name in self.partly_trivial:
+            how = f"in the sets that were built, it {result.how}"
+            return PropertyVerdict(result.name, result.kind, Outcome.UNKNOWN, how)
+        if result.how.startswith(NOT_REACHED) and result.name in self.reached_where_excused:
+            return replace(result, outcome=Outcome.UNKNOWN, how="reached in a set that excuses it, and maybe in others")
+        if result.how.startswith(NOT_REACHED):
+            return replace(result, how=NOT_REACHED + sets)
+        if result.outcome is Outcome.HOLDS and result.how != DOES_NOT_APPLY:
+            return replace(result, how=f"no violation in {sets}")
+        return result
+
+
+def open_groups(verdict: Verdict) -> list[list[str]]:
+    """The properties that a violation has left undecided: the cheap ones, and then the costly ones."""
+    undecided = [result for result in verdict.properties if _is_open(result)]
+    cheap = [result.name for result in undecided if result.kind not in _COSTLY_KINDS]
+    costly = [result.name for result in undecided if result.kind in _COSTLY_KINDS]
+    return [group for group in (cheap, costly) if group]
+
+
+def with_decided(verdict: Verdict, decided: Mapping[str, PropertyVerdict]) -> Verdict:
+    """``verdict``, with the results of further searches for the properties that are unknown in it."""
+    results = (decided.get(old.name, old) if old.outcome is Outcome.UNKNOWN else old for old in verdict.properties)
+    return replace(verdict, properties=tuple(results))
+
+
+def _is_open(result: PropertyVerdict) -> bool:
+    return result.outcome is Outcome.UNKNOWN and result.how.startswith(AFTER_A_VIOLATION)

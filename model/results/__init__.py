@@ -1,0 +1,1 @@
+"""What the engines return: verdicts, proofs and traces. It imports no engine."""

@@ -1,0 +1,163 @@
+"""Coverage findings: actions that never fire, values never taken, and steps that change nothing.
+
+These are not violations, but show where a spec does less than intended. A *case* is a state with an action's arguments.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from model.results.json_types import BlockedJson, CoverageJson, ValuesJson
+from model.results.trace import Trace
+
+Arguments = tuple[tuple[str, str], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Conjunct:
+    """A conjunct of a guard, with the number of cases in which it is false, and in which it alone is false.
+
+    ``nearest`` has the arguments for which it alone blocks the action in the most states (``nearest_states``), or None.
+    """
+
+    condition: str
+    at: str
+    false: int
+    alone: int
+    nearest: Arguments | None = None
+    nearest_states: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Blocked:
+    """An action that never fired, examined in ``cases`` cases with ``looked_at`` of its ``instances``.
+
+    ``never_together`` lists the smallest sets of conjuncts, by number, that no case satisfies. It is empty if such a
+    set needs more than three.
+    """
+
+    action: str
+    instances: int
+    looked_at: int
+    cases: int
+    conjuncts: tuple[Conjunct, ...]
+    never_together: tuple[tuple[int, ...], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Taken:
+    """The values of one variable over all its cells: ``taken`` of ``size`` occur.
+
+    ``never`` lists the others, integers as "4" or "0..2". For a very large domain it has only those outside the range
+    seen, and ``taken`` is None.
+    """
+
+    variable: str
+    domain: str
+    size: int
+    taken: int | None
+    never: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Idle:
+    """An action of which ``idle`` of ``fired`` steps change nothing."""
+
+    action: str
+    idle: int
+    fired: int
+
+    @property
+    def text(self) -> str:
+        """In words."""
+        return f"{self.action} fires without changing anything in {self.idle:,} of {self.fired:,} firings"
+
+
+@dataclass(frozen=True, slots=True)
+class Stuck:
+    """Non-terminal states in which no enabled step changes anything. ``trace`` is a shortest run to one."""
+
+    states: int
+    trace: Trace
+
+
+@dataclass(frozen=True, slots=True)
+class Unseen:
+    """The coverage findings of one exploration. ``values`` has an entry for each variable.
+
+    If ``unfinished`` gives a reason, the analysis stopped early and findings may be missing.
+    """
+
+    blocked: tuple[Blocked, ...]
+    values: tuple[Taken, ...]
+    idle: tuple[Idle, ...]
+    stuck: Stuck | None
+    unfinished: str | None = None
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """The findings that are probably mistakes in the spec."""
+        found = [each.text for each in self.idle]
+        if self.stuck is not None:
+            states = "1 state" if self.stuck.states == 1 else f"{self.stuck.states:,} states"
+            steps = len(self.stuck.trace)
+            found.append(
+                f"in {states} every enabled step changes nothing (the nearest after {steps} "
+                f"step{'' if steps == 1 else 's'}): deadlock_free cannot see that nothing happens there; say with "
+                "require() when an action may fire"
+            )
+        if self.unfinished is not None:
+            found.append(f"{self.unfinished} before the coverage report was complete")
+        return tuple(found)
+
+    @property
+    def never_taken(self) -> tuple[str, ...]:
+        """The variables of which some value of the range is never taken."""
+        return tuple(each.variable for each in self.values if each.never)
+
+    def to_json(self) -> CoverageJson:
+        """The ``coverage`` object of ``gangproof check --json``."""
+        return {
+            "blocked": [_blocked(each) for each in self.blocked],
+            "values": [values_json(each) for each in self.values],
+            "idle": [{"action": each.action, "idle": each.idle, "fired": each.fired} for each in self.idle],
+            "stuck": None
+            if self.stuck is None
+            else {"states": self.stuck.states, "trace_length": len(self.stuck.trace)},
+            "unfinished": self.unfinished,
+        }
+
+
+def values_json(taken: Taken) -> ValuesJson:
+    """One entry of ``coverage.values``."""
+    return {
+        "variable": taken.variable,
+        "domain": taken.domain,
+        "size": taken.size,
+        "taken": taken.taken,
+        "never": list(taken.never),
+    }
+
+
+def _blocked(blocked: Blocked) -> BlockedJson:
+    return {
+        "action": blocked.action,
+        "instances": blocked.instances,
+        "looked_at": blocked.looked_at,
+        "cases": blocked.cases,
+        "conjuncts": [
+            {
+                "condition": c.condition,
+                "at": c.at,
+                "false": c.false,
+                "alone": c.alone,
+                "nearest": None if c.nearest is None else dict(c.nearest),
+                "nearest_states": c.nearest_states,
+            }
+            for c in blocked.conjuncts
+        ],
+        "never_together": [list(each) for each in blocked.never_together],
+    }
+
+
+__all__ = ["Arguments", "Blocked", "Conjunct", "Idle", "Stuck", "Taken", "Unseen", "values_json"]

@@ -1,0 +1,140 @@
+"""What ``check --draws`` has explored beyond the declared sizes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal
+
+from model.results.json_types import DrawsJson, SmallValuesJson, UndeclaredViolationJson
+from model.results.wording import format_values, listed, listed_briefly
+
+
+@dataclass(frozen=True, slots=True)
+class UndeclaredViolation:
+    """The ``properties`` are violated at a 0 or a switch that neither the defaults nor a scope has."""
+
+    properties: tuple[str, ...]
+    parameters: Mapping[str, Any]
+    """Those that differ from the given ones."""
+    command: str
+    """The command, or the call in Python, that shows the run."""
+    needs: tuple[str, ...] = ()
+    """Those of the ``parameters`` whose values the spec does not declare."""
+
+    @property
+    def cause(self) -> str:
+        """The undeclared values, as on a command line."""
+        return format_values({name: value for name, value in self.parameters.items() if name in self.needs})
+
+    @property
+    def effect(self) -> str:
+        """What happens with them. It only "can" if other values must change too."""
+        if self.parameters.keys() - self.needs:
+            return f"{listed_briefly(self.properties)} can be violated"
+        return f"{listed_briefly(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated"
+
+    @property
+    def finding(self) -> str:
+        """What is violated, and where."""
+        values = format_values(self.parameters)
+        return f"{', '.join(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated with {values}"
+
+    @property
+    def warning(self) -> str:
+        """The finding for a caller that does not read the headline."""
+        return f"{self.finding}, but your spec does not declare such a value. To repeat it: {self.command}"
+
+    def to_json(self) -> UndeclaredViolationJson:
+        return {"properties": list(self.properties), "parameters": dict(self.parameters), "command": self.command}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SmallValues:
+    """Every set of the ``ranges`` was searched at the given sizes. Each of those includes ``least`` to ``top``."""
+
+    ranges: Mapping[str, str]
+    least: int
+    top: int
+    sets: int
+    rejected: int
+    """Further sets, which the spec does not accept."""
+    fixed: Mapping[str, object]
+    """The numbers other than sizes that have kept their values."""
+    derived: tuple[str, ...] = ()
+    """Those that the spec has computed from the others."""
+    shared: tuple[str, ...] = ()
+    """The parameters that may be a tuple, but have had one value for all elements."""
+    violated: tuple[str, ...]
+    """The properties that do not hold in all sets. Such a violation may be a known one, or no fault."""
+
+    def extends(self, other: SmallValues) -> bool:
+        """Whether it says all that ``other`` says."""
+        is_wider = self.least <= other.least and self.top >= other.top and self.fixed.keys() <= other.fixed.keys()
+        return is_wider and set(self.violated) <= set(other.violated)
+
+    @property
+    def extent(self) -> str:
+        """The sets, for a sentence such as "It holds for ..."."""
+        accepted = " that the spec accepts" if self.rejected else ""
+        fixed = format_values(self.fixed)
+        limits = [f"{fixed} unchanged"] if fixed else []
+        if self.derived:
+            limits.append(f"{listed(self.derived)} derived from the others")
+        if self.shared:
+            limits.append(f"one value of {listed(self.shared)} for all elements")
+        kept = f", but with {', and '.join(limits)}" if limits else ""
+        return f"all values from {self.least} to {self.top}{accepted} at your sizes{kept}"
+
+    def to_json(self) -> SmallValuesJson:
+        return {
+            "ranges": dict(self.ranges),
+            "sets": self.sets,
+            "rejected": self.rejected,
+            "fixed": list(self.fixed),
+            "derived": list(self.derived),
+            "shared": list(self.shared),
+            "violated": list(self.violated),
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Draws:
+    """Of the ``explored`` sets of sizes and values, the search was ``cut_short`` in some."""
+
+    asked: int
+    explored: int = 0
+    cut_short: int = 0
+    not_drawn: Mapping[str, Any] = field(default_factory=dict)
+    """The parameters that have one value in all drawn sets."""
+    remark: str | None = None
+    """A sentence on a stuck run that may be due to a cluster in which a gang does not fit."""
+    screened: int = 0
+    """Further sets, which were searched without a full build of the spec."""
+    ran_out_of: Literal["work", "sets"] | None = None
+    """Why fewer sets were explored than asked for, unless a fault or an interruption is the reason."""
+    undeclared: tuple[UndeclaredViolation, ...] = ()
+    further: tuple[str, ...] = ()
+    """The properties that only a draw violates, in a spec with a fault in a declared scope. That fault comes first."""
+    small_values: SmallValues | None = None
+    """The largest box of small values in which every set was searched."""
+    small_ranges: Mapping[str, str] = field(default_factory=dict)
+    """The ranges of the whole box, for a user who would give it more time."""
+
+    @property
+    def sampled(self) -> int:
+        """The sets that were searched in full, apart from `small_values`."""
+        return self.explored - self.cut_short + self.screened
+
+    def to_json(self) -> DrawsJson:
+        return {
+            "asked": self.asked,
+            "explored": self.explored,
+            "cut_short": self.cut_short,
+            "not_drawn": list(self.not_drawn),
+            "remark": self.remark,
+            "screened": self.screened,
+            "ran_out_of": self.ran_out_of,
+            "undeclared": [violation.to_json() for violation in self.undeclared],
+            "small_values": None if self.small_values is None else self.small_values.to_json(),
+        }

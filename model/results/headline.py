@@ -1,0 +1,291 @@
+"""The headline and the remarks of a verdict of `check`. The terminal, the notebook and the page share them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from model.language import Machine
+from model.language.terms.properties import BUILT_IN, DEADLOCK_FREE
+from model.results.covered import Covered, in_sets
+from model.results.drawn import Draws, UndeclaredViolation
+from model.results.main_properties import why_unprovable
+from model.results.trace import in_steps
+from model.results.verdict import (
+    AS_WRITTEN,
+    CHECKS_NOTHING,
+    OUT_OF_DATE,
+    Outcome,
+    PropertyVerdict,
+    Verdict,
+    changes_text,
+    traced_violations,
+    with_subject,
+)
+from model.results.wording import assignment, format_values, listed, listed_briefly
+
+_FEW_SETS = 50
+"""Fewer would often miss a fault that one set in twenty has."""
+_MORE_DRAWS = 4
+"""The factor to suggest if the draws ran out of work."""
+
+
+def finding_text(verdict: Verdict, shown: str | None = None) -> str:
+    """Return what follows the outcome in a headline. If ``shown`` is violated, it is about that property."""
+    told = told_violation(verdict, shown)
+    finding = told.name if told else reason_of(verdict) or holding_text(verdict)
+    if verdict.assumption:
+        finding += f" (assuming {verdict.assumption})"
+    if verdict.draws is not None:
+        finding += _draws_text(verdict, verdict.draws, told)
+    elif verdict.ranges is not None:
+        finding += _ranges_text(verdict, verdict.ranges, told)
+    elif told is not None:
+        finding += f". {what_happens(told)}"
+    return f"{finding}. {verdict.caution}" if verdict.caution else finding
+
+
+def told_violation(verdict: Verdict, shown: str | None = None) -> PropertyVerdict | None:
+    """Return the violation that the headline is about: ``shown`` if it is one, or else the leading one."""
+    if verdict.outcome is not Outcome.VIOLATED:
+        return None
+    return next(iter(traced_violations([verdict[shown]] if shown else [])), verdict.leading_violation)
+
+
+def what_happens(violation: PropertyVerdict) -> str:
+    """Return a sentence on the counterexample of a property, without its full stop."""
+    trace = violation.trace
+    assert trace is not None
+    lead_in = len(trace) if trace.loop_start is None else trace.loop_start
+    when = f"After {in_steps(lead_in)}" if lead_in else "From the start"
+    if lead_in < len(trace):
+        return f"{when}, a loop of {in_steps(len(trace) - lead_in)} repeats for ever"
+    if trace.loop_start is not None:
+        return f"{when}, the run may stay as it is for ever"
+    if violation.name == DEADLOCK_FREE:
+        return f"{when}, the run is stuck: work remains, and no action can happen"
+    if trace.steps and trace.steps[-1].fault is not None:
+        return f"Step {len(trace)} is an error in the spec"
+    if violation.kind == "possible":
+        return f"{when}, no run can reach that goal"
+    return f"Step {len(trace)} breaks it" if trace.steps else "It is false from the start"
+
+
+def _ranges_text(verdict: Verdict, covered: Covered, told: PropertyVerdict | None) -> str:
+    """Say where the fault is and how common, or else which sets the outcome is about."""
+    if told is not None and (part := verdict.scope_of(told)) is not None:
+        share = covered.share(told.name)
+        return f" at {part.scope.name}. {what_happens(told)}" + (f". {share}" if share else "")
+    lead = ". No fault in" if verdict.outcome is Outcome.UNKNOWN else ", for"
+    return f"{lead} {covered.extent}{covered.but_not}"
+
+
+def _draws_text(verdict: Verdict, draws: Draws, told: PropertyVerdict | None) -> str:
+    """Say where the fault is, or else how much was covered. A violation that does not count comes last."""
+    text = ""
+    if told is not None and (part := verdict.scope_of(told)) is not None:
+        sizes = format_values(part.verdict.changed_parameters)
+        text = f" at {sizes}" if sizes else ""
+        if any(p.name == told.name and p.outcome is Outcome.HOLDS for p in verdict.scopes[0].verdict.properties):
+            text += f", but not at the {'given' if verdict.changed_parameters else 'default'} sizes"
+    if told is not None:
+        text += f". {what_happens(told)}{_others_text(verdict, told)}"
+    if verdict.outcome is Outcome.HOLDS:
+        text += _holding_in_draws(verdict, draws)
+    elif told is None or told.is_known:
+        text += f". No {'other fault' if told else 'fault'} {_searched_by_draws(verdict, draws)}"
+    return f"{text}. {_undeclared_text(draws.undeclared)}" if draws.undeclared else text
+
+
+def _others_text(verdict: Verdict, told: PropertyVerdict) -> str:
+    names = named_beside(verdict, told)
+    return f". Also violated: {listed_briefly(names)}" if names else ""
+
+
+def named_beside(verdict: Verdict, told: PropertyVerdict) -> list[str]:
+    """Return the further violations in the headline of draws. The last come first, as a variation adds those."""
+    violated = (result for result in traced_violations(verdict.properties) if verdict.draws and not result.is_known)
+    return [result.name for result in violated if result.name not in (told.name, *BUILT_IN)][::-1]
+
+
+def _holding_in_draws(verdict: Verdict, draws: Draws) -> str:
+    small, sampled = draws.small_values, _sampled(verdict, draws)
+    if small is not None and not small.violated:
+        return f", for {small.extent}"
+    if sampled < _FEW_SETS:
+        text = f", but only in {in_sets(sampled)} of sizes and values"
+    else:
+        text = f", in a sample of {in_sets(sampled)} of sizes and values"
+    if small is not None:
+        return f"{text}. All but {listed(small.violated)} hold for {small.extent}"
+    return f"{text}. {_advice_on_ranges(draws)}" if sampled < _FEW_SETS and draws.small_ranges else text
+
+
+def _searched_by_draws(verdict: Verdict, draws: Draws) -> str:
+    small, sampled = draws.small_values, _sampled(verdict, draws)
+    already_violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
+    if small is not None and already_violated.issuperset(small.violated):
+        return f"for {small.extent}"
+    return f"in {'only' if sampled < _FEW_SETS else 'a sample of'} {in_sets(sampled)} of sizes and values"
+
+
+def _sampled(verdict: Verdict, draws: Draws) -> int:
+    return sum(part.verdict.coverage.complete for part in verdict.scopes) + draws.sampled
+
+
+def _advice_on_ranges(draws: Draws) -> str:
+    return f"To cover every small value, give {format_values(draws.small_ranges)} in place of the draws"
+
+
+def _undeclared_text(violations: Sequence[UndeclaredViolation]) -> str:
+    """One sentence, which names only the values that the spec does not declare."""
+    causes: dict[str, list[str]] = {}
+    for violation in violations:
+        causes.setdefault(violation.effect, []).append(violation.cause)
+    findings = "; with ".join(f"{' or '.join(dict.fromkeys(values))}, {effect}" for effect, values in causes.items())
+    is_one = len(violations) == 1 and len(violations[0].needs) == 1
+    values = "that value, so the verdict ignores it" if is_one else "those values, so the verdict ignores them"
+    return f"With {findings}; your spec does not declare {values}"
+
+
+def holding_text(verdict: Verdict) -> str:
+    """Return what a verdict of HOLDS is about."""
+    if verdict.selected:
+        return ", ".join(dict.fromkeys(verdict.selected))
+    return f"every property except {', '.join(verdict.excused_goals)}" if verdict.excused_goals else "every property"
+
+
+def reason_of(verdict: Verdict) -> str:
+    """Return a short reason for the outcome, or nothing for HOLDS."""
+    if (first := told_violation(verdict)) is not None:
+        return f"{first.name}. {what_happens(first)}"
+    if verdict.outcome is Outcome.UNKNOWN:
+        return _why_unknown(verdict)
+    return _why_vacuous(verdict) if verdict.outcome is Outcome.VACUOUS else ""
+
+
+def _why_unknown(verdict: Verdict) -> str:
+    if verdict.what_to_run:
+        return OUT_OF_DATE + verdict.what_to_run
+    undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
+    doubts = (p.how.removeprefix(AS_WRITTEN) for p in verdict.properties if p.how.startswith(AS_WRITTEN))
+    return verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
+
+
+def _why_vacuous(verdict: Verdict) -> str:
+    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS and p.name not in verdict.excused_goals]
+    trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
+    unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
+    silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
+    words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
+    words += [f"never entered: the when block at {at}" for at in verdict.never_entered or ()]
+    words += [CHECKS_NOTHING + ", ".join(trivial)] if trivial else []
+    words += [f"never reached: {', '.join(unreached)}"] if unreached else []
+    words += verdict.loose_ends
+    words += [f"not exercised: {', '.join(silent)}"] if silent else []
+    return "; ".join(words)
+
+
+def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
+    """Yield what the verdict does not cover, and what to run next."""
+    only = "The option only" if in_python else "--only"
+    if own := ",".join(verdict.own_properties_hold):
+        advice = f'pass only="{own}"' if in_python else f"add --only {own}"
+        yield f"Your own properties hold. What is vacuous is inherited. To check only those, {advice}"
+    if verdict.not_tested_text:
+        yield verdict.not_tested_text
+    if count := len(verdict.left_out):
+        violated = [result.name for result in verdict.left_out if result.outcome is Outcome.VIOLATED]
+        among = f" Violated among them: {', '.join(violated)}." if violated else ""
+        yield f"{only} leaves out {count} {'property' if count == 1 else 'properties'}.{among}"
+    if verdict.see_also:
+        yield verdict.see_also
+    if verdict.draws is not None:
+        yield from _remarks_on_draws(verdict, verdict.draws, in_python)
+    if verdict.ranges is not None:
+        yield from _remarks_on_goals(verdict)
+        yield from _remarks_on_stuck_sets(verdict, in_python)
+        yield from verdict.ranges.remarks(is_unknown=verdict.outcome is Outcome.UNKNOWN)
+        if verdict.assumption and verdict.outcome is Outcome.HOLDS:
+            yield advice_on_rule(verdict.scopes[0].machine, in_python)
+    elif verdict.outcome is Outcome.HOLDS:
+        yield from _remarks_on_sizes(verdict, in_python)
+
+
+def advice_on_rule(machine: Machine, in_python: bool) -> str:
+    """How to test an assumption beyond the ranges."""
+    if why_unprovable(machine):
+        further = "draws=100" if in_python else "--draws 100"
+    else:
+        further = "prove with any_values=True" if in_python else "`prove --any`"
+    return f"A rule that is right for small values may be unsafe beyond them. Test it with {further} too."
+
+
+def _remarks_on_stuck_sets(verdict: Verdict, in_python: bool) -> Iterator[str]:
+    told = verdict.leading_violation
+    if told is not None and told.missing_actions:
+        option = 'assume="CONDITION"' if in_python else "--assume CONDITION"
+        yield (
+            f"In the set that breaks {told.name}, {listed_briefly(told.missing_actions)} can never happen. "
+            f"If a gang cannot fit there, leave out such sets with {option}, a rule for the parameters."
+        )
+
+
+def _remarks_on_goals(verdict: Verdict) -> Iterator[str]:
+    """One set decides a ``sometimes`` property, although the headline is about all."""
+    goals = [p.name for p in verdict.properties if p.kind == "sometimes" and p.outcome is Outcome.HOLDS]
+    if goals and verdict.outcome is Outcome.HOLDS:
+        yield f"{listed_briefly(goals)} can happen in some sets, but maybe not in all."
+
+
+def _remarks_on_draws(verdict: Verdict, draws: Draws, in_python: bool) -> Iterator[str]:
+    if draws.remark:
+        yield draws.remark
+    if draws.undeclared:
+        yield "To make a value count, declare it with `m.scope`. To exclude it, raise ValueError."
+    if verdict.outcome is Outcome.VIOLATED:
+        return
+    if draws.small_values is not None and not draws.small_values.violated:
+        yield from _remarks_on_goals(verdict)
+        yield f"Other sizes and values were only sampled, in {in_sets(_sampled(verdict, draws))}."
+    elif draws.small_values is None and draws.small_ranges and _sampled(verdict, draws) >= _FEW_SETS:
+        yield f"{_advice_on_ranges(draws)}."
+    if draws.ran_out_of == "work":
+        more = f"{'draws=' if in_python else '--draws '}{_MORE_DRAWS * draws.asked}"
+        yield f"This spec is costly, so only {draws.explored:,} of {draws.asked:,} sets were drawn. {more} allows more."
+    elif draws.ran_out_of == "sets":
+        why = "the spec and the assumption allow" if verdict.assumption else "the spec accepts"
+        yield f"Only {draws.explored:,} of {draws.asked:,} sets were drawn, because no others were found that {why}."
+
+
+def draws_statistics(draws: Draws) -> str:
+    """Return what each way of searching has covered, for ``--verbose``."""
+    text = f"Drawn and built: {in_sets(draws.explored)}, {draws.cut_short:,} cut short."
+    text += f" Screened: {in_sets(draws.screened)}."
+    if (small := draws.small_values) is not None:
+        text += f" Decided: all {in_sets(small.sets)} of {format_values(small.ranges)}."
+    return text
+
+
+def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
+    if verdict.draws is not None:
+        if kept := [assignment(name, value) for name, value in verdict.draws.not_drawn.items()]:
+            yield f"Not drawn: {' '.join(kept)}."
+        if not any(why_unprovable(part.machine) for part in verdict.scopes[:1]):
+            yield f"For a proof at every size, use {'prove with any_values=True' if in_python else '`prove --any`'}."
+    elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
+        covered = in_sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
+        yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
+
+
+def brief_text(verdict: Verdict) -> str:
+    """Return what IPython shows in place of the view. It has no times, because notebooks store it."""
+    states = f"{verdict.spec}: {verdict.outcome.name}"
+    if verdict.ranges is None:  # there it is the count of only a few sets
+        states += f", {verdict.coverage.distinct_states:,} states"
+    lines = [f"{with_subject(states, verdict.about)}: {finding_text(verdict)}"]
+    words = {} if verdict.leading_violation else {main.name: main.word for main in verdict.main_verdicts}
+    words |= {result.name: result.outcome.name for result in verdict.properties if result.outcome is not Outcome.HOLDS}
+    lines += [f"  {name}: {word}" for name, word in words.items()]
+    if violation := verdict.leading_violation:
+        lines += ["", str(violation.trace)]
+    return "\n".join([*lines, *remarks(verdict, in_python=True), *changes_text(verdict.changes), *verdict.warnings])

@@ -1,0 +1,95 @@
+"""Merges the verdicts of a spec in several scopes. A fault in any scope counts, and so does a use in any."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from model.language import Location
+from model.language.terms.properties import DOES_NOT_APPLY
+from model.results.verdict import Coverage, Outcome, PropertyVerdict, ScopeVerdict, Verdict
+
+_PRECEDENCE = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.HOLDS, Outcome.VACUOUS)
+
+
+def merged(parts: Sequence[ScopeVerdict]) -> Verdict:
+    """Return one verdict for all ``parts``, with the name and the parameters of the first."""
+    verdicts = [part.verdict for part in parts]
+    coverage = _total([verdict.coverage for verdict in verdicts])
+    must_fire = {name for verdict in verdicts for name in verdict.coverage.actions if name not in verdict.need_not_fire}
+    entered = {line for part in parts for line in entered_blocks(part)}
+    missed = dict.fromkeys(line for verdict in verdicts for line in verdict.never_entered or ())
+    are_blocks_known = all(verdict.never_entered is not None for verdict in verdicts)
+    obsolete = tuple(f"{line}: this when block" for line in missed if line in entered)
+    warnings = dict.fromkeys(warning for verdict in verdicts for warning in verdict.warnings)
+    return replace(
+        verdicts[0],
+        properties=deciding(result for verdict in verdicts for result in verdict.properties),
+        left_out=deciding(result for verdict in verdicts for result in verdict.left_out),
+        coverage=coverage,
+        warnings=tuple(warning for warning in warnings if not warning.startswith(obsolete)),
+        unseen=None,
+        never_entered=tuple(line for line in missed if line not in entered) if are_blocks_known else None,
+        need_not_fire=tuple(name for name in coverage.actions if name not in must_fire),
+        added=frozenset(name for verdict in verdicts for name in verdict.added),
+        scopes=tuple(parts),
+    )
+
+
+def without_blocks(verdict: Verdict) -> Verdict:
+    """Return ``verdict`` without its ``when`` blocks that are never entered, because further sets may enter them."""
+    obsolete = tuple(f"{line}: this when block" for line in verdict.never_entered or ())
+    warnings = tuple(warning for warning in verdict.warnings if not warning.startswith(obsolete))
+    return replace(verdict, never_entered=(), warnings=warnings)
+
+
+def deciding(results: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
+    """Return the result that decides each property, of those in several scopes."""
+    by_name: dict[str, list[PropertyVerdict]] = {}
+    for result in results:
+        by_name.setdefault(result.name, []).append(result)
+    return tuple(min(namesakes, key=_rank) for namesakes in by_name.values())
+
+
+def _rank(result: PropertyVerdict) -> tuple[int, bool, bool]:
+    """A scope that excuses a property has not tested it, and so cannot make up for one in which it is vacuous.
+
+    A known violation, or one in which nothing fits, must not hide another of the same property.
+    """
+    outcome = len(_PRECEDENCE) if result.how == DOES_NOT_APPLY else _PRECEDENCE.index(result.outcome)
+    return outcome, result.outcome is Outcome.VIOLATED and result.is_known, bool(result.missing_actions)
+
+
+def _total(searches: Sequence[Coverage]) -> Coverage:
+    fired = Counter[str]()
+    for search in searches:
+        fired.update(search.actions)
+    largest = max(searches, key=lambda search: search.distinct_states)
+    return Coverage(
+        distinct_states=sum(search.distinct_states for search in searches),
+        transitions=sum(search.transitions for search in searches),
+        depth=max(search.depth for search in searches),
+        actions=dict(fired),
+        complete=all(search.complete for search in searches),
+        budget=next((search.budget for search in searches if search.budget), None),
+        seconds=sum(search.seconds for search in searches),
+        compile_seconds=sum(search.compile_seconds for search in searches),
+        bytes_per_state=largest.bytes_per_state,
+        symmetry=" or ".join(dict.fromkeys(search.symmetry for search in searches if search.symmetry)) or None,
+    )
+
+
+def entered_blocks(part: ScopeVerdict) -> set[Location]:
+    """Return the lines of the ``when`` blocks that some step of this scope is known to enter."""
+    verdict = part.verdict
+    if verdict.never_entered is None or not verdict.coverage.complete:
+        return set()
+    fired = [action for action in part.machine.actions if verdict.coverage.actions[action.name]]
+    blocks = [block for action in fired for block in action.blocks]
+    missed = set(verdict.never_entered)  # only the outermost
+    lines = {block.at for block in blocks}
+    # A helper's line may lie in a missed block in one place, and be entered in another.
+    while inner := lines - missed - {block.at for block in blocks if block.outer not in missed}:
+        missed |= inner
+    return {block.at for block in blocks if block.is_audited} - missed

@@ -1,0 +1,447 @@
+"""The result of `prove`."""
+
+from __future__ import annotations
+
+import enum
+import itertools
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Protocol
+
+from model.language.terms.properties import NO_FAULT
+from model.lowering.ground import Node
+from model.results.json_types import AnySizeJson, CertificateStatusJson, ClaimJson, OpenValueJson, ProofJson, SearchJson
+from model.results.trace import NamedState
+from model.results.verdict import (
+    MainProperty,
+    MainVerdict,
+    Outcome,
+    PropertyVerdict,
+    doubted,
+    leading_violation,
+    main_verdicts,
+    property_named,
+    trace_json,
+)
+
+if TYPE_CHECKING:
+    from model.language import Machine, Sort
+    from model.results.argument import Argument
+
+
+def assumptions(proved: Collection[str]) -> tuple[str, ...]:
+    """The built-in properties about faulty steps that are not among ``proved``."""
+    return tuple(name for name in NO_FAULT if name not in proved)
+
+
+class Notice(str):
+    """A line of progress that should stay on the screen, because it already rules out a proof."""
+
+    __slots__ = ()
+
+
+class EarlyVerdict(str):
+    """A line of progress that should stay on the screen, because it gives the verdict on one property."""
+
+    __slots__ = ()
+
+
+class Method(enum.Enum):
+    """How an answer was found."""
+
+    INDUCTION = "k-induction"
+    LEMMAS = "induction with lemmas"
+    SPACER = "Spacer"
+    BOUNDED = "bounded model checking"
+    EXPLORED = "exploration"
+    ANY_SIZE = "induction for any size"
+
+
+@dataclass(frozen=True, slots=True)
+class Schema:
+    """A ``clause`` about some elements that holds for all others too, such as "for all a in App: not running[a]"."""
+
+    clause: tuple[Node, ...]
+    names: Mapping[tuple[type[Sort], int], str]
+    """The letter of each element, given by its sort and number, over which the clause is quantified."""
+    cells: tuple[int, ...]
+    """The numbers of the cells that the clause reads."""
+    instances: tuple[tuple[int, ...], ...]
+    """For each choice of elements, the cells that take the place of ``cells``. The first is ``cells`` itself."""
+
+    @property
+    def of_all(self) -> str:
+        """The quantifier, such as ``for all a in App, b in App with a != b``."""
+        letters = [(letter, sort) for (sort, _), letter in self.names.items()]
+        bound = ", ".join(f"{letter} in {sort.__name__}" for letter, sort in letters)
+        pairs = itertools.combinations(letters, 2)
+        distinct = [f"{a} != {b}" for (a, sort_of_a), (b, sort_of_b) in pairs if sort_of_a is sort_of_b]
+        return f"for all {bound}" + (f" with {', '.join(distinct)}" if distinct else "")
+
+
+@dataclass(frozen=True, slots=True)
+class Lemma:
+    """An invariant that a proof uses. ``atoms`` counts its comparisons, a quantified one once. ``clauses`` are its
+    ground instances, from ``schema`` if it is quantified; a lemma for any size has none."""
+
+    text: str
+    atoms: int
+    clauses: tuple[tuple[Node, ...], ...] = field(default=(), repr=False, compare=False)
+    schema: Schema | None = field(default=None, repr=False, compare=False)
+    source: str = field(default="", repr=False, compare=False)
+    """For any size, the lemma in the spec language."""
+
+
+@dataclass(frozen=True, slots=True)
+class Blocked:
+    """A counterexample to induction at depth ``k``: ``call`` leads from ``state``, which may be unreachable, to a
+    violation. For any size, ``conditions`` is that state in the syntax of a spec, and ``instance`` is the call with its
+    arguments."""
+
+    k: int
+    state: NamedState
+    call: str | None
+    conditions: tuple[str, ...] = field(default=(), kw_only=True)
+    instance: str | None = field(default=None, kw_only=True)
+    sizes: Mapping[str, int] = field(default_factory=dict, kw_only=True)
+    """For any size, an estimate of the size parameters that the state needs."""
+    needed: str | None = field(default=None, kw_only=True)
+    """The built-in property that ``call`` violates, if the proof fails only for want of that."""
+    is_real: bool = field(default=True, kw_only=True)
+    """False if ``state`` has only some cells and sums, whose values may contradict each other."""
+    parameters: Mapping[str, Any] = field(default_factory=dict, kw_only=True)
+    """Those parameters of a real state that differ from the given ones."""
+
+
+@dataclass(frozen=True, slots=True)
+class Search:
+    """A search for violations at other ``parameters``, of which only those are listed that differ from the given ones.
+
+    It visited ``states``, which is 0 if the machine was too large. Then it took ``walks`` of up to ``steps`` steps.
+    """
+
+    parameters: Mapping[str, int | tuple[int, ...]]
+    states: int
+    is_complete: bool
+    walks: int = 0
+    steps: int = 0
+
+    @property
+    def magnitude(self) -> int:
+        """The greatest number among the parameters."""
+        numbers = (max(value) if isinstance(value, tuple) else value for value in self.parameters.values())
+        return max(numbers, default=0)
+
+    def to_json(self) -> SearchJson:
+        return {
+            "parameters": {name: list(v) if isinstance(v, tuple) else v for name, v in self.parameters.items()},
+            "states": self.states,
+            "complete": self.is_complete,
+            "walks": self.walks,
+            "steps": self.steps,
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Claimed:
+    """The result for one property, with the ``k`` and ``lemmas`` of its proof. ``helped_by`` names other proved
+    properties that it uses, which have ``helping`` comparisons. ``seconds`` is the time from the start of the run."""
+
+    verdict: PropertyVerdict
+    method: Method | None = None
+    k: int | None = None
+    lemmas: tuple[Lemma, ...] = ()
+    helped_by: tuple[str, ...] = ()
+    blocked: Blocked | None = None
+    seconds: float = 0.0
+    helping: int = 0
+    found_by: Search | None = field(default=None, kw_only=True)
+    """For any size, the search that found the violation."""
+    command: str | None = field(default=None, kw_only=True)
+    """The command, or the call in Python, that repeats that search."""
+    stages: tuple[str, ...] = field(default=(), kw_only=True)
+    """For any size, facts about a state that would violate the property. Each follows from the earlier ones."""
+    statement: str | None = field(default=None, kw_only=True)
+    """What is proved of a liveness property, with its fairness."""
+    rank: tuple[str, ...] = field(default=(), kw_only=True)
+    """For a liveness property: each step that changes the state lowers one of these, and raises no earlier one."""
+    deductions: tuple[str, ...] = field(default=(), kw_only=True)
+    """For a liveness property without a rank: what holds from some point on, in a fair run that violates it."""
+    advice: str | None = field(default=None, kw_only=True)
+    """For any size, what the proof lacks and what to write. It may refer to the state of ``blocked``."""
+    argument: Argument | None = field(default=None, kw_only=True, repr=False, compare=False)
+    """For any size, what a certificate needs of the proof."""
+
+    def __str__(self) -> str:
+        return "\n".join([str(self.verdict), *(f"  lemma: {lemma.text}" for lemma in self.lemmas)])
+
+    @property
+    def atoms(self) -> int:
+        """The number of comparisons in the lemmas and the helping properties."""
+        return sum(lemma.atoms for lemma in self.lemmas) + self.helping
+
+    def to_json(self) -> ClaimJson:
+        v, blocked = self.verdict, self.blocked
+        return {
+            "name": v.name,
+            "kind": v.kind,
+            "verdict": v.outcome.value,
+            "how": v.how,
+            "method": None if self.method is None else self.method.value,
+            "k": self.k,
+            "lemmas": [lemma.text for lemma in self.lemmas],
+            "atoms": self.atoms,
+            "helped_by": list(self.helped_by),
+            "trace_length": None if v.trace is None else len(v.trace),
+            "blocked_by": None
+            if blocked is None
+            else {
+                "k": blocked.k,
+                "call": blocked.call,
+                "state": dict(blocked.state),
+                "conditions": list(blocked.conditions),
+                "real": blocked.is_real,
+                "parameters": {name: list(v) if isinstance(v, tuple) else v for name, v in blocked.parameters.items()},
+            },
+            "found_by": None if self.found_by is None else self.found_by.to_json(),
+            "command": self.command,
+            "stages": list(self.stages),
+            "statement": self.statement,
+            "rank": list(self.rank),
+            "deductions": list(self.deductions),
+            "advice": self.advice,
+            "seconds": round(self.seconds, 3),
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class OpenValue:
+    """A proof covers every value of the parameter ``name`` from ``least`` to ``most`` that the spec accepts.
+
+    If ``each`` names a sort, then each of its elements has a value of its own. ``is_shared`` says that
+    several elements have the same one, and ``why_shared`` why they do although the spec accepts a tuple.
+    ``is_unused`` says that no effect of the parameter on the spec was seen. ``shared_by`` is the sort whose elements
+    have the same one.
+    """
+
+    name: str
+    least: int
+    most: int | None = None
+    each: str | None = None
+    is_shared: bool = False
+    why_shared: str | None = None
+    is_unused: bool = False
+    shared_by: str | None = field(default=None, compare=False)
+
+    def to_json(self) -> OpenValueJson:
+        return {"name": self.name, "least": self.least, "most": self.most, "each": self.each}
+
+
+@dataclass(frozen=True, slots=True)
+class AnySize:
+    """The basis of a proof for any size.
+
+    ``sorts`` gives the parameters that size each sort. The spec's text is the same at ``compared`` sizes, except for
+    actions that are absent at the sizes in ``fewer``. ``counters`` sums are tracked, with ``changes`` proved updates.
+    ``explored`` counts the states searched for lemmas at each small size.
+
+    ``values`` are the other open parameters. ``is_restricted`` says that the spec rejects some of their combinations,
+    and ``fixed_sizes`` why a size stays fixed beside them.
+    """
+
+    sorts: Mapping[str, tuple[str, ...]]
+    fewer: tuple[str, ...]
+    compared: int
+    counters: int
+    changes: int
+    explored: Mapping[str, int]
+    values: tuple[OpenValue, ...] = field(default=(), kw_only=True)
+    is_restricted: bool = field(default=False, kw_only=True)
+    fixed_sizes: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    conditions: tuple[str, ...] = field(default=(), kw_only=True)
+    """What holds of the combinations that the spec accepts, such as "size <= quota"."""
+    derived: Mapping[str, str | None] = field(default_factory=dict, kw_only=True)
+    """The parameters whose defaults the spec computes from open ones, each with its formula if that is known."""
+
+    @property
+    def open_parameters(self) -> set[str]:
+        """The names of the sizes and values that the proof leaves open, and of those that follow them."""
+        sizes = (name for names in self.sorts.values() for name in names)
+        return {*sizes, *(value.name for value in self.values), *self.derived}
+
+    def to_json(self) -> AnySizeJson:
+        return {
+            "sorts": {sort: list(names) for sort, names in self.sorts.items()},
+            "fewer": list(self.fewer),
+            "compared": self.compared,
+            "counters": self.counters,
+            "changes": self.changes,
+            "explored": dict(self.explored),
+            "values": [value.to_json() for value in self.values],
+            "conditions": list(self.conditions),
+            "derived": dict(self.derived),
+        }
+
+
+class Subject(Protocol):
+    """What a proof for any size is about. The prover gives its `Family`, from which the certificate is made."""
+
+    @property
+    def machine(self) -> Machine:
+        """It has the actions of all sizes."""
+
+    def extent(self) -> AnySize:
+        """The sizes and values that a proof about ``machine`` covers."""
+
+
+@dataclass(frozen=True, slots=True)
+class CertificateStatus:
+    """The certificate at ``path`` proves the ``claims``, or is not written because of the ``problem``."""
+
+    path: Path
+    claims: tuple[str, ...] = ()
+    problem: str | None = None
+    has_older_file: bool = False
+
+    @property
+    def warning(self) -> str | None:
+        """That it is not written, why, and whether an older file is still there."""
+        if self.problem is None:
+            return None
+        older = ". An older file is still there, which is not from this run" if self.has_older_file else ""
+        return f"{self.path} is not written: {self.problem}{older}"
+
+    def to_json(self) -> CertificateStatusJson:
+        """As JSON."""
+        return {
+            "file": str(self.path),
+            "written": self.problem is None,
+            "claims": list(self.claims),
+            "problem": self.problem,
+            "older_file_remains": self.has_older_file,
+        }
+
+
+@dataclass(frozen=True, slots=True)
+class Proof:
+    """The result for one machine. ``left_out`` names liveness properties and goals. All runs of ``length`` steps were
+    searched for counterexamples. With ``any_size``, the size ``parameters`` are only those at which violations and
+    lemmas were searched."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+    claimed: tuple[Claimed, ...]
+    left_out: tuple[str, ...]
+    length: int
+    seconds: float
+    any_size: AnySize | None = None
+    warnings: tuple[str, ...] = field(default=(), kw_only=True)
+    searches: tuple[Search, ...] = field(default=(), kw_only=True)
+    """For any size, the searches for a counterexample that followed a failed induction."""
+    proved_built_in: tuple[str, ...] = field(default=(), kw_only=True)
+    """Those of `values_in_range` and `one_write_per_cell` that were proved, selected or not."""
+    unbounded: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
+    """For each variable, the ends of its range that are not proved: "lower", "upper" or both. No proof uses them, so
+    the proved properties hold even if the variable goes beyond."""
+    subject: Subject | None = field(default=None, kw_only=True, repr=False, compare=False)
+    """For any size, the machine that the arguments are about."""
+    main: tuple[MainProperty, ...] = field(default=(), kw_only=True, repr=False, compare=False)
+    never_fired: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The actions that have no excuse, and fire at no size or value that the proof covers."""
+    not_seen_to_fire: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The actions that have no excuse, and that no searched run takes."""
+    without_case: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The properties with a premise that no searched run makes true. Excused ones count if they are main, or most."""
+    left_out_violated: Mapping[str, Search] = field(default_factory=dict, kw_only=True, repr=False)
+    """For any size, the unselected properties of which a search came across a violation."""
+    known_violations: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False)
+    """For any size, the violated properties that the spec marks with ``known_violation``."""
+    fired_only_with_zeros: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """The actions that have no excuse, and that were seen to fire only where the search had set a number to 0."""
+    why_fixed: Mapping[str, str] = field(default_factory=dict, kw_only=True, repr=False)
+    """For any value, why each of these numeric parameters could not be opened."""
+    certificate: CertificateStatus | None = field(default=None, kw_only=True, repr=False)
+    """What became of the certificate, if one was asked for."""
+
+    def __post_init__(self) -> None:
+        claimed = tuple(
+            each
+            if (verdict := doubted(each.verdict, self.warnings)) is each.verdict
+            else Claimed(verdict, seconds=each.seconds)
+            for each in self.claimed
+        )
+        object.__setattr__(self, "claimed", claimed)
+
+    @property
+    def properties(self) -> tuple[PropertyVerdict, ...]:
+        """The verdicts alone."""
+        return tuple(each.verdict for each in self.claimed)
+
+    @property
+    def main_verdicts(self) -> list[MainVerdict]:
+        """The verdicts that lead the answer."""
+        return main_verdicts(self.main, self.properties)
+
+    @property
+    def outcome(self) -> Outcome:
+        """The worst outcome, in the order VIOLATED, UNKNOWN, VACUOUS, HOLDS."""
+        found = {v.outcome for v in self.properties}
+        if self.never_fired:
+            found.add(Outcome.VACUOUS)
+        return next((o for o in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if o in found), Outcome.HOLDS)
+
+    @property
+    def other_faults(self) -> list[str]:
+        """Those of ``left_out_violated`` that the spec does not mark as known."""
+        return [name for name in self.left_out_violated if name not in self.known_violations]
+
+    @property
+    def assumes(self) -> tuple[str, ...]:
+        """Those of `values_in_range` and `one_write_per_cell` that have no row and no proof. No HOLDS rests on them."""
+        return assumptions([*(each.name for each in self.properties), *self.proved_built_in])
+
+    @property
+    def first_violation(self) -> PropertyVerdict | None:
+        """The violated property with the shortest trace."""
+        violated = [v for v in self.properties if v.outcome is Outcome.VIOLATED and v.trace is not None]
+        return min(violated, key=lambda v: len(v.trace or ()), default=None)
+
+    @property
+    def leading_violation(self) -> PropertyVerdict | None:
+        """The violation to show first. One that the spec marks as known comes last."""
+        return leading_violation(self.properties, main=self.main)
+
+    def __getitem__(self, name: str) -> Claimed:
+        """The answer for one property. KeyError if there is none of that name."""
+        property_named(self.spec, self.properties, name)
+        return next(each for each in self.claimed if each.verdict.name == name)
+
+    def to_json(self) -> ProofJson:
+        """The JSON of ``gangproof prove``."""
+        return {
+            "spec": self.spec,
+            "parameters": dict(self.parameters),
+            "verdict": self.outcome.value,
+            "main": [verdict.to_json() for verdict in self.main_verdicts],
+            "properties": [each.to_json() for each in self.claimed],
+            "left_out": list(self.left_out),
+            "left_out_violated": {name: search.to_json() for name, search in self.left_out_violated.items()},
+            "never_fired": list(self.never_fired),
+            "not_seen_to_fire": list(self.not_seen_to_fire),
+            "fired_only_with_zeros": list(self.fired_only_with_zeros),
+            "without_case": list(self.without_case),
+            "why_fixed": dict(self.why_fixed),
+            "assumes": list(self.assumes),
+            "unbounded": {variable: list(sides) for variable, sides in self.unbounded.items()},
+            "length": self.length,
+            "seconds": round(self.seconds, 3),
+            "any_size": None if self.any_size is None else self.any_size.to_json(),
+            "searches": [search.to_json() for search in self.searches],
+            "warnings": list(self.warnings),
+            "certificate": None if self.certificate is None else self.certificate.to_json(),
+            **trace_json(self.first_violation),
+        }
+
+
+__all__ = ["AnySize", "Blocked", "Claimed", "Lemma", "Method", "Proof", "assumptions"]

@@ -1,0 +1,121 @@
+"""A comparison says which rules it drops, which gangs can never be placed, and what is not proved."""
+
+import json
+import re
+from dataclasses import replace
+
+import pytest
+
+import gangproof as gp
+from gangproof.output.text import paragraph, table
+from gangproof.placements.compare.answer import comparison_text
+from gangproof.placements.compare.view import comparison
+from gangproof.placements.over_time.answer import notes
+from gangproof.review.summary import placement_summary
+from reference.manifests import to_native
+from solver_placement.answer import Phase, left_out
+from solver_placement.solve import _best_of
+
+RACK = (gp.TopologyConstraint(("rack",)),)
+
+
+def gang(name, members, **more):
+    return gp.Application(name, "root.a", (gp.TaskGroup("w", members, gp.Resources(vcore=1000)),), **more)
+
+
+def two_racks(*gangs, **maximum):
+    nodes = tuple(gp.Node(rack, gp.Resources(vcore=2000), {"rack": rack}) for rack in "ab")
+    queues = gp.QueueTree(gp.Queue("root", children=(gp.Queue("root.a", gp.Resources(maximum)),)))
+    return gp.Cluster(nodes, queues, gangs)
+
+
+WIDE = two_racks(gang("wide", 3, topology=RACK), gang("small", 1))
+
+
+def idle(cluster):
+    return {}
+
+
+def test_a_rule_that_is_dropped_for_all_is_in_the_answer():
+    result = gp.compare(WIDE, [idle, "first-fit", "best-fit"], options={"features": "topology"}, witness=False)
+    assert result.comparison.solution.objective.weight == 2
+    (rule,) = gp.to_json(result)["dropped_rules"]
+    assert (rule["feature"], rule["unsupported_by"]) == ("topology", ["first-fit", "best-fit"])
+    assert " ".join(comparison_text(result).split()).count(rule["text"]) == 1
+    assert rule["text"] in comparison(result)
+    assert "--option" not in rule["text"]
+
+
+def test_the_suggested_option_keeps_the_rule():
+    (rule,) = gp.compare(WIDE, idle, options={"features": "elastic"}, witness=False).dropped_rules
+    (features,) = re.findall(r"--option features=([\w,]+)", rule.text)
+    assert features == "topology,elastic"
+    result = gp.compare(WIDE, idle, options={"features": features}, witness=False)
+    assert (result.dropped_rules, result.comparison.solution.objective.weight) == ((), 1)
+    assert list(result.unplaceable) == ["wide"]
+
+
+@pytest.mark.extended
+def test_a_review_says_so_with_the_optimum(tmp_path):
+    (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(WIDE)))
+    review = gp.review_cluster(file, policy="first-fit", output=tmp_path / "page.html").review
+    assert review.placed.dropped_text in (tmp_path / "page.html").read_text().partition('id="placements"')[2]
+    assert review.placed.dropped_rules[0].text in placement_summary(review)
+
+
+def test_over_time_each_policy_drops_its_own_rules():
+    result = gp.compare_over_time(two_racks(gang("g", 2, topology=RACK)), ["first-fit", "kubernetes", idle])
+    rows = gp.to_json(result)["policies"]
+    assert [[each["feature"] for each in row["dropped_rules"]] for row in rows] == [["topology"], [], ["topology"]]
+    assert sum("--option features=topology" in each for each in notes(result)) == 1
+
+
+def test_only_gangs_that_do_not_fit_alone_are_unplaceable():
+    cluster = two_racks(gang("a", 2), gang("b", 2), gang("large", 4), gang("worthless", 1, weight=0), vcore=3000)
+    result = gp.compare(cluster, "first-fit")
+    assert list(gp.to_json(result)["unplaceable"]) == ["large"]
+    assert "root.a: vcore 4 > 3" in comparison_text(result, verbose=True)
+
+
+def test_a_better_start_keeps_the_causes_from_presolve():
+    found = gp.Placement((), (), {"wide": "too wide", "small": left_out(proven=False)})
+    start = gp.Placement((gp.Assignment("small", "w", "a", 1),), ("small",))
+    best, _ = _best_of(WIDE, found, [Phase("admission", "maximise", 0, 1)], [start])
+    assert best.pending == {"wide": "too wide"}
+
+
+@pytest.mark.parametrize(("phase", "bound", "status"), [("nodes", 0, 0), ("admission", 2, 3)])
+def test_only_the_tie_break_may_be_unproved_in_a_pass(monkeypatch, capsys, tmp_path, phase, bound, status):
+    from gangproof.cli import run
+    from solver_placement import Status, solve
+    from solver_placement.comparison import yardstick
+
+    def out_of_time(*arguments, **options):
+        best = solve(*arguments, **options)
+        phases = tuple(replace(each, bound=bound) if each.name == phase else each for each in best.phases)
+        return replace(best, phases=phases, status=Status.FEASIBLE)
+
+    (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(two_racks(gang("a", 1)))))
+    assert "proved" not in comparison_text(gp.compare(file, "first-fit"))
+    monkeypatch.setattr(yardstick, "solve", out_of_time)
+    assert run(["compare", str(file), "--policy", "first-fit"]) == status
+    assert ("Not proved" in capsys.readouterr().out) == bool(status)
+    assert run(["compare", str(file), "--policy", "first-fit", "--verbose"]) == status
+    assert "FEASIBLE" in capsys.readouterr().out
+
+
+def test_a_witness_search_without_time_is_not_called_a_search():
+    from solver_placement.comparison.compare import _witness
+
+    result = gp.compare(WIDE, idle, witness=False)
+    found = result.comparison
+    witness, note = _witness(result.cluster, result.policies, found.policies, found.solution, 0, 0, result.objectives)
+    assert witness is None
+    assert "--time-limit" in note
+
+
+def test_a_percent_sign_stays_with_its_number():
+    for length in range(60, 80):
+        text = f"{'x' * length} (gap 25.7 %)."
+        assert "25.7 %" in paragraph(text)
+        assert "25.7 %" in table(["a", "b"], [("a", text)])
