@@ -9,7 +9,7 @@
 #   test-release     Run all tests, in about three hours; after an interruption, go on with the parts that have not passed
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   coverage         Run the tests that need no other program, and check their coverage
-#   lint             Run ruff, our own rule on loops, and mypy
+#   lint             Run ruff, our own rule on loops, the layers of imports, and mypy
 #   format           Fix and format the code with ruff
 #   generated        Rewrite all derived tables, outputs, schemas and notebooks; ONLY=specs/ray selects by path
 #   docs             Build the site in build/site and check its links
@@ -260,6 +260,7 @@ lint: $(READY)
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/python -m tests.helpers.house.empty_loops
+	$(BIN)/lint-imports --no-logo
 	$(BIN)/mypy $(addprefix -p ,$(PACKAGES))
 
 docs: $(READY)
@@ -270,4 +271,4 @@ format: $(READY)
 	$(BIN)/ruff format .
 
 clean:
-	rm -rf $(VENV) build dist *.egg-info .mypy_cache .pytest_cache .ruff_cache .hypothesis .coverage htmlcov report.html
+	rm -rf $(VENV) build dist *.egg-info .mypy_cache .import_linter_cache .pytest_cache .ruff_cache .hypothesis .coverage htmlcov report.html

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from gangproof.designs.sweeps.api import sweep
     from gangproof.inputs.example import example, examples
     from gangproof.inputs.loading import load
-    from gangproof.output.json import to_json
+    from gangproof.output.answer import to_json
     from gangproof.placements.allocation.api import allocation_curves
     from gangproof.placements.compare.api import compare
     from gangproof.placements.fuzz.api import fuzz
@@ -139,7 +139,7 @@ _MODULES: Final = {
     "gangproof.review.snapshots.snapshot_ray": ("snapshot_ray",),
     "gangproof.review.snapshots.api": ("snapshot",),
     "gangproof.placements.worst_case.api": ("worst_case",),
-    "gangproof.output.json": ("to_json",),
+    "gangproof.output.answer": ("to_json",),
     "gangproof.review.whatif.api": ("what_if",),
     "model.parameters.ranges.between": ("Between",),
     "model.results.verdict": ("Outcome",),

@@ -27,4 +27,4 @@ def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: 
     result = gangproof.lint(*paths, system=system)
     print_result(result, as_json)
     reports.write(lambda: of_lint(paths, result))
-    return 1 if result.findings else 0
+    return result.exit_status

@@ -16,8 +16,12 @@ from typing import Annotated, Any, Final, NotRequired, TypedDict, Union, get_arg
 
 import msgspec
 
+import gangproof
+from gangproof.designs.json import trace_answer
+from gangproof.output.answer import Answer, Json
 from gangproof.output.json import WRITERS, writer
 from gangproof.output.json_views import At, Key, View, Writer
+from model.results.trace import Trace
 from reference.cluster import Effect, Resources
 
 FOLDER: Final = Path(__file__).parents[1] / "schemas"
@@ -29,11 +33,12 @@ _CUSTOM: Final[dict[type, dict[str, Any]]] = {
 
 def schemas() -> Iterator[tuple[Path, str]]:
     """Yield the path and the text of each schema but ``itf.json``, which describes another tool's format."""
-    for result, (name, location) in (
-        *WRITERS.items(),
-        ("model.results.trace.Trace", ("trace", "gangproof.designs.json:trace_answer")),
-    ):
-        written = _written_type(writer(location), pkgutil.resolve_name(result))
+    formats = [(kind, kind.json_format) for kind in answer_types()]
+    formats += [(pkgutil.resolve_name(kind), Json(name, writer(at))) for kind, (name, at) in WRITERS.items()]
+    for result, json_format in [*formats, (Trace, Json("trace", trace_answer))]:
+        if json_format is None:
+            continue
+        name, written = json_format.schema, _written_type(json_format.write, result)
         schema = msgspec.json.schema(written, schema_hook=_CUSTOM.__getitem__)
         if schema["$defs"].pop(Effect.__name__, None):  # answers leave out the effects of a caveat
             del schema["$defs"]["Caveat"]["properties"]["effects"]
@@ -44,6 +49,17 @@ def schemas() -> Iterator[tuple[Path, str]]:
         root = definitions.pop(schema["$ref"].rpartition("/")[2])
         head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": f"gangproof {name}"}
         yield FOLDER / f"{name}.json", _text({**head, **root, "$defs": dict(sorted(definitions.items()))}) + "\n"
+
+
+def answer_types() -> list[type[Answer]]:
+    """Return the type of every result."""
+    for name in gangproof.__all__:
+        getattr(gangproof, name)  # imports its module
+    found = Answer.__subclasses__()
+    for kind in found:
+        found += kind.__subclasses__()
+    # A dataclass with slots replaces the class that was written, which may live on.
+    return [kind for kind in dict.fromkeys(found) if getattr(sys.modules[kind.__module__], kind.__name__, None) is kind]
 
 
 @cache

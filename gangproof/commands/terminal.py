@@ -14,9 +14,10 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from gangproof.commands.messages import print_message
-from gangproof.output.json import to_json
+from gangproof.output.answer import Answer, to_json, without_notices
 from gangproof.output.notices import faults_of, warnings_of
 from gangproof.output.results import command_text
+from gangproof.output.text import to_text
 from gangproof.runtime.interrupts import Interrupts as Interrupts
 from gangproof.runtime.progress import states
 
@@ -88,6 +89,8 @@ def print_result(result: object, as_json: bool, *, warnings: Sequence[str] | Non
     warn(warnings_of(result) if warnings is None else warnings, getattr(result, "caveats", ()))
     if as_json:
         print_answer(result, options.get("shown"))
+    elif isinstance(result, Answer):
+        click.echo(to_text(without_notices(result, **options)))
     else:
         click.echo(command_text(result, **options))
     for kind, fault in faults_of(result):

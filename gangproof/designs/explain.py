@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import bytes_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states

@@ -11,7 +11,7 @@ from networkx import MultiDiGraph
 
 from gangproof.designs import specs
 from gangproof.designs.specs import Instance, Spec, current_machine, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import make_directory, write_text

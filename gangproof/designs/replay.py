@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from gangproof.designs.specs import Instance, Spec, current_machine, header, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, fields_of
 from gangproof.runtime.errors import UserError
 from model.conform.replay import Replayed, replay_itf

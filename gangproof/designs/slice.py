@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from gangproof.designs.specs import Spec, instance_for, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any, ParamSpec, TypeAlias, TypeVar
 
 from gangproof.designs.spec_functions import how_to_pass, needs_a_function
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import check_limits, value_text
 from gangproof.runtime.errors import UnknownKeyError, UsageError
 from model.language import Machine, SpecError, Variation

@@ -6,10 +6,12 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.output.answer import Viewed
+from gangproof.inputs.built_cluster import name_warnings
+from gangproof.output.viewed import Viewed
 from gangproof.systems import release_of
 from gangproof.systems.releases import Release
 from reference.cluster import Cluster
+from reference.manifests.native.order import order_warnings
 
 DESIGN_POLICY: Final = "yunikorn"
 DESIGN: Final = "design of 2020/21"
@@ -35,6 +37,11 @@ class AboutCluster(Viewed):
     def release(self) -> Release | None:
         """The running release of the cluster's scheduler, and what the policies of this answer model."""
         return as_modelled_by(release_of(self.snapshot.system, self.snapshot.release), self.policy_names)
+
+    @property
+    def slips(self) -> list[str]:
+        """The likely mistakes in the names of resources and the order of gangs."""
+        return [*name_warnings(self.snapshot), *order_warnings(self.snapshot)]
 
     @property
     def policy_names(self) -> Sequence[str]:

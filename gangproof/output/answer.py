@@ -1,12 +1,125 @@
-"""Gives a result a notebook view. Every package may import this module, so it imports none of them."""
+"""The base class of every command's result."""
 
 from __future__ import annotations
 
 import dataclasses
 import enum
-import pkgutil
-from collections.abc import Sized
-from typing import Any
+import re
+from collections.abc import Callable, Iterable, Mapping, Sized
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, ClassVar, Final
+
+from gangproof.output.document import Block, Headline, Lines, edited
+from gangproof.output.json_views import plain
+from gangproof.output.notices import alarm_of, slips_of, unsaid
+from gangproof.output.owners import owner_names
+from gangproof.output.text import to_text
+
+_TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
+
+
+@dataclass(frozen=True, slots=True)
+class Json:
+    """The name of a schema in gangproof/schemas, and the `View` or typed function that writes what it describes."""
+
+    schema: str
+    write: Callable[..., object]
+
+
+class Answer:
+    """A result states its `document`, its `exit_status` and its `json_format`. All else follows from those.
+
+    It is true exactly when its command would exit with 0. So test an optional one with ``is None``.
+    """
+
+    __slots__ = ()
+    json_format: ClassVar[Json | None] = None
+    notebook_options: ClassVar[Mapping[str, object]] = {}
+    """The options of `document` in a notebook, where advice names arguments instead of a command's options."""
+
+    def __init_subclass__(cls) -> None:
+        if "__repr__" not in vars(cls):  # a dataclass keeps a __repr__ that its class has already
+            cls.__repr__ = short_repr  # type: ignore[method-assign]
+
+    def document(self) -> Iterable[Block]:
+        """Yield the answer. A subclass may take options, such as ``verbose``."""
+        raise NotImplementedError
+
+    @property
+    def exit_status(self) -> int:
+        """The exit status of the command."""
+        return 0
+
+    def __bool__(self) -> bool:
+        return self.exit_status == 0
+
+    def __str__(self) -> str:
+        return to_text(with_notices(self))
+
+    def markdown(self) -> str:
+        """Return the answer as a comment that is fit to post."""
+        from gangproof.output.markdown import to_markdown
+
+        return to_markdown(without_times(with_notices(self))) + "\n"
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        from gangproof.output.html import to_html
+
+        blocks = without_times(with_notices(self, **self.notebook_options))
+        return {"text/html": to_html(blocks), "text/plain": to_text(blocks)}
+
+    def _repr_html_(self) -> str:
+        return self._repr_mimebundle_()["text/html"]
+
+    if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
+
+        def __getattr__(self, name: str) -> Any:
+            """List what the result has, because users guess names such as ``ok``."""
+            if name.startswith("_") or hasattr(type(self), name):  # a protocol's probe, or a property that has failed
+                return object.__getattribute__(self, name)
+            public = ", ".join(known for known in dir(self) if not known.startswith("_"))
+            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}; it has {public}")
+
+
+def without_notices(result: Answer, **options: Any) -> list[Block]:
+    """Return what a command prints on standard output. Its warnings go to standard error."""
+    alarm = alarm_of(result)
+    return _with_owners(result, [*([Headline(alarm)] if alarm else []), *result.document(**options)])
+
+
+def with_notices(result: Answer, **options: Any) -> list[Block]:
+    """Return the document with each warning that it does not state itself."""
+    blocks = without_notices(result, **options)
+    if slips := slips_of(result):
+        blocks.insert(1 if alarm_of(result) else 0, _warnings(slips))
+    return [*blocks, *_with_owners(result, [_warnings(unsaid(result, to_text(blocks)))])]
+
+
+def without_times(blocks: Iterable[Block]) -> list[Block]:
+    """Remove the run times, so that a stored notebook or page is the same for the same answer."""
+    return list(edited(blocks, lambda text: _TIME.sub("", text)))
+
+
+def _warnings(texts: Iterable[str]) -> Lines:
+    return Lines([f"warning: {text}" for text in texts])
+
+
+def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
+    names = getattr(result, "display_names", None)
+    return list(edited(blocks, owner_names(names))) if names else blocks
+
+
+def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:
+    """Return what the command prints with ``--json``. ``property`` selects the trace of `check` and `simulate`."""
+    if not isinstance(result, Answer):
+        from gangproof.output.json import to_json as from_table
+
+        return from_table(result, property=property)
+    if result.json_format is None:
+        raise TypeError(f"{type(result).__name__} is not the result of a command with --json")
+    write = result.json_format.write
+    answer: dict[str, Any] = plain(write(result) if property is None else write(result, property))
+    return answer
 
 
 def short_repr(result: Any) -> str:
@@ -26,37 +139,3 @@ def _brief(value: object) -> str:
     if len(text := repr(value)) <= 60:
         return text
     return f"<{len(value):,} items>" if isinstance(value, Sized) and not isinstance(value, str) else f"{text[:57]}..."
-
-
-def attribute_or_advice(result: object, name: str) -> Any:
-    """A ``__getattr__`` whose error lists what a result has, because users guess names such as ``ok``."""
-    if name.startswith("_") or hasattr(type(result), name):  # a protocol's probe, or a property that has failed
-        return object.__getattribute__(result, name)
-    public = ", ".join(known for known in dir(result) if not known.startswith("_"))
-    raise AttributeError(f"{type(result).__name__!r} object has no attribute {name!r}; it has {public}")
-
-
-class Viewed:
-    """A mixin for Jupyter. ``gangproof.output.views`` is loaded only when a notebook shows the object."""
-
-    __slots__ = ()
-
-    def __init_subclass__(cls, *, has_full_repr: bool = False) -> None:
-        # A dataclass keeps a __repr__ that its class has already.
-        if not has_full_repr and "__repr__" not in vars(cls):
-            cls.__repr__ = short_repr  # type: ignore[method-assign]
-        if has_full_repr:
-            cls.__str__ = object.__str__  # type: ignore[method-assign]
-        elif not hasattr(cls, "__getattr__"):  # not for a cluster, because the hook slows every access
-            cls.__getattr__ = attribute_or_advice  # type: ignore[attr-defined]
-
-    def __str__(self) -> str:
-        text: str = pkgutil.resolve_name("gangproof.output.results:result_text")(self)
-        return text
-
-    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
-        bundle: dict[str, str] = pkgutil.resolve_name("gangproof.output.views:bundle")(self)
-        return bundle
-
-    def _repr_html_(self) -> str:
-        return self._repr_mimebundle_()["text/html"]

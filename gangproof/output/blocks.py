@@ -7,9 +7,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, TypeAlias
 
+from gangproof.output.html import data_uri
 from gangproof.output.notices import unsaid
 from gangproof.output.text import paragraph, table
-from model.results.display import data_uri, environment
+from model.results.display import environment
 from model.results.trace import Trace
 
 if TYPE_CHECKING:

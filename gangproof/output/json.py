@@ -55,7 +55,6 @@ WRITERS: Final = {
         "compare_worst_case",
         "gangproof.placements.compare.json:WORST_CASE",
     ),
-    "gangproof.review.lint.rules.Linted": ("lint", "gangproof.review.lint.json:LINT"),
     "gangproof.designs.sweeps.run.Sweep": ("sweep", "gangproof.designs.sweeps.json:SWEEP"),
     "model.difference.over_ranges.result.DifferenceInRanges": ("diff", "gangproof.designs.diff.json:diff_answer"),
     "model.difference.result.Difference": ("diff", "gangproof.designs.diff.json:diff_answer"),

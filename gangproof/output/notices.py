@@ -31,12 +31,7 @@ def warnings_of(result: object) -> list[str]:
 def slips_of(result: object) -> list[str]:
     """Return the warnings about a resource or the order of gangs. They come before the answer, and may explain it."""
     warnings = warnings_of(result)
-    if not warnings or (cluster := getattr(result, "snapshot", None)) is None:
-        return []
-    from gangproof.inputs.built_cluster import name_warnings  # results about specs need not load it
-    from reference.manifests.native.order import order_warnings
-
-    slips = (*name_warnings(cluster), *order_warnings(cluster))
+    slips = tuple(getattr(result, "slips", ())) if warnings else ()
     return [warning for warning in warnings if warning.endswith(slips)]
 
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextvars import ContextVar
 from typing import Final
 
@@ -19,8 +20,7 @@ _names: ContextVar[Mapping[str, str]] = ContextVar("owners")
 @contextlib.contextmanager
 def showing_owners(names: Mapping[str, str]) -> Iterator[None]:
     """Within this context, paragraphs and tables replace these gangs. Reasons mention gangs inside their text."""
-    bare = {gang.partition("/")[2]: owner.partition("/")[2] for gang, owner in names.items()}
-    token = _names.set({**bare, **names})
+    token = _names.set(_with_bare_names(names))
     try:
         yield
     finally:
@@ -29,7 +29,20 @@ def showing_owners(names: Mapping[str, str]) -> Iterator[None]:
 
 def with_owners(text: str) -> str:
     """Return ``text`` with the names of the current context."""
-    names = _names.get({})
+    return _replaced(_names.get({}), text)
+
+
+def owner_names(names: Mapping[str, str]) -> Callable[[str], str]:
+    """Return the function that replaces these gangs in a text. Reasons mention gangs inside their text."""
+    return functools.partial(_replaced, _with_bare_names(names))
+
+
+def _with_bare_names(names: Mapping[str, str]) -> dict[str, str]:
+    bare = {gang.partition("/")[2]: owner.partition("/")[2] for gang, owner in names.items()}
+    return {**bare, **names}
+
+
+def _replaced(names: Mapping[str, str], text: str) -> str:
     if not names:
         return text
     if "podgroup-" in text:

@@ -29,7 +29,6 @@ TEXTS: Final = {
     "gangproof.placements.simulate.api.Simulated": "gangproof.placements.simulate.answer:cluster_simulation_text",
     "gangproof.designs.slice.Refinement": "gangproof.designs.slice_text:refinement_text",
     "gangproof.designs.mutants.generated.MutationReport": "gangproof.designs.mutants.generated_answer:report_text",
-    "gangproof.review.lint.rules.Linted": "gangproof.review.lint.answer:lint_text",
     "gangproof.designs.sweeps.run.Sweep": "gangproof.designs.sweeps.answer:sweep_text",
     "gangproof.review.whatif.results.WhatIf": "gangproof.review.whatif.text:what_if_text",
     "model.prove.certificate.check.Checked": "gangproof.designs.prove.certificate_text:certificate_text",

@@ -1,11 +1,12 @@
-"""Tables and paragraphs that fit 80 columns."""
+"""Writes a document for a terminal of 80 columns."""
 
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
+from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Lines, Section, Table
 from gangproof.output.owners import with_owners
 
 if TYPE_CHECKING:
@@ -13,10 +14,45 @@ if TYPE_CHECKING:
 
 WIDTH = 80
 
+_INDENT = "  "
 _JOINED_PERCENT = "\N{NO-BREAK SPACE}%"
 _MIN_WIDTH = 16
 _MIN_WIDTH_OF_TWO = 40
 """The minimum width of the last column: of any table, and of one with two columns."""
+
+
+def to_text(blocks: Iterable[Block]) -> str:
+    """Return the blocks with an empty line between them, and without figures and details."""
+    return "\n\n".join(filter(None, (_block(block, WIDTH, indent="") for block in blocks)))
+
+
+def _block(block: Block, width: int, indent: str) -> str:
+    """``indent`` is that of a paragraph's later lines."""
+    match block:
+        case str():
+            return paragraph(block, width, indent)
+        case Headline(text):
+            return paragraph(text, width, _INDENT)
+        case Heading(text):
+            return paragraph(f"{text}:", width, indent)
+        case Code(text):
+            return text
+        case Table(head, rows) if rows:
+            return table(head, rows, width) if head else table([""] * len(rows[0]), rows, width).split("\n", 2)[2]
+        case Bullets(items):
+            return _lines([f"- {item}" for item in items], width, _INDENT)
+        case Lines(inner):
+            return _lines(inner, width, _INDENT)
+        case Section(title, inner):
+            body = _lines(inner, width - len(_INDENT), indent="")
+            return "\n".join(filter(None, (paragraph(title, width, _INDENT), textwrap.indent(body, _INDENT))))
+        case Embedded():
+            return block.text(width)
+    return ""
+
+
+def _lines(blocks: Iterable[Block], width: int, indent: str) -> str:
+    return "\n".join(filter(None, (_block(block, width, indent) for block in blocks)))
 
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:

@@ -43,7 +43,6 @@ VIEWS: Final = {
     "gangproof.review.snapshots.collect.Snapshot": "gangproof.review.snapshots.view:snapshot",
     "gangproof.designs.specs.Catalogue": "gangproof.designs.views:catalogue",
     "gangproof.placements.worst_case.api.WorstCase": "gangproof.placements.views:worst_case",
-    "gangproof.review.lint.rules.Linted": "gangproof.review.views:lint",
     "gangproof.designs.sweeps.run.Sweep": "gangproof.designs.views:sweep",
     "gangproof.review.whatif.results.WhatIf": "gangproof.review.views:what_if",
     "model.prove.certificate.check.Checked": "gangproof.designs.views:certificate",

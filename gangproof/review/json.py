@@ -18,7 +18,7 @@ from gangproof.review.checks import Check
 from gangproof.review.difference import Change, Changes
 from gangproof.review.fixes.report import attachments, named, without_fix
 from gangproof.review.fixes.results import Fix, Fixes, Problem
-from gangproof.review.lint.json import FINDING
+from gangproof.review.lint.answer import FINDING
 from gangproof.review.placing import Placed
 from model.results.verdict import Verdict
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
-from gangproof.output.text import paragraph, percent, table
+from gangproof.output.text import counted, paragraph, percent, table
 from gangproof.placements.compare.answer.moves import plan_details
 from gangproof.placements.launches.answer import shortfall_text
 from gangproof.placements.launches.answer import summary as launch_summary
@@ -20,7 +20,6 @@ from gangproof.review.loops import loops_clause
 from gangproof.review.messages import evidence
 from gangproof.review.placing import Placed
 from gangproof.review.problems import open_questions
-from model.results.display import counted
 from model.results.verdict import Outcome
 from reference.cluster import EvictionRule
 from reference.errors import series

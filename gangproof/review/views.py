@@ -15,7 +15,6 @@ from gangproof.placements.wording.cluster import cluster_tables
 if TYPE_CHECKING:
     from gangproof.placements.scenario.api import ScenarioReport
     from gangproof.placements.simulate.api import Simulated
-    from gangproof.review.lint.rules import Linted
     from gangproof.review.pending.api import PendingReport
     from gangproof.review.whatif.results import WhatIf
     from reference.cluster import Cluster
@@ -66,15 +65,6 @@ def pending(result: PendingReport) -> Iterator[Block]:
     yield from caveats(result.caveats)
     if result.release:
         yield f"release: {result.release}"
-
-
-def lint(result: Linted) -> Iterator[Block]:
-    """Yield the findings."""
-    from gangproof.review.lint.answer import headline
-
-    yield headline(result.findings)
-    rows = [(each.rule.value, each.why, ", ".join(dict.fromkeys(each.where))) for each in result.findings]
-    yield Table(("rule", "why", "where"), rows)
 
 
 def scenarios(result: ScenarioReport) -> Iterator[Block]:

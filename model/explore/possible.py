@@ -12,7 +12,7 @@ from model.explore.graph import Flags, Graphs
 from model.explore.search.budget import Budget
 from model.explore.search.search import Found, Search
 from model.explore.traces.steps import Steps
-from model.lowering.ground import Node
+from model.results.node import Node
 
 _SMALL_LEVEL = 1 << 12
 

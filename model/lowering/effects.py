@@ -9,7 +9,7 @@ from model.language import Action, Update
 from model.language.machine.passes import passes
 from model.language.terms.definitions import Definition
 from model.language.terms.tracing import Stage
-from model.lowering.ground import Node
+from model.results.node import Node
 
 if TYPE_CHECKING:
     from model.lowering.grounding import Environment, Grounder

@@ -13,8 +13,9 @@ from model.language.terms.listed import bound_values
 from model.language.terms.types import BOOL
 from model.language.terms.walking import operands
 from model.lowering.effects import Effect
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.shapes import Shapes
+from model.results.node import Node
 
 Environment = Mapping[int, int]
 

@@ -15,9 +15,10 @@ from model.language import Action, Machine, Property, PropertyKind, SpecError
 from model.language.terms.listed import argument_values
 from model.language.terms.properties import BUILT_IN
 from model.lowering.effects import Effect
-from model.lowering.ground import Graph, Node, fixed_cells
+from model.lowering.ground import Graph, fixed_cells
 from model.lowering.grounding import Environment, Grounder
 from model.lowering.intervals import Facts
+from model.results.node import Node
 from model.semantics import Semantics
 
 MAX_INSTANCES = 50_000

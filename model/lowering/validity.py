@@ -12,7 +12,8 @@ from typing import Any, Final
 
 import numpy as np
 
-from model.lowering.ground import GREATEST, LEAST, Node, parts
+from model.lowering.ground import GREATEST, LEAST, parts
+from model.results.node import Node
 
 _SAMPLES: Final = 256
 _MAX_VALUES: Final = 1 << 23  # for all nodes together

@@ -8,10 +8,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from model.language import PropertyKind
-from model.lowering.ground import Node
 from model.lowering.lower import Event, EventKind, Program
 from model.parameters.smt.arithmetic import Formula
 from model.prove.encoding import Encoding, View
+from model.results.node import Node
 
 NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO, PropertyKind.FINITELY_OFTEN)
 """The kinds of properties that only exploration decides."""

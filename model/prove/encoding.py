@@ -15,9 +15,9 @@ import z3
 
 from model.language import Const
 from model.language.terms.types import Domain
-from model.lowering.ground import Node
 from model.lowering.lower import Instance, Program
 from model.parameters.smt.arithmetic import Formula, Integers, Words, words_for
+from model.results.node import Node
 
 State = Sequence[Formula]
 

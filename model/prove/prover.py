@@ -20,6 +20,7 @@ from model.language.printing.helpers import premise_text
 from model.language.terms.partial import with_definedness
 from model.language.terms.properties import BUILT_IN, NO_FAULT, ONE_WRITE
 from model.lowering.lower import Event, EventKind, Program, lower
+from model.lowering.trivial import unless_trivial
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.bounded import Search
 from model.prove.claims import Claim, claims, premises
@@ -37,7 +38,6 @@ from model.prove.words import Words
 from model.results.main_properties import why_unprovable
 from model.results.proof import Blocked, Claimed, Lemma, Method, Proof
 from model.results.trace import Trace, in_steps, named_state
-from model.results.trivial import unless_trivial
 from model.results.verdict import Outcome, PropertyVerdict
 from model.semantics import Semantics
 

@@ -13,7 +13,7 @@ from typing import Final
 
 from model.language import Machine
 from model.language.terms.properties import IN_RANGE, ONE_WRITE
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.lowering.grounding import Grounder
 from model.lowering.lower import lower_without_ranges
 from model.parameters.smt.arithmetic import Integers
@@ -23,6 +23,7 @@ from model.prove.encoding import Encoding
 from model.prove.induction import Induction
 from model.prove.unrolling import Unrolling
 from model.results.argument import End
+from model.results.node import Node
 from model.results.proof import Claimed, Lemma
 from model.semantics import Semantics
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from model.language import Machine, Sort
 from model.language.terms.types import EnumType, SortType, domain_type
-from model.lowering.ground import Node
+from model.results.node import Node
 
 if TYPE_CHECKING:
     from model.results.proof import Schema

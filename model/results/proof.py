@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol
 
 from model.language.terms.properties import NO_FAULT
-from model.lowering.ground import Node
 from model.results.json_types import AnySizeJson, CertificateStatusJson, ClaimJson, OpenValueJson, ProofJson, SearchJson
+from model.results.node import Node
 from model.results.trace import NamedState
 from model.results.verdict import (
     MainProperty,

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from model.results.coverage import Taken, values_json
 from model.results.json_types import WalksJson
 from model.results.verdict import (

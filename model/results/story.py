@@ -11,17 +11,17 @@ After step 2:                             the ending: what is wrong, and what is
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.output.markdown import code, escaped, markdown_table
 from model.results.json_types import ReasonJson, StoryJson
 
 _NO_BREAK = "\0"
 """It stands for a space at which a line should not end. No text of a spec has it."""
 _UNBROKEN: Final = re.compile(r"(?<=\w)[(\[][^()\[\]]{,30}[)\]]| = \S+(?: [<>!=]=? \S+)?")
 """Short brackets, and a name with its value. A line does not end inside them."""
-_MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,29 +167,10 @@ def marked(text: str, mark: str) -> str:
     return f"{text} [{mark}]" if mark else text
 
 
-def escaped(text: str) -> str:
-    """Return ``text`` as Markdown that shows it as it is."""
-    return _MARKUP.sub(lambda match: "\\" + match[0], " ".join(text.split()))
-
-
-def code(text: str) -> str:
-    """Return ``text`` as a code span, whose fence is longer than any run of backticks in it."""
-    if not (text := " ".join(text.split())):
-        return ""
-    fence = "`" * (1 + max(map(len, re.findall("`+", text)), default=0))
-    return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"
-
-
 def _cells(row: Row) -> list[str]:
     lines = [code(row.changes), f"*{escaped(row.doc)}*" if row.doc else ""]
     lines += ["&emsp;" * note.depth + code(note.text) for note in row.notes]
     return [row.numbers, code(row.title), "<br>".join(filter(None, lines))]
-
-
-def markdown_table(head: list[str], rows: Iterable[Iterable[str]]) -> str:
-    """A bar ends a cell even in a code span, unless it follows a backslash."""
-    lines = ([cell.replace("|", "\\|") for cell in row] for row in (head, ["---"] * len(head), *rows))
-    return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
 
 
 def filled(text: str, first: str, width: int) -> list[str]:

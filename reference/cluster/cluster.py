@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from reference.cluster.budgets import DisruptionBudget
 from reference.cluster.controller import Controller, ResourceQuota
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User

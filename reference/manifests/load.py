@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from reference.cluster.cluster import Cluster
 from reference.cluster.resources import Resources, total
 from reference.errors import InputError, InputWarning

@@ -1,9 +1,4 @@
-"""Which package may import which, and nothing that is not declared.
-
-model <- specs           specs/<system>/binding.py and replayer.py, or those of a part of it, also import reference
-reference <- solver_placement
-gangproof imports all; examples, notebooks, bench and tests import any, and no package imports them
-"""
+"""The rules about imports that the contracts of import-linter in pyproject.toml do not state."""
 
 from __future__ import annotations
 
@@ -34,22 +29,8 @@ MAY_IMPORT = {
     "gangproof": set(PACKAGES),
 }
 BOUND_FOLDERS = {("conformance",), ("seed",), ("current",), ("reclaim",)}
-# These import nothing else of the project, so every package may use them.
-LEAVES = {
-    "gangproof._aliases",
-    "gangproof.runtime.cells",
-    "gangproof.runtime.imports",
-    "gangproof.runtime.interrupts",
-    "gangproof.output.answer",
-    "gangproof.runtime.owners",
-    "gangproof.runtime.progress",
-    "gangproof.runtime.shared_names",
-    "gangproof.runtime.workers",
-    "gangproof.runtime.streams",
-    "gangproof.runtime.user_files",
-    "gangproof.runtime.version",
-    "gangproof.runtime.errors",
-}
+BELOW_ALL = ("gangproof.runtime", "gangproof.output")
+DRAWING = ("canvas", "figure", "widget")
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 
 
@@ -71,50 +52,7 @@ def violations(root: Path) -> Iterator[str]:
     for path, text in modules(root, *PACKAGES):
         for line, name in imported(path, text):
             top = name.split(".")[0]
-            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path) and name not in LEAVES:
-                yield f"{path}:{line} imports {name}"
-
-
-# Each part of the explorer may import those before it.
-PARTS = ["symmetry", "kernels", "codegen", "search", "traces", "liveness", "coverage", "walks"]
-
-
-def upwards(root: Path) -> Iterator[str]:
-    """Imports between folders of the explorer that go against the order of its parts."""
-    for path, text in modules(root, "model"):
-        if path.parts[1] != "explore" or path.parts[2] not in PARTS:
-            continue
-        below = PARTS[: PARTS.index(path.parts[2]) + 1]
-        for line, name in imported(path, text):
-            parts = name.split(".")
-            if parts[:2] == ["model", "explore"] and len(parts) > 2 and parts[2] in PARTS and parts[2] not in below:
-                yield f"{path}:{line} imports {name}"
-
-
-# Each of these packages of gangproof may import those before it.
-LAYERS = [
-    "editing",
-    "remedies",
-    "moves",
-    "api",
-    "render",
-    "drivers",
-    "rankings",
-    "snapshots",
-    "sweeps",
-    "fixes",
-    "review",
-    "whatif",
-    "ci",
-    "commands",
-]
-
-
-def against_layers(root: Path) -> Iterator[str]:
-    for path, text in modules(root, "gangproof"):
-        later = LAYERS[LAYERS.index(path.parts[1]) + 1 :] if path.parts[1] in LAYERS else []
-        for line, name in imported(path, text):
-            if any(f"{name}.".startswith(f"gangproof.{each}.") for each in later):
+            if top in {*PACKAGES, *NEVER_IMPORTED} - allowed(path) and not name.startswith(BELOW_ALL):
                 yield f"{path}:{line} imports {name}"
 
 
@@ -129,7 +67,7 @@ def test_the_packages_of_reference_form_no_cycle() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("package", ["gangproof/analysis", "reference/manifests"])
+@pytest.mark.parametrize("package", ["gangproof/analysis", "reference/manifests", "model/results"])
 def test_the_modules_of_a_package_form_no_cycle(package: str) -> None:
     graph = networkx.DiGraph()
     for path, text in modules(ROOT, package):
@@ -148,29 +86,7 @@ def test_a_certificate_for_any_size_uses_nothing_of_the_prover_but_its_family() 
     reached = {other for name in own for other in networkx.descendants(graph, name)}
     assert reached.isdisjoint({"model.prove", "model.prove.any_size"})
     inside = {name.removeprefix(package) for name in reached if name.startswith(package)}
-    # The family takes two records and some constructors from these.
-    assert {name for name in inside if not name.startswith(("certificate", "family"))} == {
-        "logic.signature",
-        "logic.terms",
-    }
-
-
-@pytest.mark.extended
-def test_the_packages_of_gangproof_form_no_cycle() -> None:
-    assert list(against_layers(ROOT)) == []
-
-
-def test_api_has_no_folder_but_those_that_its_functions_share() -> None:
-    """A command with an engine of its own gets a package, which `LAYERS` then keeps `api` from importing."""
-    folders = {path.parts[2] for path, _ in modules(ROOT, "gangproof/api") if len(path.parts) > 3}
-    assert folders == {"clusters", "comparison", "options", "verification"}
-
-
-@pytest.mark.parametrize(("package", "other", "found"), [("api", "review.build", 1), ("review", "api.inputs", 0)])
-def test_an_import_of_a_later_layer_is_caught(package: str, other: str, found: int, tmp_path: Path) -> None:
-    (tmp_path / "gangproof" / package).mkdir(parents=True)
-    (tmp_path / "gangproof" / package / "a.py").write_text(f"def f():\n    import gangproof.{other}\n")
-    assert len(list(against_layers(tmp_path))) == found
+    assert {name.partition(".")[0] for name in inside} == {"certificate"}
 
 
 # Each layer of the language may import those before it. Imports for type checking do not count.
@@ -218,90 +134,6 @@ def test_an_import_of_a_later_layer_of_the_language_is_caught(code: str, found: 
     (tmp_path / "model" / "language" / "terms").mkdir(parents=True)
     (tmp_path / "model" / "language" / "terms" / "sorts.py").write_text(code)
     assert len(list(against_language_layers(tmp_path))) == found
-
-
-# What engines share knows none of them.
-BELOW_ENGINES = {"language": {"language"}, "lowering": {"language", "lowering"}}
-ENGINES = {"explore", "prove", "explain", "export"}
-
-
-def into_engines(root: Path) -> Iterator[str]:
-    """Imports from the language, and from what lowers it, of what is built on them."""
-    for path, text in modules(root, "model"):
-        if path.parts[1] not in BELOW_ENGINES:
-            continue
-        beyond = (ENGINES | set(BELOW_ENGINES)) - BELOW_ENGINES[path.parts[1]]
-        for line, name in imported(path, text):
-            parts = name.split(".")
-            if parts[0] == "model" and len(parts) > 1 and parts[1] in beyond:
-                yield f"{path}:{line} imports {name}"
-
-
-@pytest.mark.extended
-def test_language_and_lowering_know_no_engine() -> None:
-    assert list(into_engines(ROOT)) == []
-
-
-@pytest.mark.parametrize(
-    ("path", "name", "found"),
-    [
-        ("model/language/a.py", "model.lowering.lower", 1),
-        ("model/lowering/a.py", "model.explore.layout", 1),
-        ("model/lowering/a.py", "model.language", 0),
-        ("model/prove/a.py", "model.explore", 0),
-    ],
-)
-def test_an_import_of_an_engine_from_below_is_caught(path: str, name: str, found: int, tmp_path: Path) -> None:
-    (tmp_path / path).parent.mkdir(parents=True)
-    (tmp_path / path).write_text(f"import {name}\n")
-    assert len(list(into_engines(tmp_path))) == found
-
-
-# The results, and what they are made of. Imports for type checking count too.
-RESULTS = {
-    "argument", "coverage", "covered", "drawn", "extent", "json_types", "notebook", "proof", "scene", "simulation",
-    "story", "trace", "vacuity", "verdict", "wording",
-}  # fmt: skip
-BELOW_RESULTS = {"language", "lowering"}
-
-
-def imports_of_results(root: Path) -> Iterator[tuple[str, str]]:
-    """Yield each module of results with each part of `model` that it imports."""
-    for name in sorted(RESULTS):
-        path = Path("model", f"{name}.py")
-        for _, other in imported(path, (root / path).read_text(encoding="utf-8")):
-            if other.partition(".")[0] == "model":
-                yield name, other.removeprefix("model.").partition(".")[0]
-
-
-def test_a_result_imports_no_engine() -> None:
-    assert [(name, part) for name, part in imports_of_results(ROOT) if part not in RESULTS | BELOW_RESULTS] == []
-
-
-def test_the_results_form_no_cycle() -> None:
-    graph = networkx.DiGraph(list(imports_of_results(ROOT)))
-    assert graph.has_edge("verdict", "drawn")
-    assert list(networkx.simple_cycles(graph)) == []
-
-
-@pytest.mark.extended
-def test_parts_of_the_explorer_import_those_before_them() -> None:
-    assert list(upwards(ROOT)) == []
-
-
-@pytest.mark.parametrize(
-    ("path", "name", "found"),
-    [
-        ("model/explore/search/a.py", "model.explore.walks.stepper", 1),
-        ("model/explore/walks/a.py", "model.explore.search.search", 0),
-        ("model/explore/search/a.py", "model.explore.layout", 0),
-        ("model/explore/a.py", "model.explore.walks.stepper", 0),
-    ],
-)
-def test_an_import_of_a_later_part_is_caught(path: str, name: str, found: int, tmp_path: Path) -> None:
-    (tmp_path / path).parent.mkdir(parents=True)
-    (tmp_path / path).write_text(f"import {name}\n")
-    assert len(list(upwards(tmp_path))) == found
 
 
 @pytest.mark.slow
@@ -390,7 +222,7 @@ def test_packages_import_only_declared_dependencies() -> None:
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES
         and (path.name, top) != ("pytest_plugin.py", "pytest")  # only pytest itself loads it
-        and not (drawing if path.parent.name == "figures" or path.name == "widget.py" else declared)
+        and not (drawing if path.parent.name == "figures" or path.stem in DRAWING else declared)
         & {canonicalize_name(owner) for owner in owners.get(top, [])}
     ]
     assert undeclared == []

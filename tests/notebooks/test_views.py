@@ -16,9 +16,7 @@ from IPython.core.formatters import DisplayFormatter
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from gangproof.cli import run
-from gangproof.output.answer import Viewed
 from gangproof.output.json import WRITERS
-from gangproof.output.results import TEXTS
 from gangproof.output.views import VIEWS, view_at
 from gangproof.placements.figures.timelines import history
 from model.results.trace import Step, Trace
@@ -73,12 +71,6 @@ def figures(html):
 
 def texts(figure):
     return {each.text for each in figure.iter() if each.tag.endswith("text")}
-
-
-def test_every_printed_result_and_its_text_exist():
-    for name, text in TEXTS.items():
-        assert pkgutil.resolve_name(name).__str__ is Viewed.__str__
-        assert callable(pkgutil.resolve_name(f"gangproof.{text}"))
 
 
 @pytest.mark.extended(cases=1)

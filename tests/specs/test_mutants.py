@@ -394,15 +394,6 @@ def test_a_mutant_of_a_mutant_has_both_faults() -> None:
     assert set(explore(twice).never_fired) == {"timeout", "finish"}
 
 
-def test_the_released_edits_still_match_expanded_text() -> None:
-    with pytest.deprecated_call():
-        from model.language.mutation import with_guard, without_guard
-
-    expected = size_of(mutated(gang, drop_guard("allocate", "quota")))
-    assert size_of(mutated(gang, without_guard("allocate", "< 3"))) == expected != size_of(gang())
-    assert size_of(mutated(gang, with_guard("allocate", "< 3", lambda guard: guard | True))) == expected
-
-
 def test_a_mutant_describes_its_fault() -> None:
     mutant = Mutant("x", "a reason to be", "p", gang, (disabled("submit"), without_update("replace", "reals")))
     assert mutant.what == "submit never fires; replace does not write reals"

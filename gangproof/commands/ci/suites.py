@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from gangproof.designs.mutants.generated import MutationReport
     from gangproof.designs.sweeps.run import Sweep
     from gangproof.review.difference import Changes
-    from gangproof.review.lint.rules import Linted
+    from gangproof.review.lint.answer import Linted
     from model.conform import Conformance
     from model.difference import Difference
     from model.language import Machine

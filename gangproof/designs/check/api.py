@@ -16,7 +16,8 @@ from gangproof.designs.check.searches import OneSetOptions, Ranges, refuse_confl
 from gangproof.designs.reproduction.result import Manifests
 from gangproof.designs.selection import holding_own_properties
 from gangproof.designs.specs import Condition, Spec, machine, refuse_parameters, takes_parameters, with_assumption
-from gangproof.output.answer import attribute_or_advice, short_repr
+from gangproof.output.answer import short_repr
+from gangproof.output.viewed import attribute_or_advice
 from gangproof.runtime.arguments import StrPath, bytes_of, fields_of, path_of, selection_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import Status, shows_progress, states

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import re
-
 from gangproof.designs.check.answer import instance_text
+from gangproof.output.markdown import code, escaped, fenced
 from gangproof.output.text import WIDTH
 from model.results.headline import what_happens
-from model.results.story import code, escaped
 from model.results.trace import Trace
 from model.results.verdict import BUILT_IN_CLAIMS, Outcome, PropertyVerdict, Verdict
 from specs._support.design_rules import description
@@ -34,9 +32,3 @@ def verdict_markdown(verdict: Verdict, told: PropertyVerdict, command: str) -> s
 def trace_markdown(trace: Trace) -> str:
     """Return the story of a run, or else its table."""
     return fenced(trace.explained(WIDTH)) if trace.story is None else trace.story.markdown()
-
-
-def fenced(text: str) -> str:
-    """Return ``text`` as a block of code."""
-    fence = "`" * max(3, 1 + max(map(len, re.findall("`+", text)), default=0))
-    return f"{fence}\n{text}\n{fence}"

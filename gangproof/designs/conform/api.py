@@ -9,7 +9,7 @@ from typing import Any, Final
 
 import model.conform
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of
 from gangproof.runtime.progress import counting, shows_progress
 from model.conform import Conformance, Limits, Log

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from gangproof.designs.check.markdown import fenced, trace_markdown
+from gangproof.designs.check.markdown import trace_markdown
 from gangproof.designs.diff.answer import edit_lines
+from gangproof.output.markdown import code, escaped, fenced, markdown_table
 from model.difference import Difference
 from model.difference.over_ranges.result import DifferenceInRanges
-from model.results.story import code, escaped, markdown_table
 from model.results.verdict import BUILT_IN_CLAIMS
 from specs._support.design_rules import description
 

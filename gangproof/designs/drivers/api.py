@@ -31,7 +31,7 @@ from gangproof.designs.specs import (
     source_files,
     takes_parameters,
 )
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, names_of, value_text
 from gangproof.runtime.errors import FileError, UsageError
 from gangproof.runtime.files import check_file, write_text

@@ -10,7 +10,7 @@ from typing import Any, Literal, overload
 from gangproof.designs.mutants.generated import MutationReport, try_generated_mutants
 from gangproof.designs.spec_functions import needs_a_function
 from gangproof.designs.specs import FixedParametersError, Instance, Spec, machine
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import counting, shows_progress

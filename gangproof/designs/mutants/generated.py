@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from gangproof.designs.scopes import in_scopes
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.mutants.judging import Jury

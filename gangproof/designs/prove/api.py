@@ -22,7 +22,7 @@ from gangproof.designs.specs import (
     takes_parameters,
     with_assumption,
 )
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of, names_of, selection_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.interrupts import answers_when_interrupted

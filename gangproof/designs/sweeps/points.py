@@ -19,8 +19,8 @@ from model.language.storage.digest import accepted_digests, accepted_texts, dige
 from model.language.storage.digest import digest as machine_digest
 from model.language.storage.lineage import Stamp, present_release
 from model.language.variations.variation import as_in_release_0_8
+from model.lowering.trivial import follows_from, is_audited
 from model.results.headline import reason_of
-from model.results.trivial import follows_from, is_audited
 from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError
 from specs._support.subjects import subject_of

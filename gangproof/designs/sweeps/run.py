@@ -16,8 +16,8 @@ from gangproof.designs.sweeps.journal import open_journal
 from gangproof.designs.sweeps.plot import plot
 from gangproof.designs.sweeps.points import EXIT_STATUS, Options, Point, check_point, earlier_point, stored_point
 from gangproof.designs.sweeps.source import Source, source_of
-from gangproof.output.answer import Viewed
-from gangproof.output.json import to_json
+from gangproof.output.answer import to_json
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.backends import workers_of
 from model.explore.search.memory import default_budget
 from model.language import Machine

@@ -11,7 +11,7 @@ from fractions import Fraction
 from itertools import accumulate
 
 from gangproof.inputs.loading import Input, load, paths_of, policy_name, reading
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
 from gangproof.placements.place.api import Placed, place

@@ -7,8 +7,9 @@ from collections.abc import Collection
 from typing import Final
 
 from gangproof.output.owners import with_owners
+from gangproof.output.text import counted
 from gangproof.placements.figures.units import unit_of
-from model.results.display import counted, drawing
+from model.results.display import drawing
 from model.results.display.drawing import Panel, Row, Segment, Text
 from reference.cluster import Cluster, Node, Placement
 from reference.errors import series

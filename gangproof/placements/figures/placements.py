@@ -10,9 +10,9 @@ from fractions import Fraction
 from typing import Final
 
 from gangproof.output.canvas import COLOURS, WIDTH, canvas, label, line_count, to_svg
-from gangproof.output.text import percent
+from gangproof.output.text import counted, percent
 from gangproof.placements.figures.units import unit_of
-from model.results.display import counted, drawing
+from model.results.display import drawing
 from model.results.display.drawing import Panel, Profile, Row, Segment, Text
 from model.scene import PodState
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, EvictionRule, Placement, Resources, total

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof.inputs.loading import RAY
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.placements.compare.decision_order import decision_order
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import StrPath, with_checked_limits

@@ -10,7 +10,7 @@ from fractions import Fraction
 from typing import Any, Final
 
 from gangproof.inputs.loading import RAY
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis

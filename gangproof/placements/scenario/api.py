@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from gangproof.inputs.loading import paths_of
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.progress import shows_progress
 from reference.parsing.files import find_files

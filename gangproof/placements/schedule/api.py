@@ -15,7 +15,7 @@ from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.inputs.usage import Usage, usage
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError

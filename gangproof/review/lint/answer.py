@@ -1,29 +1,57 @@
-"""The findings of lint as text."""
+"""The answer of ``lint``."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import counted, paragraph
-from gangproof.review.lint.rules import Finding, Linted
-
-
-def lint_text(result: Linted) -> str:
-    """Return the text of ``lint``."""
-    with showing_owners(result.display_names):
-        return findings_text(result.findings)
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Headline, Section
+from gangproof.output.json_views import At, View, each, texts
+from gangproof.output.text import counted
+from gangproof.review.lint.rules import SOURCES, Finding
+from reference.errors import InputWarning
 
 
-def headline(findings: Sequence[Finding]) -> str:
-    """Return the number of findings."""
-    return counted(len(findings), "finding") if findings else "no findings"
+def _source(finding: Finding) -> str:
+    return SOURCES[finding.rule]
 
 
-def findings_text(findings: Sequence[Finding]) -> str:
-    """Return the number of findings, and each with its places."""
-    lines = [headline(findings)]
-    for each in findings:
-        lines += ["", f"{each.where[0]}: {each.rule.value}", paragraph(f"  {each.why}", indent="  ")]
-        lines += [f"  see {other}" for other in dict.fromkeys(each.where[1:])]
-    return "\n".join(lines)
+FINDING = View(
+    "Finding",
+    "A finding. where lists its places in the files, and source says where the rule comes from.",
+    "rule where why",
+    source=_source,
+)
+
+LINT = View(
+    "LintAnswer",
+    "Gangs that cannot be admitted or that can deadlock.",
+    findings=each("findings", FINDING),
+    warnings=At("warnings", texts),
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Linted(Answer):
+    """The findings, and the other warnings from reading the input."""
+
+    findings: tuple[Finding, ...]
+    warnings: tuple[InputWarning, ...]
+    display_names: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The owners that text shows in place of generated names."""
+
+    json_format = Json("lint", LINT)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if there is a finding."""
+        return 1 if self.findings else 0
+
+    def document(self) -> Iterator[Block]:
+        """Yield the number of findings, and each with its places."""
+        yield Headline(counted(len(self.findings), "finding") if self.findings else "no findings")
+        for finding in self.findings:
+            first, *others = finding.where
+            see_also = [f"see {other}" for other in dict.fromkeys(others)]
+            yield Section(f"{first}: {finding.rule.value}", [finding.why, *see_also])

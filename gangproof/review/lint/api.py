@@ -2,14 +2,32 @@
 
 from __future__ import annotations
 
-from gangproof.inputs.loading import check_system, paths_of
-from gangproof.review.lint import rules as linting
+from collections.abc import Sequence
+
+from gangproof.inputs.loading import asks_ray, check_system, paths_of
+from gangproof.review.lint.answer import Linted
+from gangproof.review.lint.rules import cluster_findings, ray_findings
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.progress import shows_progress
+from reference.manifests import load
+from reference.parsing.pipes import pipes_read_once
 
 
 @shows_progress()
-def lint(*paths: StrPath, system: str | None = None) -> linting.Linted:
+def lint(*paths: StrPath, system: str | None = None) -> Linted:
     """Find gangs that cannot be admitted or that can deadlock."""
     check_system(system)
-    return linting.lint(paths_of(paths), system)
+    files = paths_of(paths)
+    with pipes_read_once():
+        if asks_ray(files, system):
+            return _lint_ray(files)
+        result = load([*files], require_nodes=False, system=system)
+    warnings = tuple(warning for warning in result.warnings if warning not in result.findings)
+    return Linted(cluster_findings(result, files[0]), warnings, result.cluster.display_names())
+
+
+def _lint_ray(paths: Sequence[str]) -> Linted:
+    from reference.schedulers.ray.cluster_files import read_files
+
+    files = read_files(paths)
+    return Linted(tuple(ray_findings(files.cluster)) if files.cluster else (), files.warnings)

@@ -5,12 +5,10 @@ from __future__ import annotations
 import enum
 import functools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from fractions import Fraction
 from typing import TYPE_CHECKING, NamedTuple
 
-from gangproof.inputs.loading import asks_ray
-from gangproof.output.answer import Viewed
 from reference.cluster import (
     PODS,
     Application,
@@ -27,9 +25,7 @@ from reference.cluster import (
 )
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.status import roots
-from reference.errors import InputWarning
-from reference.manifests import LoadResult, Place, PlaceOf, System, load
-from reference.parsing.pipes import pipes_read_once
+from reference.manifests import LoadResult, Place, PlaceOf, System
 from reference.schedulers.domains import room_by_domain, together
 
 if TYPE_CHECKING:
@@ -74,34 +70,6 @@ class Finding:
     rule: Rule
     where: tuple[str, ...]
     why: str
-
-
-@dataclass(frozen=True, slots=True)
-class Linted(Viewed):
-    """The findings, and the other warnings from reading the input."""
-
-    findings: tuple[Finding, ...]
-    warnings: tuple[InputWarning, ...]
-    display_names: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """The owners that text shows in place of generated names."""
-
-
-@pipes_read_once()
-def lint(paths: Sequence[str], system: str | None = None) -> Linted:
-    """Check manifests, queue configurations, native JSON or a Ray cluster YAML. Raises InputError."""
-    if asks_ray(paths, system):
-        return lint_ray(paths)
-    result = load([*paths], require_nodes=False, system=system)
-    warnings = tuple(w for w in result.warnings if w not in result.findings)
-    return Linted(cluster_findings(result, paths[0]), warnings, result.cluster.display_names())
-
-
-def lint_ray(paths: Sequence[str]) -> Linted:
-    """Check the node types in the files for Ray's autoscaler. Raises InputError."""
-    from reference.schedulers.ray.cluster_files import read_files
-
-    files = read_files(paths)
-    return Linted(tuple(ray_findings(files.cluster)) if files.cluster else (), files.warnings)
 
 
 def cluster_findings(result: LoadResult, file: str) -> tuple[Finding, ...]:
@@ -325,7 +293,7 @@ class _Linter:
         return ask.fits_in_limit(effective) and all(ask.amount(r) <= amount for r, amount in left.items())
 
 
-__all__ = ["SOURCES", "Finding", "Linted", "Rule", "cluster_findings", "lint", "ray_findings"]
+__all__ = ["SOURCES", "Finding", "Rule", "cluster_findings", "ray_findings"]
 
 
 class _Conflict(NamedTuple):

@@ -25,7 +25,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError

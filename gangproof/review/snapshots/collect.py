@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import msgspec
 
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from gangproof.review.snapshots.anonymize import anonymize
 from gangproof.review.snapshots.config_maps import InvalidConfiguration
 from gangproof.review.snapshots.kubectl import Kubectl, KubectlError

@@ -14,8 +14,9 @@ from model.explore.codegen.translate import signed
 from model.explore.kernels import opcodes as op
 from model.explore.layout import Layout
 from model.explore.packing import PackedProgram
-from model.lowering.ground import Node, fixed_cells
+from model.lowering.ground import fixed_cells
 from model.lowering.lower import Instance
+from model.results.node import Node
 
 # The kinds of registers, as their sizes in bytes.
 _MASK, _NARROW, _WIDE = op.LANES // 8, op.LANES, 8 * op.LANES

@@ -19,7 +19,7 @@ from model.explore.kernels import analyses, edges, interpreter, rounds, table
 from model.explore.kernels import context as c
 from model.explore.kernels import opcodes as op
 from model.explore.packing import PackedProgram
-from model.lowering.ground import Node
+from model.results.node import Node
 
 SHARDS: Final = 4  # the most that `interpreter.route` can count
 _ALIGNMENT: Final = 128

@@ -20,10 +20,10 @@ from model.language.python.marks import HOW_TO_MARK
 from model.language.terms.definitions import stage_of
 from model.language.terms.tracing import Block, Guard
 from model.lowering.effects import Effect
-from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
-from model.results.trivial import is_audited, unless_trivial
+from model.lowering.trivial import is_audited, unless_trivial
+from model.results.node import Node
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.semantics import Semantics
 

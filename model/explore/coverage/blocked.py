@@ -19,9 +19,9 @@ from model.explore.codegen.native import Native
 from model.language import Action, Expr, Guard
 from model.language.terms.walking import conjunction, in_text
 from model.language.variations.guards import conditions_of, shown_guard
-from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.results.coverage import Blocked, Conjunct
+from model.results.node import Node
 from model.semantics import Semantics
 
 MAX_CONDITIONS: Final = 2_048

@@ -17,10 +17,11 @@ from model.explore.coverage.values import Values
 from model.explore.search.budget import Budget, OutOfTime
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.traces.recover import Recovery
-from model.lowering.ground import Node, fixed_cells
+from model.lowering.ground import fixed_cells
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Instance, Write
 from model.results.coverage import Blocked, Idle, Stuck, Unseen
+from model.results.node import Node
 from model.semantics import Semantics
 
 _SAMPLE: Final = 4_000

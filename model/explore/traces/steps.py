@@ -18,7 +18,7 @@ from model.explore.search.budget import Budget
 from model.explore.search.edges import smallest
 from model.explore.search.search import Found, Search
 from model.explore.search.shard import Block, instances_of, rows_of
-from model.lowering.ground import Node
+from model.results.node import Node
 
 _ROOM = 1 << 14
 _STATES = 1 << 16

@@ -16,14 +16,15 @@ from collections.abc import Container, Hashable, Mapping
 from model.explore.coverage.audit import entry_conditions
 from model.language import Location, Machine, PropertyKind
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.lowering.lower import EventKind, Program
+from model.lowering.trivial import demanded
 from model.lowering.validity import is_valid
 from model.parameters.ranges.box import Numbers
 from model.parameters.ranges.findings import Case
 from model.parameters.ranges.program import OpenProgram
 from model.results.merging import entered_blocks
-from model.results.trivial import demanded
+from model.results.node import Node
 from model.results.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, ScopeVerdict
 
 

@@ -7,7 +7,7 @@ import operator
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Final, TypeAlias
 
-from model.lowering.ground import Node
+from model.results.node import Node
 
 if TYPE_CHECKING:
     from oxidd.bdd import BDDFunction

@@ -12,11 +12,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from model.explore.search.memory import available_memory
-from model.lowering.ground import Node
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.circuit import Circuit, Sets
 from model.parameters.ranges.program import OpenProgram
+from model.results.node import Node
 
 if TYPE_CHECKING:
     from oxidd.bdd import BDDManager

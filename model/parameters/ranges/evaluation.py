@@ -12,10 +12,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any, Final
 
-from model.lowering.ground import Node
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.program import OpenProgram
+from model.results.node import Node
 
 
 @dataclass(frozen=True, slots=True, eq=False)

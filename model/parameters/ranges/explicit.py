@@ -17,12 +17,12 @@ from model.explore.search.initial import NO_INITIAL_STATE
 from model.explore.search.search import Found, Search
 from model.explore.traces.recover import Recovery
 from model.language import SpecError
-from model.lowering.ground import Node
 from model.parameters.budget import Budget, OutOfRoom, OutOfWork
 from model.parameters.cost import SearchCost
 from model.parameters.ranges.box import Box, Numbers, parameter_of
 from model.parameters.ranges.findings import Findings, Summary
 from model.parameters.ranges.program import OpenProgram
+from model.results.node import Node
 from model.results.trace import Trace
 from model.results.verdict import STOPS_AT_INVALID_STEP, Outcome, traced_violations
 from model.semantics import Fault

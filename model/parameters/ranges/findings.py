@@ -6,8 +6,8 @@ from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias
 
-from model.lowering.ground import Node
 from model.parameters.ranges.box import Numbers
+from model.results.node import Node
 
 Case: TypeAlias = Sequence[Node]
 """A set has the case if each of these conditions is true in one of its reachable states."""

@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, TypeAlias
 
 from model.language import Const
-from model.lowering.ground import Node
 from model.lowering.lower import BUILT_IN_EVENTS, Instance
 from model.parameters.budget import Budget, OutOfRoom
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.evaluation import Evaluation
 from model.parameters.ranges.program import OpenProgram
+from model.results.node import Node
 
 States: TypeAlias = "dict[int, Sets]"
 """Some states, each with the sets for which it is meant. No entry is empty."""

@@ -13,13 +13,14 @@ from model.language.terms.open_values import DIVISIONS, Open, is_number, is_open
 from model.language.terms.sizes import Names, Term
 from model.language.terms.types import LARGEST
 from model.language.terms.variables import Scalar, VariableBase
-from model.lowering.ground import Graph, Node, parts
+from model.lowering.ground import Graph, parts
 from model.lowering.grounding import Environment, Grounder, applied
 from model.lowering.intervals import Facts
 from model.lowering.lower import Lowering, Write
 from model.parameters.family.regions import Region
 from model.parameters.points import value_of
 from model.parameters.ranges.box import Box, Numbers, parameter_of
+from model.results.node import Node
 
 _DIVISOR: Final = "it is a divisor"
 """A ground program divides only by constants."""

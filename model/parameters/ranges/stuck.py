@@ -15,12 +15,12 @@ from model.explore import Exploration
 from model.explore.coverage.audit import never_true
 from model.explore.search.budget import Budget as SearchBudget
 from model.language import Machine
-from model.lowering.ground import Node
 from model.lowering.lower import Program
 from model.parameters.budget import Budget
 from model.parameters.cost import SearchCost
 from model.parameters.progress import is_about_being_stuck
 from model.parameters.ranges.findings import Case
+from model.results.node import Node
 from model.results.verdict import ScopeVerdict, Verdict, traced_violations
 from model.semantics import Semantics
 

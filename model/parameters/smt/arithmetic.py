@@ -10,7 +10,7 @@ from typing import Any, Final, TypeAlias
 
 import z3
 
-from model.lowering.ground import Node
+from model.results.node import Node
 
 LOGIC = "QF_BV"
 

@@ -11,7 +11,7 @@ import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from gangproof.output.answer import Viewed
+from gangproof.output.viewed import Viewed
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
 from model.parameters.smt.solving import Deadline, OutOfTime

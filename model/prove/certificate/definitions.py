@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from model.language import Const
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.lowering.lower import Instance, Program, Write
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.contents import (
@@ -26,6 +26,7 @@ from model.prove.certificate.contents import (
 from model.prove.certificate.syntax import SExpr, number, symbol, symbols_in
 from model.prove.certificate.terms import Terms, is_linear, shared
 from model.prove.claims import Claim
+from model.results.node import Node
 from model.semantics import Semantics
 
 

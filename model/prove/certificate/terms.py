@@ -6,9 +6,10 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.prove.certificate.cells import CellNames
 from model.prove.certificate.syntax import SExpr, number
+from model.results.node import Node
 
 _LEAST_SHARED = 16
 _MAX_DEEP = 25

@@ -6,10 +6,11 @@ from typing import Final, TypeAlias
 
 import z3
 
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.lower import Program
 from model.parameters.smt.arithmetic import Formula
 from model.parameters.smt.solving import OutOfTime
+from model.results.node import Node
 
 
 def nodes_of(program: Program, answer: Formula) -> list[Node]:

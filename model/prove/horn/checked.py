@@ -7,12 +7,12 @@ from typing import Final, TypeAlias
 
 import z3
 
-from model.lowering.ground import Node
 from model.parameters.smt.arithmetic import LOGIC, Formula
 from model.parameters.smt.solving import Deadline, ask_also
 from model.prove.claims import Claim, violated_by, violated_in
 from model.prove.encoding import Encoding, View
 from model.prove.needs import all_below
+from model.results.node import Node
 
 Name: TypeAlias = str | int
 """A claim's name or a lemma's number."""

@@ -10,13 +10,13 @@ from typing import Final
 
 import z3
 
-from model.lowering.ground import Node
 from model.lowering.lower import Program
 from model.parameters.smt.arithmetic import Formula, Integers
 from model.parameters.smt.solving import Deadline, OutOfTime, limited, limited_work
 from model.prove.claims import Claim, violated_in
 from model.prove.encoding import Encoding, View
 from model.prove.horn.answers import nodes_of
+from model.results.node import Node
 
 _FIRST_WORK = 10_000_000
 """In z3's resource units, which do not depend on load: about 3 seconds."""

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from model.language import Machine
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.parameters.smt.arithmetic import Words as Bits
 from model.parameters.smt.arithmetic import words_for
 from model.parameters.smt.solving import INTERRUPTED, Deadline, OutOfTime
@@ -17,6 +17,7 @@ from model.prove.horn.checked import Invariants
 from model.prove.horn.clauses import Horn
 from model.prove.needs import claim_atoms
 from model.prove.words import Words, atoms_of
+from model.results.node import Node
 from model.results.proof import Claimed, Lemma, Method
 from model.results.verdict import Outcome, PropertyVerdict
 

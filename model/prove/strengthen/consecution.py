@@ -14,12 +14,12 @@ from typing import Final, TypeAlias
 
 import z3
 
-from model.lowering.ground import Node
 from model.parameters.smt.arithmetic import LOGIC, Formula
 from model.parameters.smt.solving import Deadline, ask
 from model.prove.encoding import Encoding, View
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Core, Name
+from model.results.node import Node
 
 State: TypeAlias = tuple[int, ...]
 _MAX_SOLVERS: Final = 64

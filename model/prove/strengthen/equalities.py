@@ -13,9 +13,10 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.lower import Program
 from model.prove.strengthen.samples import States, numbers
+from model.results.node import Node
 
 _PRIME: Final = 2**31 - 1
 _LARGEST: Final = 64

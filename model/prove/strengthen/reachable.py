@@ -17,7 +17,6 @@ import numpy as np
 import z3
 from numpy.typing import NDArray
 
-from model.lowering.ground import Node
 from model.parameters.smt.arithmetic import LOGIC, Formula
 from model.parameters.smt.solving import Deadline, ask
 from model.prove.claims import Claim
@@ -27,6 +26,7 @@ from model.prove.strengthen.samples import States, Values, truth
 from model.prove.strengthen.schema import Clause
 from model.prove.strengthen.shrink import Core, Name
 from model.prove.strengthen.steps import Steps
+from model.results.node import Node
 
 _Rows = NDArray[np.uint64]
 

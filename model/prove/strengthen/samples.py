@@ -7,7 +7,8 @@ from collections.abc import Callable, Sequence
 import numpy as np
 from numpy.typing import NDArray
 
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
+from model.results.node import Node
 
 States = NDArray[np.int64]
 Bits = NDArray[np.uint8]

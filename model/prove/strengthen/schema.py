@@ -15,9 +15,10 @@ from typing import Final, TypeAlias
 
 from model.language import Machine, Sort
 from model.language.terms.types import SortType, domain_type
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.lowering.lower import Program
 from model.prove.strengthen.samples import States, truth
+from model.results.node import Node
 from model.results.proof import Schema
 
 Clause: TypeAlias = tuple[Node, ...]

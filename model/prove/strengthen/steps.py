@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final
 
-from model.lowering.ground import Node
 from model.lowering.lower import Program
 from model.prove.claims import Claim
+from model.results.node import Node
 
 
 class Steps:

@@ -6,9 +6,10 @@ import itertools
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from model.lowering.ground import Node, parts
+from model.lowering.ground import parts
 from model.lowering.lower import Program
 from model.prove.claims import Claim
+from model.results.node import Node
 
 _MAX_VALUES = 12
 _MAX_TERMS = 60

@@ -6,7 +6,6 @@ No times are shown: the same answer always gives the same HTML.
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import functools
 import sys
@@ -19,6 +18,8 @@ import jinja2
 from jinja2 import ChoiceLoader, Environment, FileSystemBytecodeCache, PackageLoader, StrictUndefined
 from jinja2.bccache import Bucket
 
+from gangproof.output.html import data_uri
+from gangproof.output.text import counted
 from model.results.display.charts import bars, gantt, sequence
 from model.results.headline import finding_text, remarks
 from model.results.trace import Trace, Value, show, summary
@@ -27,16 +28,6 @@ from model.results.wording import assignment, typed
 
 if TYPE_CHECKING:
     from model.language import Machine
-
-
-def counted(count: int, one: str, many: str = "") -> str:
-    """``1 node``, ``1,213 nodes``; ``many`` for a plural that is not ``one`` with an s."""
-    return f"{count:,} {one if count == 1 else many or one + 's'}"
-
-
-def data_uri(svg: str) -> str:
-    """Return an SVG document as the source of an image. Notebook viewers remove inline SVG."""
-    return "data:image/svg+xml;base64," + base64.b64encode(svg.encode(errors="replace")).decode()
 
 
 def _domain(domain: Any) -> str:
@@ -65,7 +56,7 @@ class _CompiledTemplates(FileSystemBytecodeCache):
 def environment(*packages: str) -> Environment:
     """The templates of ``packages`` and of this one. Every value is escaped."""
     found = Environment(
-        loader=ChoiceLoader([PackageLoader(name) for name in (*packages, __name__)]),
+        loader=ChoiceLoader([PackageLoader(name) for name in (*packages, __name__, "gangproof.output")]),
         autoescape=True,
         undefined=StrictUndefined,
         trim_blocks=True,
@@ -87,4 +78,4 @@ def html(subject: Verdict | PropertyVerdict | Trace | Machine) -> str:
     return environment().get_template(f"{kind}.html.j2").render({kind: subject})
 
 
-__all__ = ["counted", "environment", "html"]
+__all__ = ["environment", "html"]

@@ -8,12 +8,13 @@ from typing import Final
 import z3
 
 from model.language import Machine, PropertyKind
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
 from model.parameters.smt.arithmetic import Formula, words_for
 from model.parameters.smt.solving import Deadline, ask
 from model.prove.encoding import Encoding, State, View
+from model.results.node import Node
 from model.results.trace import named_state, summary
 from specs._support.slices import Slice, SliceError
 from specs._support.slices.view import cells_of, projection_of

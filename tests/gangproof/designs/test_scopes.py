@@ -9,7 +9,7 @@ import pytest
 import gangproof
 from gangproof import Outcome
 from gangproof.commands.ci.suites import of_check
-from gangproof.output.json import to_json
+from gangproof.output.answer import to_json
 from gangproof.runtime.errors import UserError
 from model.explore.packing import pack
 from model.language import Machine, Sort, SpecError, checked_parameters, count_, implies, require, when

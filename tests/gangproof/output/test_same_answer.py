@@ -8,6 +8,7 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
+from gangproof.commands.schemas import answer_types
 from gangproof.designs.prove import rechecking
 from gangproof.output.json import WRITERS
 from gangproof.output.views import VIEWS
@@ -100,6 +101,7 @@ def view_of(result: object) -> str:
 
 def test_every_type_of_result_is_tried() -> None:
     types = {name.rpartition(".")[2] for name in (*VIEWS, *WRITERS)}
+    types |= {kind.__name__ for kind in answer_types() if "document" in vars(kind)}
     assert types == {name for name, _, _ in COMMANDS} | WITHOUT_HEADLINE.keys()
 
 

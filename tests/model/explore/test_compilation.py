@@ -16,7 +16,8 @@ from model.explore.codegen.bytecode import successors_code
 from model.explore.codegen.native import Native, kernels
 from model.explore.packing import pack
 from model.language import Expr, Machine, Scalar, SpecError, after, choose, implies, ite, require
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
+from model.results.node import Node
 from model.semantics import Semantics
 from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.samples import example_count

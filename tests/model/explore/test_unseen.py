@@ -12,8 +12,8 @@ from model.explore.codegen.native import Native
 from model.explore.coverage.blocked import MAX_CONDITIONS, Blockers, conjuncts_of, never_together
 from model.explore.search.budget import OutOfTime
 from model.language import Machine, Sort, require, sum_, when
-from model.lowering.ground import Node
 from model.results.coverage import Conjunct, Idle, Taken
+from model.results.node import Node
 from model.results.verdict import Outcome
 from model.semantics import Semantics
 from model.semantics import explore as slowly

@@ -8,7 +8,6 @@ import random
 import pytest
 
 from model.language import Machine, require
-from model.lowering.ground import Node
 from model.lowering.lower import Program, lower
 from model.parameters.smt.solving import Deadline
 from model.prove.encoding import Encoding, View
@@ -16,6 +15,7 @@ from model.prove.strengthen.consecution import Consecution
 from model.prove.strengthen.samples import Values
 from model.prove.strengthen.shrink import Name
 from model.prove.strengthen.steps import Steps
+from model.results.node import Node
 from model.semantics import Fault, Semantics
 
 VALUES = range(-1, 3)

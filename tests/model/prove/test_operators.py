@@ -14,7 +14,7 @@ import pytest
 import z3
 
 from model.language import Machine, require
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.lower import Program, lower
 from model.parameters.smt.arithmetic import Formula, Integers
 from model.parameters.smt.solving import OutOfTime
@@ -24,6 +24,7 @@ from model.prove.certificate.terms import Terms, shared
 from model.prove.encoding import Encoding, View, _writers
 from model.prove.horn.answers import nodes_of
 from model.prove.strengthen.samples import Values
+from model.results.node import Node
 
 # A tracer would take more time here than the tests do.
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

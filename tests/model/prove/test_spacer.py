@@ -14,13 +14,13 @@ from hypothesis import given
 
 from gangproof.commands.terminal import Interrupts
 from model.language import Expr, Machine, implies, require
-from model.lowering.ground import Node
 from model.parameters.smt.solving import Deadline, OutOfTime, ask
 from model.prove import prove, prover
 from model.prove.certificate.check import Answer
 from model.prove.certificate.making import certificate_of
 from model.prove.claims import Claim
 from model.prove.horn.clauses import Horn
+from model.results.node import Node
 from model.results.proof import Method
 from model.results.verdict import Outcome
 from model.semantics import Semantics, explore

@@ -16,7 +16,6 @@ import z3
 
 from model.language import Const, Expr, Lookup, Machine, Quantified
 from model.language.terms.types import EnumType, domain_type
-from model.lowering.ground import Node
 from model.lowering.grounding import Environment, Grounder
 from model.lowering.lower import Program, lower
 from model.parameters.smt.arithmetic import Integers
@@ -28,6 +27,7 @@ from model.prove.any_size.search.guesses import guarantees
 from model.prove.claims import claims
 from model.prove.encoding import Encoding
 from model.prove.unrolling import Unrolling
+from model.results.node import Node
 from model.results.proof import Blocked
 from model.results.trace import NamedState, named_state
 from model.semantics import Semantics

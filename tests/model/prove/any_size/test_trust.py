@@ -3,23 +3,22 @@
 from __future__ import annotations
 
 import ast
-from pathlib import Path
 
 import pytest
 
-import model.prove.any_size
 from model.language import Quantified, Read
 from model.language.terms.walking import free_symbols
 from model.parameters.smt.signature import Words
 from model.parameters.smt.terms import ZERO, Candidate, freshened, name_of, plus, replaced, same
 from model.prove.any_size.logic.translation import Translation
 from tests.helpers.model.quota_specs import PROPERTIES, Job, QuotaSpec
+from tests.helpers.paths import ROOT
 
 
-@pytest.mark.parametrize("folder", ["logic", "family"])
+@pytest.mark.parametrize("folder", ["prove/any_size/logic", "parameters/family", "parameters/smt"])
 def test_trusted_code_imports_nothing_that_guesses(folder: str) -> None:
     imported = set()
-    for file in (Path(model.prove.any_size.__file__).parent / folder).glob("*.py"):
+    for file in (ROOT / "model" / folder).glob("*.py"):
         for node in ast.walk(ast.parse(file.read_text())):
             if isinstance(node, ast.Import | ast.ImportFrom):
                 imported |= {f"{getattr(node, 'module', '')}.{alias.name}" for alias in node.names}

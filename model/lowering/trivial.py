@@ -11,9 +11,10 @@ from model.language.data.elements import AtMostOne
 from model.language.python.marks import HOW_TO_MARK
 from model.language.terms.types import LARGEST
 from model.language.terms.walking import walk
-from model.lowering.ground import Graph, Node
+from model.lowering.ground import Graph
 from model.lowering.grounding import Grounder
 from model.lowering.validity import is_valid
+from model.results.node import Node
 from model.results.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict
 
 

@@ -1,0 +1,156 @@
+"""The blocks of a document. A plain string is a paragraph, and an empty block is left out. For example::
+
+yield Headline("VIOLATED: quota_never_exceeded.")
+yield Table(("gang", "verdict"), [("train", Status("stuck"))])
+yield Section("To repeat it:", [Code("gangproof check mine.py")])
+"""
+
+from __future__ import annotations
+
+import abc
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final, TypeAlias
+
+_TONES: Final = {
+    **dict.fromkeys(("holds", "passed", "optimal", "valid", "verified", "better"), "holds"),
+    **dict.fromkeys(("violated", "failed", "invalid", "refused", "stuck", "never", "worse"), "violated"),
+    **dict.fromkeys(("unknown", "feasible", "vacuous", "no worse", "no case"), "unknown"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Status:
+    """A verdict in a cell of a table. HTML gives it a colour."""
+
+    word: str
+
+    @property
+    def tone(self) -> str:
+        """Whether it is good, bad or in doubt, as a CSS class."""
+        return _TONES.get(self.word.lower(), "other")
+
+    def __str__(self) -> str:
+        return self.word
+
+
+@dataclass(frozen=True, slots=True)
+class Headline:
+    """The paragraph that answers the question. It may begin with a verdict and a colon."""
+
+    text: str
+
+    def split(self) -> tuple[Status | None, str]:
+        """Return the verdict, if there is one, and the text after it."""
+        word, colon, rest = self.text.partition(": ")
+        if colon and (word.lower() in _TONES or word.isupper()):
+            return Status(word), rest
+        return None, self.text
+
+
+@dataclass(frozen=True, slots=True)
+class Heading:
+    """The title of the blocks that follow."""
+
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Code:
+    """Lines that are never wrapped, such as a command to copy."""
+
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Table:
+    """``head`` may be empty. HTML shows only the first rows of a table that ``may_be_cut``."""
+
+    head: Sequence[str]
+    rows: Sequence[Sequence[object]]
+    may_be_cut: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Bullets:
+    """A list of paragraphs."""
+
+    items: Sequence[str]
+
+
+@dataclass(frozen=True, slots=True)
+class Lines:
+    """Blocks that belong together. A terminal puts no empty line between them, and gives them a hanging indent."""
+
+    blocks: Sequence[Block]
+
+
+@dataclass(frozen=True, slots=True)
+class Section:
+    """A line, and the blocks that are indented below it."""
+
+    title: str
+    blocks: Sequence[Block]
+
+
+@dataclass(frozen=True, slots=True)
+class Details:
+    """Further evidence, which HTML folds away under ``summary``. Only that writer calls ``blocks``."""
+
+    summary: str
+    blocks: Callable[[], Iterable[Block]]
+
+
+@dataclass(frozen=True, slots=True)
+class Figure:
+    """A picture. Only the writer of HTML calls ``draw``, which returns an SVG document or None."""
+
+    description: str
+    draw: Callable[[], str | None]
+
+
+class Embedded(abc.ABC):
+    """A block with a shape of its own, such as the run of a spec. It escapes its text itself."""
+
+    __slots__ = ()
+
+    @abc.abstractmethod
+    def text(self, width: int) -> str:
+        """Return the block for a terminal."""
+
+    @abc.abstractmethod
+    def markdown(self) -> str:
+        """Return the block as GitHub's Markdown."""
+
+    @abc.abstractmethod
+    def html(self) -> str:
+        """Return the block as an HTML fragment."""
+
+
+Block: TypeAlias = str | Headline | Heading | Code | Table | Bullets | Lines | Section | Details | Figure | Embedded
+
+
+def edited(blocks: Iterable[Block], edit: Callable[[str], str]) -> Iterator[Block]:
+    """Yield the blocks with ``edit`` applied to their prose and cells. Code stays as it is."""
+    for block in blocks:
+        yield _edited(block, edit)
+
+
+def _edited(block: Block, edit: Callable[[str], str]) -> Block:
+    match block:
+        case str():
+            return edit(block)
+        case Headline(text) | Heading(text):
+            return replace(block, text=edit(text))
+        case Table(_, rows):
+            cells = [[cell if isinstance(cell, Status) else edit(str(cell)) for cell in row] for row in rows]
+            return replace(block, rows=cells)
+        case Bullets(items):
+            return Bullets([edit(item) for item in items])
+        case Lines(inner):
+            return Lines(list(edited(inner, edit)))
+        case Section(title, inner):
+            return Section(edit(title), list(edited(inner, edit)))
+        case Details(summary, folded):
+            return Details(edit(summary), lambda: edited(folded(), edit))
+    return block

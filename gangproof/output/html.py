@@ -1,0 +1,133 @@
+"""Writes a document as HTML: a fragment for a notebook, or a page that needs no other file.
+
+A fragment has no scripts, and stays readable where a viewer strips styles.
+"""
+
+from __future__ import annotations
+
+import base64
+import functools
+import hashlib
+from collections.abc import Iterable
+from html import escape
+from pathlib import Path
+from typing import Final
+
+from gangproof.output.document import (
+    Block,
+    Bullets,
+    Code,
+    Details,
+    Embedded,
+    Figure,
+    Heading,
+    Headline,
+    Lines,
+    Section,
+    Status,
+    Table,
+)
+from gangproof.runtime.version import __version__
+
+MAX_ROWS: Final = 20
+
+
+def to_html(blocks: Iterable[Block]) -> str:
+    """Return a fragment with its styles."""
+    # The last two classes keep Jupyter from reading dollar signs as mathematics.
+    style = _style("tables.css")
+    return f'<div class="gp tex2jax_ignore mathjax_ignore"><style>{style}</style>\n{_blocks(blocks)}\n</div>'
+
+
+def to_page(title: str, blocks: Iterable[Block], *, script: str = "") -> str:
+    """Return a page. It may load nothing, and run only ``script``."""
+    policy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
+    if script:
+        policy += f"; script-src 'sha256-{base64.b64encode(hashlib.sha256(script.encode()).digest()).decode()}'"
+    return f"""<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="{policy}">
+<title>{escape(title)}</title>
+<style>{_style("tables.css")}{_style("page.css")}</style>
+</head>
+<body class="gp">
+<h1>{escape(title)}</h1>
+{_blocks(blocks)}
+<footer>Written by gangproof {__version__}.</footer>
+{f"<script>{script}</script>" if script else ""}
+</body>
+</html>
+"""
+
+
+def data_uri(svg: str) -> str:
+    """Return an SVG document as the source of an image. Notebook viewers remove inline SVG."""
+    return "data:image/svg+xml;base64," + base64.b64encode(svg.encode(errors="replace")).decode()
+
+
+@functools.cache
+def _style(name: str) -> str:
+    return (Path(__file__).with_name("templates") / name).read_text(encoding="utf-8")
+
+
+def _blocks(blocks: Iterable[Block]) -> str:
+    return "\n".join(filter(None, map(_block, blocks)))
+
+
+def _block(block: Block) -> str:
+    match block:
+        case str():
+            return f"<p>{escape(block)}</p>" if block else ""
+        case Headline():
+            status, text = block.split()
+            return f'<p class="lead">{f"{_cell(status)} " if status else ""}{escape(text)}</p>'
+        case Heading(text):
+            return f"<h3>{escape(text)}</h3>"
+        case Code(text):
+            return f'<pre style="margin:.5em 0;font-family:monospace">{escape(text)}</pre>' if text else ""
+        case Table():
+            return _table(block) if block.rows else ""
+        case Bullets(items):
+            return f"<ul>{''.join(f'<li>{escape(item)}</li>' for item in items)}</ul>" if items else ""
+        case Lines(inner):
+            return _blocks(inner)
+        case Section(title, inner):
+            return f'{_block(title)}<div style="margin-left:1.5em">{_blocks(inner)}</div>'
+        case Details(summary, folded):
+            body = _blocks(folded())
+            return f"<details><summary>{escape(summary)}</summary>{body}</details>" if body else ""
+        case Figure():
+            return _figure(block)
+        case Embedded():
+            return block.html()
+
+
+def _table(table: Table) -> str:
+    shown = table.rows[:MAX_ROWS] if table.may_be_cut else table.rows
+    rows = ["".join(f"<td>{_cell(cell)}</td>" for cell in row) for row in shown]
+    if omitted := len(table.rows) - len(shown):
+        rows.append(f'<td colspan="{len(shown[0])}">and {omitted:,} more</td>')
+    head = "".join(f"<th>{escape(name)}</th>" for name in table.head)
+    body = "".join(f"<tr>{row}</tr>\n" for row in rows)
+    return f"<table>{f'<thead><tr>{head}</tr></thead>' if head else ''}<tbody>\n{body}</tbody></table>"
+
+
+def _cell(cell: object) -> str:
+    if isinstance(cell, Status):
+        return f'<b class="tag {cell.tone}">{escape(cell.word.upper())}</b>'
+    return escape(str(cell))
+
+
+def _figure(figure: Figure) -> str:
+    try:
+        svg = figure.draw()
+    except ModuleNotFoundError as error:
+        if (error.name or "").partition(".")[0] not in ("matplotlib", "pygraphviz"):
+            raise
+        return _block(f"To see a figure here, install gangproof[plots]: {error.name} is missing.")
+    return (
+        f'<p><img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="max-width:100%"></p>' if svg else ""
+    )

@@ -1,0 +1,99 @@
+"""Writes a document as GitHub's Markdown, for a comment that shows users' text as it is and mentions nobody."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Lines, Section, Table
+
+_MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
+_LIST_OR_RULE: Final = re.compile(r"^(\d+(?=[.)](?: |$))|(?=[-+]))")
+"""Where a backslash keeps a paragraph from becoming a list or a rule."""
+_MENTION: Final = re.compile(r"((?<![A-Za-z0-9])@\w[\w/-]*)")
+"""GitHub notifies the person even after a backslash, but not in code."""
+_WORD: Final = re.compile(r"(?:\w\([^()]*\)|\S)+")
+"""A call is one word, even with spaces between its arguments."""
+_CODE: Final = re.compile(
+    r"(\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)"
+)
+"""An assignment, a name with an underscore, a call, or an option."""
+
+
+def to_markdown(blocks: Iterable[Block]) -> str:
+    """Return the blocks, without figures and details."""
+    return "\n\n".join(filter(None, map(_block, blocks)))
+
+
+def _block(block: Block) -> str:
+    match block:
+        case str():
+            return prose(block)
+        case Headline():
+            status, text = block.split()
+            return f"**{escaped(status.word)}:** {prose(text)}" if status else prose(text)
+        case Heading(text):
+            return f"### {prose(text)}"
+        case Code(text):
+            return fenced(text) if text else ""
+        case Table(head, rows) if rows:
+            cells = ([prose(str(cell)) for cell in row] for row in rows)
+            return markdown_table([escaped(name) for name in head] or [""] * len(rows[0]), cells)
+        case Bullets(items):
+            return "\n".join(f"- {prose(item)}" for item in items)
+        case Lines(inner):
+            return to_markdown(inner)
+        case Section(title, inner):
+            return to_markdown([title, *inner])
+        case Embedded():
+            return block.markdown()
+    return ""
+
+
+def prose(text: str) -> str:
+    """Escape ``text``, and set its names and values as code."""
+    words = []
+    for word in _WORD.findall(text):
+        # A mention could otherwise lose its first characters to a code span, and name someone else.
+        words.append(code(word) if _MENTION.search(word) else _with_code(_CODE, word))
+    return _LIST_OR_RULE.sub(r"\1\\", " ".join(words))
+
+
+def escaped(text: str) -> str:
+    """Return ``text`` as Markdown that shows it as it is."""
+    return _with_code(_MENTION, " ".join(text.split()))
+
+
+def _with_code(pattern: re.Pattern[str], text: str) -> str:
+    """Set the matches of ``pattern`` as code, and escape the text between them."""
+    pieces = pattern.split(text)
+    pieces[0::2] = [_MARKUP.sub(r"\\\g<0>", piece) for piece in pieces[0::2]]
+    pieces[1::2] = map(code, pieces[1::2])
+    return "".join(pieces)
+
+
+def code(text: str) -> str:
+    """Return ``text`` as a code span."""
+    if not (text := " ".join(text.split())):
+        return ""
+    fence = _fence(text, 1)
+    return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"
+
+
+def fenced(text: str) -> str:
+    """Return ``text`` as a block of code."""
+    fence = _fence(text, 3)
+    return f"{fence}\n{text}\n{fence}"
+
+
+def _fence(text: str, shortest: int) -> str:
+    """A fence must be longer than any run of backticks inside it."""
+    longest = max(map(len, re.findall("`+", text)), default=0)
+    return "`" * max(shortest, longest + 1)
+
+
+def markdown_table(head: Sequence[str], rows: Iterable[Iterable[str]]) -> str:
+    """Return a table of cells that are Markdown. A bar ends a cell even in a code span, unless it is escaped."""
+    lines = ([cell.replace("|", "\\|") for cell in row] for row in (head, ["---"] * len(head), *rows))
+    return "\n".join(f"| {' | '.join(cells)} |" for cells in lines)
