@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from typing import Final
 
 from gangproof.runtime.owners import owner_of
 from model.language import Lookup, Machine, Property, PropertyKind, Quantified, Read
@@ -16,6 +17,9 @@ from model.lowering.grounding import Grounder
 from model.lowering.validity import is_valid
 from model.results.node import Node
 from model.results.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict
+
+GOALS: Final = (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY)
+"""These check nothing if they are met before any step."""
 
 
 def is_audited(claim: Property) -> bool:
@@ -39,11 +43,11 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
     where = f"({claim.at}). {HOW_TO_MARK}"
     if is_met_initially:
         return replace(verdict, outcome=Outcome.VACUOUS, how=f"{CHECKS_NOTHING}true before any step {where}")
-    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or claim.counted or _reads_guards(claim):
+    if not may_be_valid(claim):
         return verdict
     valid = is_valid(demanded(Grounder(machine), claim))
     if valid and claim.kind.is_universal:
-        valid = is_valid(demanded(_WithoutRanges(machine, Graph(has_64_bits=False)), claim))
+        valid = is_valid(demanded(WithoutRanges(machine, Graph(has_64_bits=False)), claim))
         if valid is False:  # a step beyond a range is a violation, so this is checked
             return replace(verdict, how=f"{verdict.how}; follows from values_in_range")
     if valid is None:
@@ -53,6 +57,11 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
     return replace(verdict, outcome=Outcome.VACUOUS, how=how) if valid else verdict
 
 
+def may_be_valid(claim: Property) -> bool:
+    """Return whether ``claim`` checks nothing if it is true for all values of the variables."""
+    return not (claim.kind in GOALS or claim.counted or _reads_guards(claim))
+
+
 def follows_from(machine: Machine, claim: Property, premises: Iterable[Property]) -> bool:
     """Return whether ``claim`` is known to be true for all values that satisfy ``premises``, reachable or not."""
     grounder = Grounder(machine)
@@ -60,7 +69,7 @@ def follows_from(machine: Machine, claim: Property, premises: Iterable[Property]
     return is_valid(grounder.graph.either([*denied, demanded(grounder, claim)])) is True
 
 
-class _WithoutRanges(Grounder):
+class WithoutRanges(Grounder):
     """Lets integer variables take values far beyond any range that a spec can declare."""
 
     def read(self, cell: int, after: bool = False) -> Node:

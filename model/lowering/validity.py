@@ -30,13 +30,25 @@ _SHARED: Final[Mapping[str, Callable[..., Any]]] = {
 }
 
 
+class Undecided(Exception):
+    """z3 has given up."""
+
+
 def is_valid(condition: Node) -> bool | None:
     """Return whether ``condition`` is true for all values before and after a step, or None if z3 gives up."""
+    try:
+        return counterexample(condition) is None
+    except Undecided:
+        return None
+
+
+def counterexample(condition: Node) -> dict[Node, int] | None:
+    """Return values of its cells for which ``condition`` is false, if there are any. Raises Undecided."""
     if condition.op == "const":
-        return bool(condition.value)
+        return None if condition.value else {}
     nodes = parts([condition])
     can_sample = all(each.low >= LEAST and each.high <= GREATEST for each in nodes)
-    return False if can_sample and not _holds_in_samples(nodes) else _is_proved(nodes)
+    return (_sampled_counterexample(nodes) if can_sample else None) or _solved_counterexample(nodes)
 
 
 def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping[str, Callable[..., Any]]) -> Any:
@@ -50,14 +62,16 @@ def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping
     return values[nodes[-1].number]
 
 
-def _holds_in_samples(nodes: list[Node]) -> bool:
+def _sampled_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
     random, count = np.random.default_rng(0), min(_SAMPLES, max(8, _MAX_VALUES // len(nodes)))
     # Each sample leans towards the low or the high ends, because sums of uniform values stay near their mean.
     lean = np.linspace(-1, 1, count)
+    samples = {}
 
     def leaf(node: Node) -> Any:
         values = random.integers(node.low, node.high, count, endpoint=True)
         values = np.where(random.random(count) < abs(lean), np.where(lean < 0, node.low, node.high), values)
+        samples[node] = values
         return values != 0 if node.boolean else values
 
     operators: dict[str, Callable[..., Any]] = {
@@ -70,22 +84,29 @@ def _holds_in_samples(nodes: list[Node]) -> bool:
         "not": np.logical_not,
         "ite": np.where,
     }
-    return bool(_evaluate(nodes, leaf, operators).all())
+    refuting = np.flatnonzero(~_evaluate(nodes, leaf, operators))
+    if not refuting.size:
+        return None
+    most_extreme = refuting[abs(lean[refuting]).argmax()]
+    return {node: int(values[most_extreme]) for node, values in samples.items()}
 
 
-def _is_proved(nodes: list[Node]) -> bool | None:
+def _solved_counterexample(nodes: list[Node]) -> dict[Node, int] | None:
     import z3
 
     context = z3.Context()
     solver = z3.Solver(ctx=context)
     solver.set("rlimit", _WORK, "ctrl_c", False)
+    numbers = {}
 
     def leaf(node: Node) -> Any:
         if node.op == "const":
             return z3.BoolVal(bool(node.value), context) if node.boolean else z3.IntVal(node.value, context)
         if node.boolean:
-            return z3.Bool(repr(node), context)
-        unknown = z3.Int(repr(node), context)
+            unknown = z3.Bool(repr(node), context)
+            numbers[node] = z3.If(unknown, 1, 0)
+            return unknown
+        unknown = numbers[node] = z3.Int(repr(node), context)
         solver.add(node.low <= unknown, unknown <= node.high)
         return unknown
 
@@ -101,4 +122,9 @@ def _is_proved(nodes: list[Node]) -> bool | None:
     }
     solver.add(z3.Not(_evaluate(nodes, leaf, operators)))
     answer = solver.check()
-    return None if answer == z3.unknown else bool(answer == z3.unsat)
+    if answer == z3.unknown:
+        raise Undecided
+    if answer == z3.unsat:
+        return None
+    model = solver.model()
+    return {node: model.eval(number, model_completion=True).as_long() for node, number in numbers.items()}

@@ -110,12 +110,13 @@ class Assumption:
     @functools.cached_property
     def _compiled(self) -> dict[str, Any]:
         file = f"<assume {self.expression}>"
+        expression = _with_tuples_after_in(self.expression)
         lines = [
             f"def require({', '.join(self.names)}):\n",
-            f"    if not ({self.expression}):\n",
+            f"    if not ({expression}):\n",
             "        raise _Excluded('the assumption is false')\n",
             f"def holds(_judge, {', '.join(self.names)}):\n",
-            f"    return {_with_judged_items(self.expression)}\n",
+            f"    return {_with_judged_items(expression)}\n",
         ]
         linecache.cache[file] = (0, None, lines, file)
         namespace: dict[str, Any] = {
@@ -126,6 +127,16 @@ class Assumption:
         }
         exec(compile("".join(lines), file, "exec", dont_inherit=True), namespace)  # noqa: S102 - `_parsed` has checked it
         return namespace
+
+
+def _with_tuples_after_in(expression: str) -> str:
+    """Write ``x in {a, b}`` as ``x in (a, b)``. An open number has no hash, and a misspelt word must be compared."""
+    tree = ast.parse(expression)
+    for node in ast.walk(tree):
+        match node:
+            case ast.Compare(ops=[ast.In() | ast.NotIn()], comparators=[ast.Set(elts=items)]):
+                node.comparators = [ast.Tuple(items)]
+    return ast.unparse(tree)
 
 
 def _with_judged_items(expression: str) -> str:

@@ -22,7 +22,7 @@ from gangproof.runtime.errors import UserError
 from model.language import Machine
 from model.language.python.errors import explained
 from model.language.terms.open_values import BOUNDS, Open, repeated, unrecorded
-from model.language.terms.parameters import converted, converted_arguments
+from model.language.terms.parameters import converted, converted_arguments, spelled
 from model.language.terms.sizes import Opaque, Size, Term
 from model.parameters.assumption import Assumption, AssumptionError, Excluded
 from model.parameters.outcomes import decide_at_once
@@ -198,7 +198,8 @@ class _Choice:
             return self.member is other.member
         return self.member is converted(self.name, (type(self.member),), other)
 
-    __hash__ = None  # type: ignore[assignment]
+    def __hash__(self) -> int:
+        return hash(spelled(self.member))
 
 
 def _comparable(name: str, value: object) -> object:

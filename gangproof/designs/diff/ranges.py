@@ -62,16 +62,22 @@ def diff_ranges(
 
 
 def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
-    """Both specs must leave out the same sets, so one is the source of the values: the new one, if it has them."""
-    with_parameters = [side for side in reversed(sides) if side.with_values]
-    side = next((side for side in with_parameters if set(side.accepts) >= set(assumption.names)), with_parameters[0])
+    """Both specs must leave out the same sets, so one is the source of the values: the new one, if it has them.
+
+    A parameter that has a range in only one spec has the values of that range.
+    """
+
+    def fitness(side: Side) -> tuple[bool, int]:
+        return set(side.accepts) >= set(assumption.names), len(set(side.ranges).intersection(assumption.names))
+
+    side = max((side for side in reversed(sides) if side.with_values), key=fitness)
     assert side.with_values is not None
     restriction = Restriction(assumption, side.with_values)
     source = pair.new if side is sides[-1] else pair.old
     derives_defaults = may_derive_defaults(side.with_values.written)
 
     def restrict(build_either: Callable[[], Machine], point: Point) -> Machine:
-        values = values_of(source, point)
+        values = {**values_of(source, point), **{name: point[name] for name in assumption.names if name in point}}
         # The two specs may derive different defaults. Those of the source count, and only its machine shows them.
         if derives_defaults and (of_source := built(source.build, values)) is not None:
             restriction.build(lambda **_: of_source, values)  # raises Excluded

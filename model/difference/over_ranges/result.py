@@ -41,7 +41,7 @@ class DifferenceInRanges(Difference):
     def with_excluded(self, others: DifferenceInRanges) -> DifferenceInRanges:
         """Add the faults of the new spec in the sets that the assumption excludes, which ``others`` is about."""
         changes = others.ranges
-        violated = (change.name for change in others.counterexamples if not (change.new and change.new.is_known))
+        violated = (change.name for change in others.counterexamples)
         in_added_sets = changes.of(Kind.FAULT_IN_ADDED_SET)
         counts = {name: changes.covered.faulty.get(name, 0) + in_added_sets.get(name, 0) for name in violated}
         faulty = dict.fromkeys(counts) if changes.ended_by else counts

@@ -104,7 +104,7 @@ def _no_longer_tested(old: Outcomes, name: str, new: Outcomes, name_after: str) 
     kinds = {claim.name: claim.kind for claim in new.opened.machine.properties}
     if kinds.get(name_after) is PropertyKind.FINITELY_OFTEN:
         return  # ending the event is a right repair
-    if name_after not in new.opened.excused:
+    if name_after in new.opened.required:
         yield new.of[name_after][Outcome.VACUOUS]
     for claim in new.opened.program.live:
         if claim.property.name == name_after and claim.property.kind is PropertyKind.LEADS_TO:

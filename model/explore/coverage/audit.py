@@ -22,7 +22,7 @@ from model.language.terms.tracing import Block, Guard
 from model.lowering.effects import Effect
 from model.lowering.grounding import Grounder
 from model.lowering.lower import Program
-from model.lowering.trivial import is_audited, unless_trivial
+from model.lowering.trivial import GOALS, is_audited, unless_trivial
 from model.results.node import Node
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.semantics import Semantics
@@ -58,8 +58,7 @@ def passes_audit(search: Search) -> bool:
 
 def _unless_trivial(search: Search, verdict: PropertyVerdict) -> PropertyVerdict:
     machine = search.program.machine
-    goals = (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY)
-    goal = next((each for each in machine.properties if each.name == verdict.name and each.kind in goals), None)
+    goal = next((each for each in machine.properties if each.name == verdict.name and each.kind in GOALS), None)
     is_met = goal and verdict.outcome is Outcome.HOLDS and is_audited(goal) and _is_met_initially(search, goal)
     return unless_trivial(machine, verdict, is_met_initially=bool(is_met))
 

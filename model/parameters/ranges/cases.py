@@ -14,11 +14,11 @@ from collections import defaultdict
 from collections.abc import Container, Hashable, Mapping
 
 from model.explore.coverage.audit import entry_conditions
-from model.language import Location, Machine, PropertyKind
+from model.language import Location, Machine
 from model.language.terms.properties import DOES_NOT_APPLY
 from model.lowering.ground import parts
 from model.lowering.lower import EventKind, Program
-from model.lowering.trivial import demanded
+from model.lowering.trivial import GOALS, demanded
 from model.lowering.validity import is_valid
 from model.parameters.ranges.box import Numbers
 from model.parameters.ranges.findings import Case
@@ -125,7 +125,7 @@ def set_to_try(opened: OpenProgram, name: str) -> Numbers | None:
     if claim is None:
         return None
     graph, condition = opened.program.graph, demanded(opened.grounder, claim)
-    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY):  # those are trivial if they are met initially
+    if claim.kind in GOALS:
         cells = {node.value for node in parts([condition]) if node.op == "cell"}
         differs_between_sets = not cells.isdisjoint([*opened.cells.values(), *opened.starts])
         return opened.nearest if differs_between_sets else None

@@ -44,9 +44,7 @@ def with_excluded(
     except UserError:  # the spec rejects all of them too, or it fails at one
         return verdict
     assert found.ranges is not None
-    violated = (
-        result.name for result in found.properties if result.outcome is Outcome.VIOLATED and not result.is_known
-    )
+    violated = (result.name for result in found.properties if result.outcome is Outcome.VIOLATED)
     excluded = ExcludedSets(
         sets=found.ranges.searched if found.coverage.complete else None,
         faulty={name: found.ranges.faulty.get(name) for name in violated},

@@ -1,7 +1,7 @@
 """The verdict of each property at each set of one spec, as the facts of a `Census`.
 
-A property is VACUOUS here at each set that has no case of it, even if the spec excuses that. Only a build of that set
-could read an excuse from `by_size`.
+A property is VACUOUS here at each set where it has no case or checks nothing, even if the spec excuses that. Only a
+build of that set could read an excuse from `by_size`.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 
 from model.language import PropertyKind
 from model.language.terms.properties import DOES_NOT_APPLY
+from model.lowering.validity import Undecided
 from model.parameters.budget import Budget
 from model.parameters.points import Point
 from model.parameters.ranges.box import Box, Numbers
@@ -26,6 +27,7 @@ from model.parameters.ranges.opening import Opened, open_or_narrow
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.symbolic import SymbolicSearch
+from model.parameters.ranges.trivial import checking_nothing
 from model.results.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict
 
 
@@ -59,20 +61,24 @@ class Outcomes:
         """The sets that exercise each action, property and ``when`` block."""
         violating = dict(self.search.violations())
         goals = [claim.name for claim in opened.machine.properties if claim.kind is PropertyKind.SOMETIMES]
-        self.of: Final = {name: self._outcomes(name) for name in (*violating, *goals)}
+        self.of: Final = {name: self._outcomes(name, budget) for name in (*violating, *goals)}
         """For each property, the sets with each outcome."""
-        self.doubtful: Final = diagrams.circuit.some(self.search.undecided.values())
+        self.doubtful: Final = diagrams.circuit.some(sets[Outcome.UNKNOWN] for sets in self.of.values())
 
-    def _outcomes(self, name: str) -> dict[Outcome, Sets]:
-        none = self.search.graph.none
-        violated, unknown = self.search.violating.get(name, none), self.search.undecided.get(name, none)
-        others = self.sets & ~violated & ~unknown
-        has_a_case = self.cases.get(("property", name), self.sets)
+    def _outcomes(self, name: str, budget: Budget) -> dict[Outcome, Sets]:
+        graph = self.search.graph
+        violated, unknown = self.search.violating.get(name, graph.none), self.search.undecided.get(name, graph.none)
+        holding = self.sets & ~violated & ~unknown & self.cases.get(("property", name), self.sets)
+        if claim := next((claim for claim in self.opened.machine.properties if claim.name == name), None):
+            try:
+                holding &= ~checking_nothing(self.opened, graph, claim, holding, budget)
+            except Undecided:
+                unknown, holding = unknown | holding, graph.none
         return {
             Outcome.VIOLATED: violated,
             Outcome.UNKNOWN: unknown,
-            Outcome.HOLDS: others & has_a_case,
-            Outcome.VACUOUS: others & ~has_a_case,
+            Outcome.HOLDS: holding,
+            Outcome.VACUOUS: self.sets & ~(violated | unknown | holding),
         }
 
 

@@ -17,6 +17,7 @@ from model.lowering.ground import Graph, parts
 from model.lowering.grounding import Environment, Grounder, applied
 from model.lowering.intervals import Facts
 from model.lowering.lower import Lowering, Write
+from model.lowering.trivial import WithoutRanges
 from model.parameters.family.regions import Region
 from model.parameters.points import value_of
 from model.parameters.ranges.box import Box, Numbers, parameter_of
@@ -52,8 +53,8 @@ class OpenProgram:
         self.box: Final = box
         self.region: Final = region
         self.nearest: Final = nearest
-        self.excused: Final = {claim.name for claim in machine.properties if not claim.must_apply}
-        """The properties that need no case in any set. `by_size` may excuse others in some."""
+        self.required: Final = {claim.name for claim in machine.properties if claim.must_apply}
+        """The properties that need a case, unless `by_size` excuses them in a set."""
         _check_is_closed(machine, box)
         for variable in machine.variables:
             _widen(variable, box)
@@ -81,6 +82,10 @@ class OpenProgram:
             return True
         named = dict(zip(self.cells, numbers, strict=True))
         return all(value_of(comparison, named) for comparison in self.region)
+
+    def grounder_without_ranges(self) -> Grounder:
+        """A grounder with a graph of its own, in which a variable may be any integer."""
+        return _OpenWithoutRanges(self.machine, self.cells, Graph(has_64_bits=False))
 
     def initial_open_cells(self, numbers: Numbers) -> Iterator[tuple[int, ...]]:
         """Yield the values of the last two groups of cells in each initial state of one set."""
@@ -175,9 +180,9 @@ def _with_numbers(machine: Machine, computed: list[VariableBase], box: Box) -> M
 class _OpenGrounder(Grounder):
     """Reads an open entry of a table as its term over the numbers, which are in ``cells``."""
 
-    def __init__(self, machine: Machine, cells: Mapping[str, int]) -> None:
-        super().__init__(machine)
-        self._numbers: Final = {number: self.read(cell) for number, cell in cells.items()}
+    def __init__(self, machine: Machine, cells: Mapping[str, int], graph: Graph | None = None) -> None:
+        super().__init__(machine, graph)
+        self._numbers: Final = {number: Grounder.read(self, cell) for number, cell in cells.items()}
 
     def term(self, term: Term) -> Node:
         """Ground a term over the numbers."""
@@ -192,6 +197,10 @@ class _OpenGrounder(Grounder):
             return super()._build(expr, env, after)
         entry = self.term(term_of(expr.table.values[self.position(expr.indices, env)]))
         return self.graph.integer(entry) if entry.boolean else entry
+
+
+class _OpenWithoutRanges(_OpenGrounder, WithoutRanges):
+    """The numbers of the box keep their ranges."""
 
 
 class _OpenLowering(Lowering):

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 import gangproof
 from gangproof import Between, Outcome, UserError
 from gangproof.cli import run
+from gangproof.designs.specs import Instance
 from model.language import Machine, Sort, require
 from model.parameters.assumption import Assumption
 from tests.helpers.gangproof.command_line import answer
@@ -109,6 +110,20 @@ def test_the_excluded_sets_are_counted_with_their_faults(pool, capsys):
     status, found, _ = answer(capsys, "check", pool, "size=1..3", "quota=1..4", "--assume", "max(size) < quota")
     assert (status, found["assumption"], found["ranges"]["searched"]) == (0, "max(size) < quota", 14)
     assert found["ranges"]["excluded"] == {"sets": 22, "faulty": {"within_quota": 13}}
+
+
+def test_a_known_violation_is_a_fault_of_an_excluded_set(pool):
+    def marked(**values):
+        return gangproof.vary(pool, **values).known_violation("within_quota")
+
+    for found in (gangproof.check(marked, assume=FITS, **BOX), gangproof.diff(pool, marked, assume=FITS, **BOX)):
+        assert gangproof.to_json(found)["ranges"]["excluded"] == {"sets": 13, "faulty": {"within_quota": 13}}
+
+
+@pytest.mark.parametrize("side", ["old_parameters", "new_parameters"])
+def test_it_is_about_the_range_that_only_one_spec_has(pool, side):
+    found = gangproof.diff(pool, size=2, assume="quota >= 2", **{side: {"quota": Between(1, 7)}})
+    assert (found.ranges.covered.searched, found.healed, found.broke) == (6, (), ())
 
 
 def test_many_outcomes_of_a_rule_keep_the_ranges_open(pool):
@@ -259,10 +274,18 @@ def test_a_parameter_named_assume_still_goes_to_the_spec():
 
 
 def test_a_text_compares_an_enum_with_its_word():
-    instance = gangproof.api.specs.Instance.parse(toggle, ["slots=1..2"])
+    instance = Instance.parse(toggle, ["slots=1..2"])
     assert gangproof.check(instance, assume="order == 'fifo' and slots == 2").ranges.searched == 1
     with pytest.raises(UserError, match="one of fifo, fair"):
         gangproof.check(instance, assume="order != 'fiar'")
+
+
+@pytest.mark.parametrize("rule", ["order in {'fifo'} and slots in {2, 3}", "{order} <= {'fifo'} and slots == 2"])
+def test_an_enum_may_be_in_a_set(rule):
+    instance = Instance.parse(toggle, ["slots=1..2"])
+    assert gangproof.check(instance, assume=rule).ranges.searched == 1
+    with pytest.raises(UserError, match="one of fifo, fair"):
+        gangproof.check(instance, assume="order not in {'fiar'}")
 
 
 def test_a_default_that_a_variation_computes_is_the_one_that_is_tested(pool):

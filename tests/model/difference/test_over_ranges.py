@@ -143,7 +143,6 @@ def test_the_rows_of_a_check_are_its_plain_verdicts(examples):
         assert [{name: row[name] for name in RANGES} for row in rows] == [point for point, _ in plain]
         for row, (_, verdict) in zip(rows, plain, strict=True):
             for result in verdict.properties:
-                is_trivial = result.how.startswith("checks nothing")
-                assert row[result.name] == result.outcome.value or (is_trivial and row[result.name] == "holds")
+                assert row[result.name] == result.outcome.value
 
     agree()

@@ -256,4 +256,4 @@ def test_validity_agrees_with_enumeration(data):
     expected = all(Semantics(m).evaluate(condition, s, {}) for s in itertools.product(range(-3, 4), range(3)))
     node = Grounder(m).ground(condition, {})
     assert validity.is_valid(node) is expected
-    assert node.op == "const" or validity._is_proved(validity.parts([node])) is expected
+    assert node.op == "const" or (validity._solved_counterexample(validity.parts([node])) is None) is expected
