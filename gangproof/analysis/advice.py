@@ -142,6 +142,8 @@ def next_step(hold: Reason) -> str:
         return "No. Add that label, with the name of a LocalQueue."
     if hold.code is ReasonCode.MISSING_QUEUE and hold.details.get("kind") in ("LocalQueue", "ClusterQueue"):
         return f"No. Create that {hold.details['kind']}, or use one that exists."
+    if "invalid_job" in hold.details:
+        return "No. Delete the RayJob, and submit a valid one."
     if "orphan" in hold.details:
         return "No. Delete its Workload or PodGroup."
     if "failure" in hold.details:

@@ -10,7 +10,6 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.state import State
-from reference.errors import series
 
 _MAX_REPEATS: Final = 64
 """A backoffLimit can be billions, so a run follows a loop for only this many turns."""
@@ -23,21 +22,6 @@ class Loop:
     gangs: tuple[str, ...]
     condition: str = ""
     """The order of victims that it takes, if any."""
-
-
-def loop_cause(state: State) -> str:
-    """Return the setting that lets the looping gangs evict each other, as a clause to append, if one is known."""
-    settings = state.base.settings.volcano
-    if settings is None or not (overruled := settings.overruled_shares()):
-        return ""
-    guard, earlier = overruled
-    gangs = [state.gangs[name] for name in state.looping & state.gangs.keys()]
-    if "preempt" in settings.actions and len({gang.definition.queue for gang in gangs}) < 2:
-        return ""
-    spare = (sum(group.max_pods for group in gang.definition.task_groups) - gang.status.minimum for gang in gangs)
-    if "gang" in earlier and not any(count > 0 for count in spare):
-        return ""  # that tier names no victim
-    return f", because the tier of {series(earlier)} is above that of {guard}, so reclaim ignores what queues deserve"
 
 
 class LoopDetector:

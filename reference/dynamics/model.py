@@ -31,7 +31,7 @@ from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
 from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step, arriving, listed
 from reference.dynamics.first_state import read_state, without_uncreated
-from reference.dynamics.loops import Loop, LoopDetector, loop_cause
+from reference.dynamics.loops import Loop, LoopDetector
 from reference.dynamics.meter import charge
 from reference.dynamics.pods import first_pods, in_node_order, is_held
 from reference.dynamics.released import bind_preferring
@@ -457,7 +457,7 @@ class Model:
                 yield name, reason
         for name in state.looping:
             text = f"eviction loop: {listed(sorted(state.looping))} would lose pods and get them back without end"
-            yield name, Reason(text + loop_cause(state), ReasonCode.PREEMPTED)
+            yield name, Reason(text, ReasonCode.PREEMPTED)
 
     def cycle(self, state: State) -> Cycle:
         """Return the scheduler's decisions in a state."""

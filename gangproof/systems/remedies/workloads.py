@@ -268,13 +268,25 @@ def leaked_groups(scope: Scope) -> Iterator[Setting]:
     claiming = (each for each in scope.statuses.values() if each.holds_quota or each.definition.min_resources)
     suspended = (each for each in claiming if each.hold and each.hold.code is ReasonCode.SUSPENDED)
     for gang in {each.name: each for each in (*leaks(scope), *suspended)}.values():
-        if group := _idle(scope, gang):
+        if (group := _idle(scope, gang)) and not _invalid_job(scope, gang):
             text = f"delete {group.kind} {group.full_name}, which has no pods"
             step = kubectl(Phase.STOP, "delete", *target(group))
             if group.metadata.get("deletionTimestamp"):
                 text = f"remove the finalizers of {group.kind} {group.full_name}, which is deleted and has no pods"
                 step = merge(Phase.STOP, group, {"metadata": {"finalizers": None}})
             yield one_of(Change(text, Risk.CAUSE, steps=(step,), effects=(delete(group.field),), deletes=(gang.name,)))
+    for gang in scope.statuses.values():
+        if job := _invalid_job(scope, gang):  # Kueue would create its Workload again
+            text, step = f"delete the invalid RayJob {job.full_name}", kubectl(Phase.STOP, "delete", *target(job))
+            effects = tuple(delete(each.field) for each in (job, *scope.source.dependents(job)))
+            yield one_of(Change(text, Risk.CAUSE, steps=(step,), effects=effects, deletes=(gang.name,)))
+
+
+def _invalid_job(scope: Scope, gang: GangStatus) -> Object | None:
+    name = gang.hold.details.get("invalid_job") if gang.hold else None
+    return (
+        scope.source.collection.index.find("ray.io", "RayJob", str(name), gang.definition.namespace) if name else None
+    )
 
 
 def leftovers(scope: Scope) -> Iterator[Setting]:

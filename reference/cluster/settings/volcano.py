@@ -51,13 +51,14 @@ class PodGroupStatus:
 
     name: str
     phase: str = ""
+    """Empty if it follows from the pods."""
     min_task_member: tuple[tuple[str, int], ...] = ()
     roles: tuple[tuple[str, str], ...] = ()
     """The ``volcano.sh/task-spec`` of each task group, empty if its pods have none."""
     pending: tuple[PendingPod, ...] = ()
     """The waiting pods that exist, in order of UID."""
     protected: tuple[str, ...] = ()
-    """The task groups whose waiting pods cannot be evicted once they run."""
+    """The task groups whose next pods cannot be evicted once they run."""
     awaits_enqueue: bool = False
     """Whether its controller creates the pods only after the PodGroup is enqueued."""
     has_topology: bool = False

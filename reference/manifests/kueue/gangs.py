@@ -45,6 +45,7 @@ from reference.manifests.kueue.configuration import Configuration
 from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
 from reference.manifests.kueue.pod_sets import PodSetReader, PodSets
 from reference.manifests.kueue.queues import KueueQueues
+from reference.manifests.kueue.release import frees_quota_of_invalid_jobs
 from reference.manifests.kueue.waiting import admission_gate, awaited, failed_node, with_readiness
 from reference.manifests.validation import pod_refusals
 from reference.manifests.workloads import ADAPTERS
@@ -172,7 +173,8 @@ class WorkloadReader:
         is_finished = each.has_condition("Finished")
         holds_quota = bool(admission) and not is_finished
         abandoned = self._abandoned(each, pods) if holds_quota else None
-        if abandoned and self._since_end_of_job(each, pods):
+        invalid = None if is_finished else self._of_invalid_job(pods)
+        if invalid or (abandoned and self._since_end_of_job(each, pods)):
             pods = []  # with its ended pods, the gang would count as finished
         members = [pod for pod in pods if pod.is_active or not reclaimable]
         pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
@@ -189,6 +191,7 @@ class WorkloadReader:
             parts,
             pods,
             hold=hold
+            or invalid
             or abandoned
             or awaited(each)
             or unusable
@@ -309,6 +312,17 @@ class WorkloadReader:
             self.builder.notices.caveat(each.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, each.full_name))
         return None
 
+    def _of_invalid_job(self, pods: Sequence[Pod]) -> Reason | None:
+        """Return the hold of a Workload that keeps any quota that it gets, because its job neither runs nor ends."""
+        job = next((pod.workload for pod in pods if pod.workload and pod.workload.is_invalid), None)
+        if job is None or frees_quota_of_invalid_jobs(self.config.release):
+            return None
+        if job.source.metadata.get("deletionTimestamp") or any(pod.is_active and not pod.is_template for pod in pods):
+            return None
+        why = job.hold or f"KubeRay has found RayJob {job.full_name} invalid"
+        text = f"{why}; it gets no pods, but Kueue admits its Workload and never finishes it"
+        return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1, invalid_job=job.name)
+
     def _since_end_of_job(self, stored: Object, pods: Sequence[Pod]) -> Overdue | None:
         """Say when the job of a Workload ended, if that was long ago."""
         job = next((pod.workload for pod in pods if pod.workload and pod.workload.finished), None)
@@ -393,6 +407,8 @@ class WorkloadReader:
         """Add the Workload that Kueue will create for these pods. Return the name of its gang."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
         gates = self.config.gates
+        if invalid := self._of_invalid_job(pods):
+            pods = [replace(pod, state=PodState.WAITING) for pod in pods]  # Kueue does not take the job for ended
         parts, minimum = self._implied_parts(pods, is_job)
         label_of = workload.labels.first if workload and is_job else first.label
         label, named = label_of(QUEUE_NAME), label_of(PRIORITY_CLASS)
@@ -417,7 +433,11 @@ class WorkloadReader:
         header = replace(header, is_gang=_needs_all_pods(pods))
         if seconds := label_of(_MAX_EXEC_TIME):
             _add_deadline(pods, _count(seconds, 2**31 - 1, "seconds"))
-        status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
+        if invalid:
+            empty = [replace(part, pods=()) for part in parts]
+            status = builder.add(source, header, empty, [], minimum=minimum, hold=hold or invalid)
+        else:
+            status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
         if workload and is_job and all(pod.is_template for pod in pods):
             self._note_min_parallelism(workload, first, status.name)

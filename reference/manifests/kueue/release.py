@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from typing import Final
 
 from reference.cluster import Caveat
@@ -60,8 +61,16 @@ def feature_gates(stated: Field | None, release: Release) -> dict[str, bool]:
 
 
 def _is_on_by_default(gate: str, release: Release) -> bool:
-    is_backported = any(release[:2] == patch[:2] and release >= patch for patch in _BACKPORTS.get(gate, ()))
-    return is_backported or release >= _ON_SINCE[gate]
+    return _has(release, _ON_SINCE[gate], _BACKPORTS.get(gate, ()))
+
+
+def frees_quota_of_invalid_jobs(release: Release) -> bool:
+    """Return whether Kueue takes back the quota of a RayJob that has failed its validation (kueue#13415)."""
+    return _has(release, (0, 19, 1), [(0, 18, 5)])
+
+
+def _has(release: Release, since: Release, backports: Iterable[Release]) -> bool:
+    return release >= since or any(release[:2] == patch[:2] and release >= patch for patch in backports)
 
 
 def counts_devices(stated: Field | None, release: Release, *, has_mappings: bool) -> bool | None:

@@ -82,8 +82,10 @@ class VolcanoGangs:
         for pod in group.pods:
             if not _is_preemptable(pod) and pod.full_name in running:
                 running[pod.full_name] = replace(running[pod.full_name], preemptable=False)
-        if status.state is not GangState.FINISHED and (status.state, group.phase) != (GangState.RUNNING, "Running"):
-            self.statuses.append(_status(status.name, group, parts, composites))
+        if status.state is not GangState.FINISHED:  # a running gang needs its record once it loses a pod
+            stored = _status(status.name, group, parts, composites)
+            is_settled = status.state is GangState.RUNNING and group.phase == "Running"
+            self.statuses.append(replace(stored, phase="") if is_settled else stored)
             self._note_namespace_queue(status.name, group)
 
     def _parts(
@@ -176,6 +178,13 @@ def _is_preemptable(pod: Pod) -> bool:
     return not stated or bool(parse_bool(stated))
 
 
+def _is_protected(part: Part) -> bool:
+    """Return whether the next pods of a part cannot be evicted. A replacement is like the pods that run."""
+    if waiting := [pod for pod in part.pods if pod.is_waiting]:
+        return not all(map(_is_preemptable, waiting))
+    return bool(part.pods) and not any(map(_is_preemptable, part.pods))
+
+
 def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Sequence[CompositeGroup]) -> PodGroupStatus:
     sliced = {child: each.name for each in composites for child in each.children}
     waiting = [(part.name, pod) for part in parts for pod in part.pods if pod.is_waiting]
@@ -189,7 +198,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Seque
         tuple(sorted(group.role_minima.items())),
         tuple(sorted((part.name, _role(part, group, sliced.get(part.name, ""))) for part in parts)),
         tuple(PendingPod(part, pod_index(pod.name), pod.created or 0, pod.nominated_node) for part, pod in existing),
-        tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
+        tuple(sorted(part.name for part in parts if _is_protected(part))),
         is_delayed and all(pod.is_template for pod in group.pods),
         group.topology is not None,
         tuple((part.name, count) for part in parts if (count := pod_count(filter(is_over_quota, part.pods)))),

@@ -135,6 +135,8 @@ class Workload:
     """Its ``late`` is left empty, because the pod sets say that."""
     is_open_ended: bool = False
     """Whether its pods may stay until someone steps in, although its kind usually finishes."""
+    is_invalid: bool = False
+    """Whether its operator has refused it. It then gets no pods, and never reports an end."""
     leaves_failed_pods: bool = False
     """Whether a failed pod keeps its place, so that the controller creates no other."""
     failed: int = 0

@@ -37,6 +37,7 @@ from reference.parsing.document import Field
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
 _VOLCANO_QUEUE: Final = "volcano.sh/queue-name"
 _GANG: Final = "ray.io/gang-scheduling-enabled"
+_MAX_JOB_NAME: Final = 47
 _DELETE_ALL: Final = ("DeleteCluster", "DeleteSelf")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
 SUBMITTER: Final = {
@@ -77,10 +78,11 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if texts(obj.spec, "clusterSelector").raw:
         spec = None
     workload = _job_workload(obj, spec, mode, index)
-    finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
+    stage = text_at(obj.status, "jobDeploymentStatus")
+    finished = stage in ("Complete", "Failed", "ValidationFailed")
     controller, caveats = Controller(Needs.MINIMUM, Needs.MINIMUM), workload.caveats
     keeps_pods = spec is not None and not _deletes_cluster(obj)
-    if text_at(obj.status, "jobDeploymentStatus") == "Running":
+    if stage == "Running":
         controller = _with_loss_of_head(controller, obj, mode, keeps_pods)
     elif _is_elastic(obj, workload.pod_sets) and not finished:
         caveats += (needs_more("KubeRay submits the job only when all replicas run"),)
@@ -90,8 +92,9 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     may_leak = spec is not None and not keeps_pods and _may_leak_group(obj, index)
     awaits_user = mode == "InteractiveMode" and not finished and not text_at(obj.status, "jobStatus")
     suspended = obj.spec.optional("suspend", Field.boolean, False)
-    refusal = _refused_suspension(obj, index) if suspended else None
-    is_abandoned = refusal is not None or text_at(obj.status, "jobDeploymentStatus") == "ValidationFailed"
+    bad_name = None if stage else _refused_name(obj)
+    refusal = bad_name or (_refused_suspension(obj, index) if suspended else None)
+    is_abandoned = refusal is not None or stage == "ValidationFailed"
     yield replace(
         workload,
         suspended=suspended and refusal is None,
@@ -100,6 +103,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         keeps_pods=keeps_pods,
         lingering_seconds=_lingering_seconds(obj),
         is_open_ended=awaits_user or is_abandoned,
+        is_invalid=bad_name is not None or stage == "ValidationFailed",
         caveats=caveats,
         controller=replace(controller, keeps_failed_pods=keeps_pods or is_abandoned, may_leak_group=may_leak),
     )
@@ -121,6 +125,14 @@ def _refused_suspension(job: Object, index: Index) -> Reason | None:
         return None
     text = f"KubeRay refuses to suspend RayJob {job.full_name} {why}, and neither creates nor deletes its pods"
     index.notices.caveat(job.field, Caveat("spec.suspend", text, effects=Effect.NONE))
+    return Reason(text, ReasonCode.REJECTED)
+
+
+def _refused_name(job: Object) -> Reason | None:
+    """Return why KubeRay will fail the validation of a new RayJob's name, if it will."""
+    if len(job.name) <= _MAX_JOB_NAME:
+        return None
+    text = f"KubeRay refuses RayJob {job.full_name}, because its name has more than {_MAX_JOB_NAME} characters"
     return Reason(text, ReasonCode.REJECTED)
 
 

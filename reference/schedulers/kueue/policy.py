@@ -144,9 +144,9 @@ def in_other_orders(cluster: Cluster, run: Admission) -> list[OtherOutcome]:
 
 
 def is_queued_despite(hold: Reason) -> bool:
-    """Return whether a hold concerns only the pods. Kueue ignores scheduling gates and ResourceQuotas."""
+    """Return whether a hold concerns only the pods. Kueue ignores scheduling gates, ResourceQuotas and validation."""
     is_gated = hold.code is ReasonCode.GATED and not {"check", "annotation"} & hold.details.keys()
-    return is_gated or "quota" in hold.details or "transient" in hold.details
+    return is_gated or not hold.details.keys().isdisjoint(("quota", "transient", "invalid_job"))
 
 
 def _with_quota(placement: Placement, run: Admission) -> Placement:

@@ -363,9 +363,9 @@ def _minima(
         return gang.minimum, Counter()
     if stored is not None and not gang.definition.composites:
         return gang.minimum, Counter(dict(stored.min_task_member))
-    slices = {child for each in rest.composites for child in each.children}
-    if slices and is_whole(gang.definition, placed):
+    if placed and is_whole(gang.definition, placed):
         return gang.minimum, Counter()
+    slices = {child for each in rest.composites for child in each.children}
     minima = Counter[str]()
     for group in rest.task_groups:
         minima[roles[group.name]] += 0 if group.name in slices else group.min_member

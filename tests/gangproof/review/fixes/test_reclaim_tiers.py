@@ -22,7 +22,7 @@ def service(name, running, waiting=0):
 
 
 @pytest.mark.parametrize("guard", ["capacity", "proportion"])
-def test_the_tiers_are_the_cause_and_the_first_fix(tmp_path, guard):
+def test_the_tiers_are_the_cause_and_moving_one_ends_the_loop(tmp_path, guard):
     tiers = [
         {"plugins": [{"name": name} for name in tier]} for tier in (["priority", "conformance"], ["predicates", guard])
     ]
@@ -32,5 +32,21 @@ def test_the_tiers_are_the_cause_and_the_first_fix(tmp_path, guard):
     large[0]["spec"]["priority"] = 1  # reclaim visits its pods last
     file = written(tmp_path / "cluster.json", [node(6), conf, service("a", 1, 1), service("b", 2), large])
     text = " ".join(str(gangproof.review_cluster(file, fixes=tmp_path / "fixes")).split())
-    assert f"tier of conformance is above that of {guard}" in text
-    assert f"Move the {guard} plugin" in text
+    assert f"To end the loop, move the {guard} plugin up: the tier of conformance is above that of {guard}" in text
+    fixes = " ".join((tmp_path / "fixes" / "README.txt").read_text().split())
+    assert f"Move the {guard} plugin up to the tier of conformance in volcano-scheduler.conf. Verified" in fixes
+
+
+def test_the_tiers_are_not_blamed_if_capacity_would_choose_the_same_victim(tmp_path):
+    """reclaim checks only the capability of a's own queue, and allocate then finds that of its parent used up."""
+    plugins = [[{"name": "gang"}], [{"name": "predicates"}, {"name": "capacity", "enableHierarchy": True}]]
+    stated = {"actions": "allocate, reclaim", "tiers": [{"plugins": tier} for tier in plugins]}
+    conf = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data={"volcano-scheduler.conf": json.dumps(stated)})
+    waiter, holder, guest = service("a", 0, 1), service("b", 4), service("c", 4)
+    waiter[0]["spec"]["parent"] = "org"
+    holder[0]["spec"] |= {"parent": "org", "reclaimable": False}
+    parents = [queue("root"), queue("org", deserved={"cpu": 4}, capability={"cpu": 4})]
+    file = written(tmp_path / "cluster.json", [node(8), conf, parents, waiter, holder, guest])
+    text = " ".join(str(gangproof.explain_pending(file)).split())
+    assert "default/c is in an eviction loop" in text
+    assert "tier" not in text
