@@ -23,7 +23,7 @@ from gangproof.commands.options import (
 )
 from gangproof.commands.terminal import Bar, print_result
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 
 UNPROVED = 3
 
@@ -128,14 +128,13 @@ def command(
     from gangproof.placements.compare.answer.screen import shown_warnings
     from gangproof.placements.compare.report import ComparisonReport
 
-    if page is not None:
-        check_file(page, [Path(path) for path in paths])
+    check_outputs((page, OutputKind.PAGE))
     shows_witness = verbose or (not placements and (as_json or page is not None))
     result = gangproof.compare(paths, **options, witness=shows_witness)
     if page is not None:
         from gangproof.designs.page import result_page
 
-        write_text(page, result_page(result, "Greedy against optimal"))
+        write_text(page, result_page(result, "Greedy against optimal"), OutputKind.PAGE)
     if isinstance(result, ComparisonReport):
         warnings = None if as_json else shown_warnings(result, verbose=verbose)
         print_result(result, as_json, warnings=warnings, with_placements=placements, verbose=verbose)
@@ -152,8 +151,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
     for name in ("objectives", "compaction", "placements"):
         if options.pop(name):
             raise UsageError(f"`{name}` cannot be combined with --samples; use it on a file that --worst-case writes")
-    if page is not None:
-        check_file(page, [Path(path) for path in paths])
+    check_outputs((page, OutputKind.PAGE))
     with Bar() as bar:
         result = gangproof.rank(
             paths, **options, progress=lambda done, total, things: bar.show(f"{done:,} of {total:,} {things}")
@@ -161,7 +159,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
     if page is not None:
         from gangproof.designs.page import result_page
 
-        write_text(page, result_page(result, "Policies against the optimum"))
+        write_text(page, result_page(result, "Policies against the optimum"), OutputKind.PAGE)
     print_result(result, as_json, verbose=verbose)
     if any(policy.failure for policy in result.policies):
         return 1

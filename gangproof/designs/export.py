@@ -14,7 +14,7 @@ from gangproof.designs.specs import Instance, Spec, current_machine, takes_param
 from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import make_directory, write_text
+from gangproof.runtime.files import OutputKind, make_directory, write_files
 from gangproof.runtime.progress import shows_progress, states
 from model.explain.query import read_queries
 from model.explore import Progress
@@ -133,8 +133,8 @@ def _omitted(left_out: Sequence[tuple[str, str]]) -> tuple[str, ...]:
 def _written(result: Exported, file: Path | None) -> Exported:
     if file is None:
         return result
-    write_text(file, result.text)
-    if result.configuration is None:
-        return replace(result, files=(file,))
-    write_text(configuration := file.with_suffix(".cfg"), result.configuration)
-    return replace(result, files=(file, configuration))
+    texts = {file: result.text}
+    if result.configuration is not None:
+        texts[file.with_suffix(".cfg")] = result.configuration
+    write_files(texts, OutputKind.EXPORT)
+    return replace(result, files=tuple(texts))

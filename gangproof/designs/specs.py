@@ -7,7 +7,6 @@ import functools
 import inspect
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any, ParamSpec, TypeAlias, TypeVar
 
 from gangproof.designs.spec_functions import how_to_pass, needs_a_function
@@ -144,11 +143,6 @@ def check_properties(built: Machine, names: Iterable[str | None], *in_scopes: Ma
     for name in names:
         if name is not None and name not in known:
             raise UnknownPropertyError(f"{built.name} has no property {name!r}; it has {', '.join(known)}")
-
-
-def source_files(built: Machine) -> list[Path]:
-    """Return the files that declare a machine. No output may replace them."""
-    return [Path(name) for name in dict.fromkeys(code.co_filename for code, _ in built._audit.scopes.values())]
 
 
 def header(built: Machine) -> Mapping[str, Any]:

@@ -15,7 +15,6 @@ from gangproof.inputs.node_reading import node_table, refuse_node_columns, split
 from gangproof.inputs.setups import Setups
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file
 from reference.cluster import Cluster, Node, Resources
 from reference.cluster.cards import device_resources
 from reference.cluster.node import DEVICE
@@ -52,17 +51,13 @@ class SimulationInput:
         return self.trace is None and not self.given.generator.jobs
 
 
-def check_outputs(outputs: Sequence[StrPath | None], cluster: Input | None, *others: StrPath | Workload | None) -> None:
-    """Raise FileError if an output cannot be written, or would replace an input or another output."""
-    if not (files := [Path(each) for each in outputs if each is not None]):
-        return
-    taken = [Path(each) for each in others if each and not isinstance(each, Workload)]
+def input_files(cluster: Input | None, *others: StrPath | Workload | None) -> Iterator[Path]:
+    """Yield the files that these arguments name, also those in directories."""
+    yield from (Path(each) for each in others if each and not isinstance(each, Workload))
     if isinstance(cluster, JobTable):
         cluster = cluster.files or None
     if cluster is not None and not isinstance(cluster, Cluster | LoadResult):
-        taken += (*map(Path, paths_of(cluster)), *(file for file, _ in find_files(paths_of(cluster))))
-    for number, file in enumerate(files):
-        check_file(file, [*taken, *files[:number]])
+        yield from (file for file, _ in find_files(paths_of(cluster)))
 
 
 def read_input(

@@ -24,12 +24,11 @@ from gangproof.review.page import render
 from gangproof.review.subject import Subject, read, read_one_or_two
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import FileError, UsageError
-from gangproof.runtime.files import check_file, make_directory, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
 from gangproof.runtime.progress import shows_progress
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.manifests import System
-from reference.parsing.files import SUFFIXES
 from reference.parsing.pipes import pipes_read_once
 
 TIME_LIMIT = DefaultLimit(60)
@@ -128,8 +127,7 @@ def review_cluster(
             ["gangproof", "compare", *inputs, *shared, "--policy", f"{policy}:{setting_text(options)}"]
         )
         raise UsageError(f"a review is about the configuration in its input. To try another, run {command}")
-    if output is not None:
-        _check_output(output, [*inputs, *shared])
+    check_outputs((output, OutputKind.PAGE))
     gangs = [gangs] if isinstance(gangs, str) else gangs
     _prepare_fixes(fixes, gangs)
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
@@ -148,14 +146,8 @@ def review_cluster(
     if fixes is not None and review.fixes is not None:
         write_fixes(review.fixes, Path(fixes), review.placed.plan)
     if output is not None:
-        write_text(Path(output), render(review, changed))
+        write_text(Path(output), render(review, changed), OutputKind.PAGE)
     return Reviewed(review, changed)
-
-
-def _check_output(output: StrPath, inputs: Sequence[str]) -> None:
-    check_file(Path(output), [Path(path) for path in inputs])
-    if Path(output).name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the page's name is missing
-        raise UsageError(f"`output` {output} is named like an input; use a name such as report.html")
 
 
 def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:

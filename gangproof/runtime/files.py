@@ -1,29 +1,141 @@
-"""Output files: checked before the work starts, and written whole or not at all."""
+"""Output files: checked before the work starts, and written whole or not at all.
+
+An output replaces only an empty file, or an earlier output of the same kind. So a slip such as
+``compare --html *.yaml``, where the first manifest takes the place of the page's name, loses nothing.
+
+A checkpoint and the results of a sweep are also read, and their readers refuse any other file.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import enum
 import os
+import re
 import stat
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from pathlib import Path
+from typing import Final
 
+from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import FileError
 
+_HEAD_BYTES: Final = 2**16
+"""Every output shows its kind within this many bytes."""
 
-def check_file(file: Path, taken: Sequence[Path]) -> None:
-    """Raise FileError if ``file`` evidently cannot be written, or is one of ``taken``."""
+
+class OutputKind(enum.Enum):
+    """A kind of output, with a pattern for the beginning of each of its formats.
+
+    The patterns include our layout, to tell our files from those of other programs in the same format. When you change
+    how an output begins, add a pattern: users still have the files of the last release.
+    """
+
+    PAGE = (
+        "a page",
+        rb"""<!doctype html>\n(<.*\n){4}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; """
+        rb"style-src 'unsafe-inline'; (script-src 'sha256-|img-src data:\">)",
+    )
+    PLOT = (
+        "a plot",
+        rb'<svg xmlns="[^>]* font-family="sans-serif" font-size="\d+" role="img">\n?<title>',
+        # Matplotlib puts <metadata> first, unless it is told not to.
+        rb'<\?xml .*\n<!DOCTYPE svg .*\n.*\n<svg .*\n <defs>\n  <style type="text/css">\*\{stroke-linejoin',
+    )
+    TRACE = (
+        "a trace",
+        rb"step  action +what changed\n",
+        rb'\{\n  "spec": .*\n  "about": ',
+        rb'\{\n  "#meta": \{\n    "format": "ITF",\n.*\n    "source": .*\n    "parameters": ',
+        rb"---\ntitle: .*\n---\nsequenceDiagram\n  autonumber\n  participant p0 as ",
+        rb"\*\*`.+` (is violated|can happen)\*\* in `",
+    )
+    EXPORT = (
+        "an export",
+        rb'digraph .*\n  rankdir=LR;\n  node \[shape=box, style=rounded, fontname="Helvetica"\];\n  edge ',
+        rb'(---\ntitle: .*\n---\n)?stateDiagram-v2\n  direction LR\n  state ".*" as g0',
+        rb"# .*\n((?!#).*\n)*?.*\. Explored: [\d,]+ states, [\d,]+ steps\.\n",
+        rb"(-+ MODULE .*\n\\|/)\* The spec (?s:.*?)written\W+by\W+gangproof\.",
+        rb"\\\* java .*\n\\\* \(-deadlock turns off TLC's own check",
+    )
+    CERTIFICATE = "a certificate", rb"((;.*|\(set-.*)?\n)*?\(set-info :gangproof-certificate"
+    JUNIT = "a JUnit report", rb'<\?xml .*\n<testsuites [^>]*name="gangproof">'
+    SARIF = "a SARIF report", rb'\{\n  "\$schema": .*sarif.*\n(.*\n){5} +"name": "gangproof",'
+    SWEEP_TABLE = "a table of a sweep", rb"(.*,)?verdict,reason,distinct_states,transitions,"
+    JOB_RESULTS = "a table of simulated jobs", rb"policy,seed,name,queue,state,"
+    EVENT_LOG = "a log of a simulation", rb'\{"gangproof": "log/v1", '
+    FOUND_INPUT = (
+        "a failure or a worst case",
+        rb'\{\n "gangproof": "(cluster|trace)/v1",\n',
+        rb'\{"gangproof": "driver-run/v1", ',
+    )
+    SNAPSHOT = (
+        "a snapshot",
+        rb'\{"apiVersion":"v1","kind":"List","metadata":\{.*\},"items":\[\n',
+        rb'\{\n "gangproof_ray_snapshot": ',
+    )
+
+    def __init__(self, noun: str, *beginnings: bytes) -> None:
+        self.noun, self.beginnings = noun, beginnings
+
+
+def check_outputs(*outputs: tuple[StrPath | None, OutputKind], taken: Iterable[StrPath | None] = ()) -> None:
+    """Raise FileError if an output cannot be written, or would replace a file that it must not. None is no file.
+
+    ``taken`` are other files of the same command: its further outputs, and the inputs that an earlier run may have
+    written. Any other input is safe, because it is of another kind.
+    """
+    if not (named := [(Path(name), kind) for name, kind in outputs if name is not None]):
+        return
+    others = [Path(each) for each in taken if each is not None]
+    for file, kind in named:
+        _check_file(file, kind, others)
+        others.append(file)
+
+
+def _check_file(file: Path, kind: OutputKind | None, taken: Iterable[Path] = ()) -> None:
     try:
         if file.is_dir():
             raise FileError(f"{file}: cannot be written: it is a directory")
         if not file.parent.is_dir():
             raise FileError(f"{file}: cannot be written: the directory {file.parent} does not exist")
-        if any(other.exists() and file.exists() and file.samefile(other) for other in taken):
-            raise FileError(f"{file} would be overwritten, but this command also uses it")
+        for other in taken:
+            if other.exists() and file.exists() and file.samefile(other):
+                raise FileError(f"{file} would be overwritten, but this command also uses it")
+            if os.path.realpath(file) == os.path.realpath(other):
+                raise FileError(f"{file} would be written twice")
+        if file.exists() and not file.is_file():
+            return  # a pipe or a device has no content to lose
+        if not os.access(Path(os.path.realpath(file)).parent, os.W_OK | os.X_OK):
+            raise FileError(f"{file}: cannot be written: its directory is not writable")
+        if file.exists():
+            _check_content(file, kind)
     except OSError as error:
         raise FileError(f"{file}: cannot be written: {error.strerror}") from None
-    if os.path.realpath(file) in map(os.path.realpath, taken):
-        raise FileError(f"{file} would be written twice")
+
+
+def _check_content(file: Path, kind: OutputKind | None) -> None:
+    with file.open("rb") as stream:
+        head = stream.read(_HEAD_BYTES).replace(b"\r\n", b"\n")  # git may have converted the line ends
+    if not head:
+        return
+    if kind is None:
+        raise FileError(f"{file} would be overwritten; move it, or choose another name")
+    if not any(re.match(beginning, head) for beginning in kind.beginnings):
+        raise FileError(
+            f"{file} would be overwritten, but it is not {kind.noun} that gangproof wrote; "
+            "move it, or choose another name"
+        )
+
+
+def remove_earlier(file: Path, kind: OutputKind) -> None:
+    """Delete an earlier output of this kind. Raises FileError for any other file."""
+    _check_file(file, kind)
+    try:
+        if file.is_file() and file.stat().st_size:
+            file.resolve().unlink()
+    except OSError as error:
+        raise FileError(f"{file}: cannot be written: {error.strerror}") from None
 
 
 def check_empty_directory(directory: Path, taken: Iterable[Path] = ()) -> None:
@@ -68,11 +180,19 @@ def make_directory(directory: Path) -> bool:
         raise FileError(f"{directory}: cannot be written: {error.strerror}") from None
 
 
-def write_text(file: Path, text: str | Iterable[str]) -> None:
+def write_files(texts: Mapping[Path, str], kind: OutputKind) -> None:
+    """Write files that belong together. If one of them may not be replaced, none is. Raises FileError."""
+    check_outputs(*((file, kind) for file in texts))
+    for file, text in texts.items():
+        write_text(file, text, kind)
+
+
+def write_text(file: Path, text: str | Iterable[str], kind: OutputKind | None = None) -> None:
     """Write all of ``text``, or of its pieces, in UTF-8; or leave the old file as it is and raise FileError.
 
-    A link is followed. A pipe or a device is written to directly.
+    It replaces only an earlier output of ``kind``. A link is followed. A pipe or a device is written to directly.
     """
+    _check_file(file, kind)
     pieces = [text] if isinstance(text, str) else text
     try:
         if file.exists() and not file.is_file():

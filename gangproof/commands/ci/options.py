@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, remove_earlier, write_text
 
 if TYPE_CHECKING:
     from gangproof.commands.ci.cases import Suite
@@ -37,9 +37,10 @@ class Reports:
         from gangproof.commands.ci.sarif import sarif_text
 
         suite = make()
-        for file, text in ((self.junit, junit_text), (self.sarif, sarif_text)):
-            if file is not None:
-                write_text(file, text(self.command, suite))
+        if self.junit is not None:
+            write_text(self.junit, junit_text(self.command, suite), OutputKind.JUNIT)
+        if self.sarif is not None:
+            write_text(self.sarif, sarif_text(self.command, suite), OutputKind.SARIF)
 
 
 def with_reports(command: Callable[..., int]) -> Callable[..., int]:
@@ -50,28 +51,11 @@ def with_reports(command: Callable[..., int]) -> Callable[..., int]:
     @functools.wraps(command)
     def reporting(junit: Path | None, sarif: Path | None, **others: Any) -> int:
         taken = [each for each in others.values() if isinstance(each, Path)]
-        for file, mark in ((junit, b"<testsuite"), (sarif, b"sarif-2.1.0")):
+        outputs = (junit, OutputKind.JUNIT), (sarif, OutputKind.SARIF)
+        check_outputs(*outputs, taken=taken)
+        for file, kind in outputs:
             if file is not None:
-                check_file(file, taken)
-                _remove_earlier(file, mark)
-                taken.append(file)
+                remove_earlier(file, kind)  # CI would mistake it for this run's, if the run fails or is killed
         return command(reports=Reports(str(click.get_current_context().info_name), junit, sarif), **others)
 
     return reporting
-
-
-def _remove_earlier(file: Path, mark: bytes) -> None:
-    """Delete an earlier report, which CI would mistake for this run's if the run fails or is killed.
-
-    Refuse any other file: in ``lint --sarif *.yaml``, the first manifest takes the place of the report's name.
-    """
-    if file.is_file():
-        try:
-            with file.open("rb") as stream:
-                beginning = stream.read(256)
-            if mark in beginning:
-                file.resolve().unlink()
-        except OSError as error:
-            raise click.FileError(str(file), error.strerror) from None
-        if beginning and mark not in beginning:
-            raise click.BadParameter(f"{file} exists and is not a report of this kind; refusing to overwrite it")

@@ -9,10 +9,9 @@ from pathlib import Path
 from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.searches import Search
 from gangproof.designs.reproduction.result import Manifests
-from gangproof.designs.specs import source_files
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_empty_directory, check_file, write_text
+from gangproof.runtime.files import OutputKind, check_empty_directory, check_outputs, write_text
 from model.explore import Saving
 from model.explore.search.checkpoint import check_target
 from model.language import Machine
@@ -32,8 +31,7 @@ class Outputs:
         """Raise UsageError if a file cannot be written, or would replace another of this run."""
         if exploration.names and self.manifests_for not in (None, *exploration.names, *BUILT_IN):
             raise UsageError(f"`only` leaves out {self.manifests_for}")
-        if self.html is not None:
-            check_file(self.html, [*source_files(search.machine), *(path for path in (checkpoint, resume) if path)])
+        check_outputs((self.html, OutputKind.PAGE), taken=(checkpoint, resume))
         if self.manifests is not None:
             search.check_properties([self.manifests_for])
             check_empty_directory(self.manifests, [path for path in (self.html, checkpoint, exploration.spill) if path])
@@ -45,7 +43,7 @@ class Outputs:
         if self.html is not None:
             from gangproof.designs.page import check_page
 
-            write_text(self.html, check_page(built, verdict))
+            write_text(self.html, check_page(built, verdict), OutputKind.PAGE)
         if self.manifests is None:
             return None
         from gangproof.designs.reproduction.folder import write_manifests

@@ -13,9 +13,9 @@ from gangproof.designs.diff.sides import (
     sides_of,
     with_parameter,
 )
-from gangproof.designs.specs import Condition, Spec, check_properties, source_files
+from gangproof.designs.specs import Condition, Spec, check_properties
 from gangproof.runtime.arguments import StrPath, bytes_of, check_limits, selection_of
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import shows_progress, states
 from model.difference import Difference
 from model.difference.observing import RefinementMapping
@@ -81,8 +81,7 @@ def diff(
     search = diff_search_for(sides, options, scopes=scopes, given=parameters)
     machines = search.machines
     check_properties(machines[1], options.names, machines[0], *search.other_machines)
-    if html is not None:
-        check_file(Path(html), [file for built in machines for file in source_files(built)])
+    check_outputs((html, OutputKind.PAGE))
 
     found = search.run()
 
@@ -93,5 +92,5 @@ def diff(
     if html is not None:
         from gangproof.designs.page import diff_page
 
-        write_text(Path(html), diff_page(found))
+        write_text(Path(html), diff_page(found), OutputKind.PAGE)
     return found

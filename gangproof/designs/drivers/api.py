@@ -28,13 +28,12 @@ from gangproof.designs.specs import (
     Spec,
     check_properties,
     current_machine,
-    source_files,
     takes_parameters,
 )
 from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, names_of, value_text
 from gangproof.runtime.errors import FileError, UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
@@ -165,9 +164,7 @@ def fuzz_driver(
             raise FileError(f"{replay} is a run of {saved.spec} with {' '.join(other)}; give the same parameters")
         built = scope.machine
         ignore = _property_names(built)
-    if output is not None:
-        own = [Path(driver.rpartition(":")[0] or driver)] if isinstance(driver, str) else []
-        check_file(Path(output), [*own, *source_files(built)])
+    check_outputs((output, OutputKind.FOUND_INPUT), taken=[replay])
 
     deadline = math.inf if time_limit is None else started + time_limit
     test = _Test(driver, options or {}, seed, deadline, progress and _with_present_stderr(progress))
@@ -264,7 +261,7 @@ def _property_names(built: Machine) -> list[str]:
 
 def with_saved_failure(result: FuzzedDriver, file: Path) -> FuzzedDriver:
     """Write the failure, and return the result with its ``file``."""
-    write_text(file, result.failure_json())
+    write_text(file, result.failure_json(), OutputKind.FOUND_INPUT)
     return replace(result, file=str(file))
 
 

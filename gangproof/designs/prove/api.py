@@ -25,13 +25,14 @@ from gangproof.designs.specs import (
 from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of, names_of, selection_of
 from gangproof.runtime.errors import UsageError
+from gangproof.runtime.files import OutputKind, check_outputs
 from gangproof.runtime.interrupts import answers_when_interrupted
 from gangproof.runtime.progress import Status, shows_progress
 from model.language.terms.properties import DEADLOCK_FREE
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove.certificate.check import Checked, tell_nobody
 from model.prove.certificate.contents import Written
-from model.prove.certificate.making import make_certificate, may_be_written
+from model.prove.certificate.making import make_certificate
 from model.prove.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
 from model.prove.needs import Limits
 from model.results.main_properties import theorem_of, why_unprovable
@@ -117,6 +118,7 @@ def prove(
         method = _METHODS[method]
     if assume is not None and not any_values:
         raise UsageError("`assume` needs `any_values`")
+    check_outputs((certificate, OutputKind.CERTIFICATE))
     if any_size or any_values:
         option = "`any_values`" if any_values else "`any_size`"
         changed = {
@@ -138,7 +140,6 @@ def prove(
         if certificate is not None:
             rechecking.check_not_sliced(family)
             rechecking.check_has_text(instance)
-            may_be_written(Path(certificate))
         if any_values is True and not properties:
             proved = _theorem(instance, family, samples, effort, deadline, progress)
         else:
@@ -149,8 +150,6 @@ def prove(
         raise UsageError("`effort` needs `any_values` or `any_size`")
     built = machine(spec, **parameters)
     check_properties(built.with_auxiliary(), names := names_of(properties))
-    if certificate is not None:
-        may_be_written(Path(certificate))
     proof = model.prove.prove(
         built,
         properties=built.with_parts(names),

@@ -16,7 +16,7 @@ from gangproof.designs.sweeps.grid import Grid, assignments_of
 from gangproof.designs.sweeps.plot import plot as draw
 from gangproof.runtime.arguments import StrPath, bytes_of, check_choice, selection_of, with_checked_limits
 from gangproof.runtime.errors import UsageError, UserError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from model.language import Machine
 from model.parameters.points import sizes_of
@@ -64,10 +64,7 @@ def sweep(
     if plot is not None and Path(plot).suffix.lower() != ".svg":
         raise UsageError(f"`plot` must end in .svg, not {plot}")
     instance = Instance.parse(spec)
-    taken = [instance.file] if instance.file else []
-    for file in (Path(each) for each in (results, csv, plot) if each):
-        check_file(file, taken)
-        taken.append(file)
+    check_outputs((csv, OutputKind.SWEEP_TABLE), (plot, OutputKind.PLOT), taken=[results])
     if only is not None and "only" in inspect.signature(instance.function).parameters:
         parameters["only"] = only  # the spec's own parameter, which is older than the option
         only = None
@@ -91,9 +88,9 @@ def sweep(
             found = replace(found, warnings=(*found.warnings, *there.warnings))
             found = replace(found, warnings=(*found.warnings, *_shrunk_tables(instance, found.grid, there)))
     if csv is not None:
-        write_text(Path(csv), sweep_csv(found))
+        write_text(Path(csv), sweep_csv(found), OutputKind.SWEEP_TABLE)
     if plot is not None:
-        write_text(Path(plot), draw(found.spec, found.grid, found.points))
+        write_text(Path(plot), draw(found.spec, found.grid, found.points), OutputKind.PLOT)
     return found
 
 

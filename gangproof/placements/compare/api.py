@@ -20,7 +20,6 @@ from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.runtime.arguments import StrPath, fields_of, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import make_directory
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems import default_policy
 from gangproof.systems.moves.results import AdvisedPlan
@@ -101,7 +100,9 @@ def compare(
     chosen = chosen_policies(policies)
     asked = objectives_of(objectives)
     if plots is not None:
-        make_directory(Path(plots))
+        from gangproof.placements.compare.plots import check_plots
+
+        check_plots(Path(plots))
 
     with reading(source, system, gang_seed, shared_gpus) as loaded:
         # Choose who takes part, and what is measured.

@@ -8,16 +8,23 @@ from html import escape
 from pathlib import Path
 
 from gangproof.placements.figures import placements as figures
-from gangproof.runtime.files import write_text
+from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_files
 from reference.cluster import PODS, Cluster, Placement
 from solver_placement.comparison.compare import Comparison
 
+_FILES = ("gap.svg", "utilisation.svg", "nodes.svg")
 WIDTH, LABEL, BAR, GAP = 860, 230, 18, 8
 COLOURS = ("#4477aa", "#ee6677", "#228833", "#ccbb44", "#66ccee", "#aa3377")
 """Paul Tol's bright scheme, which is colour-blind safe."""
 
 Bars = Sequence[tuple[str, Sequence[tuple[str, Fraction]]]]
 """Rows: a label, and for each bar its series and its value between 0 and 1."""
+
+
+def check_plots(folder: Path) -> None:
+    """Create ``folder``, and raise FileError unless the plots may be written into it."""
+    make_directory(folder)
+    check_outputs(*((folder / name, OutputKind.PLOT) for name in _FILES))
 
 
 def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[Path]:
@@ -32,14 +39,14 @@ def write_plots(folder: Path, cluster: Cluster, comparison: Comparison) -> list[
     allocations["optimal"] = comparison.shown_metrics.allocation
     types = sorted({t for shares in allocations.values() for t in shares if t != PODS})
     used = [(name, [(t, shares[t]) for t in types]) for name, shares in allocations.items()]
-    plots = {
-        "gap.svg": bars("Gap to the bound, in the first objective that has one", gaps),
-        "utilisation.svg": bars("Allocated share of node capacity", used),
-        "nodes.svg": node_picture(cluster, placements),
-    }
-    for name, text in plots.items():
-        write_text(folder / name, text)
-    return [folder / name for name in plots]
+    plots = (
+        bars("Gap to the bound, in the first objective that has one", gaps),
+        bars("Allocated share of node capacity", used),
+        node_picture(cluster, placements),
+    )
+    files = [folder / name for name in _FILES]
+    write_files(dict(zip(files, plots, strict=True)), OutputKind.PLOT)
+    return files
 
 
 def svg_document(title: str, height: int, body: Sequence[str]) -> str:

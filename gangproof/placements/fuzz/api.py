@@ -17,7 +17,7 @@ from gangproof.placements.compare.decision_order import decision_order
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_files
 from gangproof.runtime.progress import counting, shows_progress
 from gangproof.runtime.user_files import isolating
 from model.explore.hypothesis_home import hypothesis_in_cache
@@ -144,8 +144,7 @@ def fuzz(
     policy, options = one_setting(policy, options)
     if policy == RAY:
         raise UsageError("`policy` ray launches nodes and places no pods, so it cannot be fuzzed")
-    if output is not None:
-        check_file(Path(output), [Path(policy.rpartition(":")[0] or policy)] if isinstance(policy, str) else [])
+    check_outputs((output, OutputKind.FOUND_INPUT))
     # A policy in another process would change only a copy of a caller's list or object.
     can_copy_options = all(isinstance(each, str | int | float | None) for each in (options or {}).values())
     with isolating() if can_copy_options else nullcontext():
@@ -194,8 +193,7 @@ def fuzz(
 def saved(result: Fuzzed, file: Path) -> Fuzzed:
     """Write the result's cluster and trace, and return the result with its ``file`` and ``trace_file``."""
     files = contents(result, file)
-    for path, text in files.items():
-        write_text(path, text)
+    write_files(files, OutputKind.FOUND_INPUT)
     return replace(result, file=str(file), trace_file=str(list(files)[-1]) if len(files) > 1 else "")
 
 

@@ -12,7 +12,7 @@ from gangproof.inputs.job_table import Nodes
 from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import CONFIG
-from gangproof.inputs.simulation_input import SimulationInput, check_outputs, read_inputs
+from gangproof.inputs.simulation_input import SimulationInput, input_files, read_inputs
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.over_time.result import (
     ComparedOverTime,
@@ -33,7 +33,7 @@ from gangproof.placements.simulate.api import (
 )
 from gangproof.runtime.arguments import StrPath, check_limits, value_text
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
@@ -87,7 +87,9 @@ def compare_over_time(
     grid = [each for number, each in enumerate(grid) if each not in grid[:number]]
     names = [policy_name(policy, *OVER_TIME) for policy, _ in grid]
     choices = list(map(with_own_options, _choices(names, Choice(None, options, order, strict, time_limit)), grid))
-    check_outputs([jobs_csv], cluster, trace, settings, throughputs, file_of(nodes))
+    check_outputs(
+        (jobs_csv, OutputKind.JOB_RESULTS), taken=input_files(cluster, trace, settings, throughputs, file_of(nodes))
+    )
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     reads = read_inputs([(each.policy, each.options) for each in choices], *files)
     read = reads[names.index(OPTIMAL) if OPTIMAL in names else 0]
@@ -119,7 +121,7 @@ def compare_over_time(
     rows = tuple(_labelled(row, own) for row, (_, own) in zip(found.rows, grid, strict=True))
     if jobs_csv is not None:
         jobs = ((row.label, *job) for row, runs in zip(rows, by_policy, strict=True) for _, own in runs for job in own)
-        write_text(Path(jobs_csv), csv_lines(itertools.chain([COLUMNS], jobs)))
+        write_text(Path(jobs_csv), csv_lines(itertools.chain([COLUMNS], jobs)), OutputKind.JOB_RESULTS)
     return replace(found, rows=rows)
 
 

@@ -13,7 +13,7 @@ from gangproof.analysis.start_status import doubts_of, statuses_in_run
 from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups
-from gangproof.inputs.simulation_input import check_outputs
+from gangproof.inputs.simulation_input import input_files
 from gangproof.placements.compare.contenders import Row, chosen_policies
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.rankings.lineup import line_up
@@ -22,7 +22,7 @@ from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopp
 from gangproof.placements.rankings.scoring import Disqualified, Scorer
 from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst
 from gangproof.runtime.arguments import StrPath, with_checked_limits
-from gangproof.runtime.files import make_directory, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
 from gangproof.runtime.progress import Status, shows_progress
 from gangproof.systems import default_policy, run_scheduler, scheduler_of
 from reference.cluster import Caveat, Effect, Placement
@@ -78,7 +78,9 @@ def rank(
             if folder is not None:
                 make_directory(Path(folder))
         files = {} if worst_case is None else worst_files(Path(worst_case), lineup.rows)
-        check_outputs(list(files.values()), source)
+        plot = None if plots is None else Path(plots, "ranking.svg")
+        check_outputs((plot, OutputKind.PLOT))
+        check_outputs(*((file, OutputKind.FOUND_INPUT) for file in files.values()), taken=input_files(source))
         scorers = {row.label: Scorer(row, sampler) for row in lineup.rows}
         doubts = _doubts(lineup.rows)
         report = progress or (lambda *_: None)
@@ -118,10 +120,10 @@ def rank(
         warnings=lineup.warnings,
         doubts=doubts,
     )
-    if plots is not None:
+    if plot is not None:
         from gangproof.placements.rankings.figure import dot_plot
 
-        write_text(Path(plots, "ranking.svg"), dot_plot(ranking))
+        write_text(plot, dot_plot(ranking), OutputKind.PLOT)
     return ranking
 
 

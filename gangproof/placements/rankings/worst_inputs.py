@@ -16,7 +16,7 @@ from gangproof.placements.rankings.results import WorstInput
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sample, numbered
 from gangproof.placements.rankings.scoring import Scorer
 from gangproof.runtime.arguments import value_text
-from gangproof.runtime.files import write_text
+from gangproof.runtime.files import OutputKind, write_text
 from reference.cluster import Cluster
 from reference.framework.ties import TIE_SEED
 from reference.manifests import to_native
@@ -85,7 +85,7 @@ def write_worst(scorer: Scorer, file: Path, resource: str) -> WorstInput | None:
         return None
     row = scorer.row
     workload = scorer.sampler.workload(scorer.worst, row)
-    write_text(file, json.dumps(to_native(workload, omit_defaults=True), indent=1) + "\n")
+    write_text(file, json.dumps(to_native(workload, omit_defaults=True), indent=1) + "\n", OutputKind.FOUND_INPUT)
     command = ["gangproof", "compare", str(file), "--policy", row.policy, "--resource", resource]
     for name, value in (row.options or {}).items():
         command += ["--option", f"{name}={value_text(value)}"]

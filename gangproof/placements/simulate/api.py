@@ -18,12 +18,12 @@ from gangproof.inputs.job_table import Nodes
 from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import unread_settings, without_config
-from gangproof.inputs.simulation_input import SimulationInput, check_outputs, read_input, trace_warnings
+from gangproof.inputs.simulation_input import SimulationInput, input_files, read_input, trace_warnings
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import StrPath, value_text, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
 from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster
@@ -149,19 +149,22 @@ def simulate_cluster(
     policy = policy_name(policy, *OVER_TIME)
     if time_limit is not None and policy != OPTIMAL:
         raise UsageError("`time_limit` applies only to the policy optimal")
-    check_outputs((log, jobs_csv, gantt), cluster, trace, settings, throughputs, file_of(nodes))
+    inputs = input_files(cluster, trace, settings, throughputs, file_of(nodes))
+    check_outputs(
+        (log, OutputKind.EVENT_LOG), (jobs_csv, OutputKind.JOB_RESULTS), (gantt, OutputKind.PLOT), taken=inputs
+    )
     files = cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns
     read = read_input(*files, policy=policy, options=options)
     result = run_policy(read, Choice(policy, options, order, strict, time_limit), seed, progress=progress)
     if log is not None:
         head = {"policy": result.policy, "order": order, "strict": strict, "seed": seed}
-        write_text(Path(log), (line + "\n" for line in lines(head, result.run.log)))
+        write_text(Path(log), (line + "\n" for line in lines(head, result.run.log)), OutputKind.EVENT_LOG)
     if jobs_csv is not None:
-        write_text(Path(jobs_csv), csv_lines(job_rows([(result.policy, seed, result.run)])))
+        write_text(Path(jobs_csv), csv_lines(job_rows([(result.policy, seed, result.run)])), OutputKind.JOB_RESULTS)
     if gantt is not None:
         from gangproof.placements.figures.gantt import gantt as gantt_chart
 
-        write_text(Path(gantt), gantt_chart(result.run))
+        write_text(Path(gantt), gantt_chart(result.run), OutputKind.PLOT)
     return result
 
 

@@ -12,14 +12,14 @@ from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.job_table import Nodes, Table, objectives_for, policy_for, with_table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups, unread_settings, without_config
-from gangproof.inputs.simulation_input import check_outputs
+from gangproof.inputs.simulation_input import input_files
 from gangproof.placements.compare.contenders import chosen_policies, rows_of
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import Status, shows_progress
 from gangproof.systems import default_policy
 from reference.cluster import Caveat, Cluster, Placement
@@ -97,7 +97,7 @@ def worst_case(
     if len(chosen) > 1:
         raise UsageError("the search for the worst case takes one policy, with one value of each option")
     source = with_table(cluster, nodes, columns, system, gang_seed=gang_seed, shared_gpus=shared_gpus)
-    check_outputs([output], source)
+    check_outputs((output, OutputKind.FOUND_INPUT), taken=input_files(source))
     named = decisive(objectives_of(objectives) or objectives_for(source))
     if named not in ((), ("admission",), (AMOUNT,)):
         raise UsageError(
@@ -132,7 +132,11 @@ def worst_case(
     else:
         tie_seed = None
     if output is not None:
-        write_text(Path(output), json.dumps(to_native(found.cluster, omit_defaults=True), indent=1) + "\n")
+        write_text(
+            Path(output),
+            json.dumps(to_native(found.cluster, omit_defaults=True), indent=1) + "\n",
+            OutputKind.FOUND_INPUT,
+        )
     caveats = (*run.caveats, *unread_settings(own.cluster, own.other_systems, row.policy))
     return WorstCase(
         policy=row.label,

@@ -9,7 +9,7 @@ from gangproof.review.snapshots import Snapshot, take_snapshot
 from gangproof.review.snapshots.snapshot_ray import RaySnapshot, snapshot_ray
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 
 
 @overload
@@ -64,10 +64,10 @@ def snapshot(
     if output is not None:
         if Path(output).suffix.lower() in (".gz", ".csv"):
             raise UsageError("a snapshot is plain JSON; to compress it, use `-o - | gzip`")
-        check_file(Path(output), [configuration] if configuration else [])
+        check_outputs((output, OutputKind.SNAPSHOT))
     taken = take_snapshot(context, kubeconfig=configuration, timeout=timeout)
     if anonymize:
         taken = taken.anonymized()
     if output is not None:
-        write_text(Path(output), taken.lines())
+        write_text(Path(output), taken.lines(), OutputKind.SNAPSHOT)
     return taken

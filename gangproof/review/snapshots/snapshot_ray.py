@@ -17,7 +17,7 @@ from typing import Any, Final
 
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from reference.errors import InputError, shorten
 from reference.schedulers.ray.cluster_files import SNAPSHOT, RayNodes, read_files
 
@@ -57,7 +57,7 @@ def snapshot_ray(
     if output is not None:
         if Path(output).suffix.lower() in (".gz", ".csv"):
             raise UsageError("a snapshot is plain JSON; to compress it, use `-o - | gzip`")
-        check_file(Path(output), [Path(config)] if config else [])
+        check_outputs((output, OutputKind.SNAPSHOT), taken=[config])
     cluster = _cluster(config) if config else None
     taken_at = datetime.now(UTC).replace(microsecond=0).isoformat()
     found = _probe([str(python)] if python else _interpreter(), address, timeout)
@@ -70,7 +70,7 @@ def snapshot_ray(
     content |= {key: found[key] for key in ("status", "placement_groups", "actors") if key in found}
     taken = RaySnapshot(content, source)
     if output is not None:
-        write_text(Path(output), taken.lines())
+        write_text(Path(output), taken.lines(), OutputKind.SNAPSHOT)
     return taken
 
 

@@ -27,7 +27,7 @@ from gangproof.review.whatif.moved_pods import with_order_caveats
 from gangproof.review.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
-from gangproof.runtime.files import check_file, write_text
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems import default_policy
 from reference.cluster import Cluster
@@ -79,8 +79,7 @@ def what_if(
     inputs, manifests, files, drained, asked = paths_of(paths), *map(_texts, (submit, patches, drain, gangs))
     is_changed = bool(files or add_nodes or drained)
     _check_question(is_changed=is_changed, has_gangs=bool(manifests or asked), needs_gangs=bool(moves or durations))
-    if output is not None:
-        check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
+    check_outputs((output, OutputKind.PAGE))
     with total_limit(chosen_total(total_time_limit, time_limit), time_limit):
         source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
         found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
@@ -105,7 +104,7 @@ def what_if(
     if comparison is not None and output is not None:
         from gangproof.review.page import render
 
-        write_text(Path(output), render(comparison.after, comparison))
+        write_text(Path(output), render(comparison.after, comparison), OutputKind.PAGE)
     warnings = tuple(map(str, found.after.collection.notices.result()))
     if unused := known.unmatched():
         warnings += (f"{durations}: no workload matches {sample(unused)}",)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
 from pathlib import Path
 
+from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from model.language import Machine
 from model.language.terms.properties import NO_FAULT
 from model.lowering.lower import lower
@@ -25,8 +25,6 @@ from model.results.proof import Claimed, Lemma, Proof
 from model.results.verdict import Outcome
 
 _CVC5_SECONDS = 20
-_HEAD = 65_536
-"""A certificate identifies itself within this many bytes."""
 
 
 def certificate_of(machine: Machine, proof: Proof, time_limit: float | None = None) -> Written | None:
@@ -87,7 +85,7 @@ def _with_no_fault(machine: Machine, proof: Proof, time_limit: float | None) -> 
 
 def write_certificate(machine: Machine, proof: Proof, path: Path, time_limit: float | None = None) -> Written | None:
     """Atomically write the certificate of ``proof``, if there is one, to ``path``. Raises FileError on failure."""
-    may_be_written(path)
+    check_outputs((path, OutputKind.CERTIFICATE))
     written = certificate_of(machine, proof, time_limit)
     return None if written is None else store(written, path)
 
@@ -96,40 +94,10 @@ def store(written: Written, path: Path) -> Written:
     """Atomically write a certificate that is within the limits. Raises FileError."""
     if written.lemmas > MAX_LEMMAS:
         raise FileError(f"{path}: the proof has {written.lemmas:,} lemmas; a certificate holds at most {MAX_LEMMAS:,}")
-    if len(data := written.text.encode()) > LARGEST:
+    if len(written.text.encode()) > LARGEST:
         raise FileError(f"{path}: the certificate exceeds {LARGEST // 2**20} MiB; select fewer properties with --only")
-    part = path.with_name(f"{path.name}.{os.getpid()}.part")
-    try:
-        try:
-            part.write_bytes(data)
-            part.replace(path)
-        finally:
-            part.unlink(missing_ok=True)
-    except OSError as error:
-        raise FileError(f"{path}: cannot be written: {error.strerror}") from None
+    write_text(path, written.text, OutputKind.CERTIFICATE)
     return written
-
-
-def may_be_written(path: Path) -> None:
-    """Raise FileError if ``path`` is not writable, or holds something other than a certificate."""
-    try:
-        if path.exists():
-            if not path.is_file():
-                raise FileError(f"{path}: cannot be written: not a regular file")
-            with path.open("rb") as there:
-                if there.read(_HEAD) and not _is_certificate(path):
-                    raise FileError(f"{path}: exists and is not a certificate; refusing to overwrite it")
-        elif not path.parent.is_dir():
-            raise FileError(f"{path}: cannot be written: directory {path.parent} does not exist")
-        if not os.access(path.parent, os.W_OK):
-            raise FileError(f"{path}: cannot be written: directory {path.parent} is not writable")
-    except OSError as error:
-        raise FileError(f"{path}: cannot be written: {error.strerror}") from None
-
-
-def _is_certificate(path: Path) -> bool:
-    with path.open("rb") as there:
-        return b":gangproof-certificate" in there.read(_HEAD)
 
 
 def _formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | OfAll, ...]:

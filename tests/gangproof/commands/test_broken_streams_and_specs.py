@@ -89,7 +89,7 @@ def test_a_time_limit_is_a_number_of_seconds(capsys: pytest.CaptureFixture[str],
 
 def test_a_page_goes_where_the_link_points_and_leaves_other_files_alone(tmp_path: Path) -> None:
     page, link, other = tmp_path / "page.html", tmp_path / "link.html", tmp_path / "page.html.part"
-    page.write_text("old")
+    page.touch()
     other.write_text("mine")
     link.symlink_to(page)
     write_text(link, "new")

@@ -15,7 +15,7 @@ from model.lowering.lower import lower
 from model.parameters.smt.solving import Deadline, OutOfTime, ask_also
 from model.prove import prove
 from model.prove.certificate.check import Answer
-from model.prove.certificate.making import certificate_of, may_be_written, write_certificate
+from model.prove.certificate.making import certificate_of, write_certificate
 from model.prove.certificate.read import read_certificate
 from model.prove.certificate.syntax import symbol
 from model.prove.claims import claims
@@ -222,15 +222,14 @@ def test_different_names_are_different_symbols() -> None:
 def test_another_file_is_not_overwritten(text: str, gang: Machine, tmp_path: Path) -> None:
     spec, old = tmp_path / "victim.py", tmp_path / "old.smt2"
     spec.write_text("a spec")
-    with pytest.raises(FileError, match=r"victim\.py: exists and is not a certificate"):
-        may_be_written(spec)
+    proof = prove(gang)
+    with pytest.raises(FileError, match=r"victim\.py would be overwritten, but it is not a certificate"):
+        write_certificate(gang, proof, spec)
     old.write_text(text)
-    may_be_written(old)
-    may_be_written(tmp_path / "new.smt2")
     for where in (Path("/dev/full"), tmp_path / "none" / "a", tmp_path):
         with pytest.raises(FileError, match="cannot be written"):
-            may_be_written(where)
-    write_certificate(gang, prove(gang), old)
+            write_certificate(gang, proof, where)
+    write_certificate(gang, proof, old)
     assert [each.name for each in sorted(tmp_path.iterdir())] == ["old.smt2", "victim.py"]
 
 
