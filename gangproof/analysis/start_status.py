@@ -13,8 +13,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.one_order import controller_doubts, quota_races
 from gangproof.analysis.support import Support, victim_races
-from reference.cluster import Cluster, Placement, Reason, ReasonCode
-from reference.cluster.reasons import CaveatCode
+from reference.cluster import Cluster, Reason, ReasonCode
 from reference.dynamics import Scheduler
 from reference.framework import PolicyRun
 from reference.framework.registry import is_external
@@ -94,16 +93,6 @@ def statuses_in_run(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> d
 def doubts_of(statuses: Mapping[str, StartStatus]) -> dict[str, str]:
     """Return the gangs whose start is open, with the reason."""
     return {name: str(status.reason) for name, status in statuses.items() if status.is_open}
-
-
-def doubts_about_slurm(cluster: Cluster, placement: Placement) -> dict[str, str]:
-    """These are about our reading of a job or a node, so they hold under every policy."""
-    return {
-        caveat.gang: caveat.text
-        for caveat in cluster.caveats
-        if caveat.code is CaveatCode.SLURM_REASON
-        or (caveat.code is CaveatCode.UNKNOWN_ROOM and caveat.gang in placement.pending)
-    }
 
 
 def timeouts_of(statuses: Mapping[str, StartStatus]) -> dict[str, tuple[str, ...]]:

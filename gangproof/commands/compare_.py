@@ -113,8 +113,8 @@ def command(
     share of --resource that they leave waiting. Without --policy, the scheduler's placement settings and a few packers
     take part. Ctrl-C or the time limit prints the samples so far, with exit status 3.
 
-    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time. A final
-    objective nodes only breaks ties, and needs no proof.
+    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time, or the
+    input says too little. A final objective nodes only breaks ties, and needs no proof.
     """
     if samples is not None:
         options = without_default_limits(options)
@@ -138,7 +138,7 @@ def command(
     if isinstance(result, ComparisonReport):
         warnings = None if as_json else shown_warnings(result, verbose=verbose)
         print_result(result, as_json, warnings=warnings, with_placements=placements, verbose=verbose)
-        is_proved = all(policy.standing.proven for policy in result.comparison.policies)
+        is_proved = not result.doubts and all(policy.standing.proven for policy in result.comparison.policies)
     else:
         print_result(result, as_json)
         is_proved = all(row.proven and not row.doubts for row in result.rows)

@@ -42,6 +42,7 @@ def schemas() -> Iterator[tuple[Path, str]]:
         schema = msgspec.json.schema(written, schema_hook=_CUSTOM.__getitem__)
         if schema["$defs"].pop(Effect.__name__, None):  # answers leave out the effects of a caveat
             del schema["$defs"]["Caveat"]["properties"]["effects"]
+            del schema["$defs"]["Caveat"]["properties"]["is_about_input"]
         if name == "sweep":
             for stored_only in ("changes", "wording", "release"):
                 del schema["$defs"]["Point"]["properties"][stored_only]

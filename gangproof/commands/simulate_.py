@@ -111,8 +111,8 @@ def command(
     checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
     shortest. Walks never prove a property.
 
-    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found, or the
-    schedule of optimal is not proved to be the best).
+    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found, the
+    schedule of optimal is not proved to be the best, or the input says too little).
     """
     if target is None and options["trace"] is None:
         raise click.UsageError("Missing argument 'SPEC|INPUT|TRACE'.", ctx)
@@ -151,7 +151,7 @@ def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **o
     print_result(result, as_json)
     if result.violations:
         return 1
-    return _UNKNOWN if result.status == "feasible" else 0
+    return _UNKNOWN if result.status == "feasible" or result.doubts else 0
 
 
 def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: bool, **options: Any) -> int:
@@ -165,7 +165,7 @@ def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: 
     print_result(result, as_json)
     if result.violations:
         return 1
-    return _UNKNOWN if result.status == "feasible" else 0
+    return _UNKNOWN if result.status == "feasible" or result.doubts else 0
 
 
 def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:

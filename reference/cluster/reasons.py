@@ -191,12 +191,8 @@ class CaveatCode(enum.Enum):
     """The gang is a Job of a JobSet, and may finish while another of its Jobs waits."""
     SERVICES = "Services"
     """The input lacks the cluster's Services, so more pods may be spread than in the model."""
-    SLURM_REASON = "Slurm's reason"
-    """Slurm has found no room for the gang, although it fits as we read it."""
     UNKNOWN_REQUEUE = "unknown requeue"
     """The input does not show which running jobs Slurm would requeue."""
-    UNKNOWN_ROOM = "unknown room"
-    """Slurm may put the gang on a node that we cannot read."""
     VALIDATING_POLICY = "ValidatingAdmissionPolicy"
     VICTIM_ORDER = "victim order"
     """Whether the gang gets quota depends on the order in which victims release theirs."""
@@ -219,6 +215,9 @@ class Caveat:
     gang: str = ""
     effects: Effect = field(default=Effect.BLOCKS, compare=False, repr=False, kw_only=True, metadata={"json": False})
     """Which answers it puts in doubt. By default, the gang cannot be said to start."""
+    is_about_input: bool = field(default=False, compare=False, repr=False, kw_only=True, metadata={"json": False})
+    """Whether a request or the room may differ from what we have read. Its doubts then hold under every policy, and for
+    the optimum. Those of other caveats hold only for the cluster's own scheduler."""
 
     @classmethod
     def of(cls, code: CaveatCode, text: str, gang: str = "", *, effects: Effect = Effect.BLOCKS) -> Caveat:

@@ -103,7 +103,7 @@ def _caveats(affected: Mapping[tuple[tuple[_Policy, ...], Effect], list[str]], g
         changes_pods = policies[0].kind == _MUTATING and Effect.BLOCKS in effects
         text = _text(policies)
         for name in [""] if changes_pods or len(names) == gang_count else names:
-            caveat = Caveat(policies[0].kind, text, name)
+            caveat = Caveat(policies[0].kind, text, name, is_about_input=True)
             combined[caveat] = combined.get(caveat, Effect.ADMITS if changes_pods else Effect.NONE) | effects
     return (replace(caveat, effects=effects) for caveat, effects in combined.items())
 

@@ -17,6 +17,7 @@ from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import BUDGET, CORE, Object, is_stored, timestamp
 from reference.manifests.core.templates import at, merged, text_at
+from reference.manifests.dropped_fields import refuse_misspelt_node
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.helm.installations import Installations
 from reference.manifests.helm.releases import RELEASE_KINDS
@@ -203,7 +204,7 @@ class Collection(Contents):
             self._note_unlisted(root, missing.string_map())
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
-            self.notices.caveat(root, Caveat.of(CaveatCode.PARTIAL_LIST, text))
+            self.notices.caveat(root, Caveat(CaveatCode.PARTIAL_LIST.value, text, is_about_input=True))
             self.notices.unread_work.add(CaveatCode.PARTIAL_LIST.value)
 
     def _note_unlisted(self, root: Field, reasons: Mapping[str, str]) -> None:
@@ -225,7 +226,8 @@ class Collection(Contents):
             elif not resource.endswith(f".{compute_classes.GROUP}"):
                 effects = Effect.BLOCKS
         names = ", ".join(f"{resource} ({reason})" for resource, reason in reasons.items())
-        self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
+        text = f"the snapshot could not list {names}"
+        self.notices.caveat(root, Caveat("snapshot", text, effects=effects, is_about_input=True))
 
     def _add_kindless(self, field: Field, is_named: bool) -> None:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):
@@ -266,7 +268,8 @@ class Collection(Contents):
             self.helm.add_release(field, group, kind)
             return
         if group not in groups:
-            self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind)
+            of_group = [known for known, own in self._groups.items() if group in own]
+            self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind, of_group)
             return
         if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
             self.notices.caveat(
@@ -301,6 +304,8 @@ class Collection(Contents):
         if is_named and file in self.named_files and file != field.document.file and first.field.value == field.value:
             return
         if kind == "Node":
+            if not is_stored(field):
+                refuse_misspelt_node(field)
             node = read_node(field, self.notices)
             self.add_node(node, field)
             note_node(node, self.index)

@@ -1,7 +1,6 @@
 """The fields of each kind: modelled, irrelevant to scheduling, or not modelled.
 
-A gang that uses a field that is not modelled, or that this table does not know, carries a caveat. In a manifest, a
-misplaced or misspelled field only gets a warning.
+A gang that uses a field that is not modelled, or that this table does not know, carries a caveat.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.templates import mapping_at, section
-from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake
+from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake, misspelt_in_workload
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -232,16 +231,27 @@ ANNOTATIONS: Final = {
     "alpha.jobset.sigs.k8s.io/node-selector": "the jobs may take any domain",
 }
 """Annotations of pods and workloads that are not modelled."""
+_OF_THE_SCHEDULER: Final = frozenset(
+    {
+        "admissionScope.admissionMode",
+        "concurrentAdmissionPolicy",
+        "kueue.x-k8s.io/elastic-job",
+        "kueue.x-k8s.io/pod-group-fast-admission",
+        "minResources",
+        "preemptMinRuntime",
+        "preemptionGates",
+        "reclaimMinRuntime",
+        "volcano.sh/task-priority",
+    }
+)
+"""The fields and annotations that change only what the scheduler does, and not which placements are possible."""
 
 
 def pod_caveats(pod: Field) -> Iterator[Caveat]:
     """Yield the caveats of a pod or a pod template."""
-    return _caveats(pod, TABLE[CORE, "Pod"])
-
-
-def pod_warnings(pod: Field) -> Iterator[str]:
-    """Yield the other fields of a new pod that the API server drops."""
-    return dropped_in_pod(pod, _all_names())
+    yield from _caveats(pod, TABLE[CORE, "Pod"])
+    if not is_stored(pod):
+        yield from dropped_in_pod(pod, _all_names())
 
 
 def template_caveats(template: Field) -> Iterator[Caveat]:
@@ -253,18 +263,22 @@ def template_caveats(template: Field) -> Iterator[Caveat]:
     for member in ("matchLabelKeys", "mismatchLabelKeys"):
         for key in (each.string() for term in terms for each in term.list_of(member)):
             if key not in labels:
-                yield Caveat(member, f"{key} in {member} is ignored: the pod template does not have this label")
+                text = f"{key} in {member} is ignored: the pod template does not have this label"
+                yield Caveat(member, text, is_about_input=True)
 
 
 def object_caveats(obj: Object) -> Iterator[Caveat]:
     """Yield the caveats of a workload, a PodGroup or a queue."""
-    return _caveats(obj.field, TABLE.get((obj.group, RUN_KINDS.get(obj.kind, obj.kind))))
+    yield from _caveats(obj.field, TABLE.get((obj.group, RUN_KINDS.get(obj.kind, obj.kind))))
+    if not is_stored(obj.field):
+        yield from misspelt_in_workload(obj.field)
 
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     for key in sorted(ANNOTATIONS.keys() & mapping_at(obj, "metadata", "annotations").keys()):
         effects = _EFFECTS.get(ANNOTATIONS[key], Effect.BLOCKS)
-        yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}", effects=effects)
+        text = f"the annotation {key} is not modelled: {ANNOTATIONS[key]}"
+        yield Caveat(key, text, effects=effects, is_about_input=key not in _OF_THE_SCHEDULER)
     if "pod-group.scheduling.sigs.k8s.io/name" in mapping_at(obj, "metadata", "labels"):
         yield Caveat(
             "pod-group label",
@@ -281,12 +295,14 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
             consequence = row.not_modelled[rule]
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
             effects = _EFFECTS.get(consequence, Effect.BLOCKS)
-            yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}", effects=effects)
+            is_about_input = effects is Effect.BLOCKS and path not in _OF_THE_SCHEDULER
+            text = f"spec.{rule} {extent}: {consequence}"
+            yield Caveat(f"spec.{path}", text, effects=effects, is_about_input=is_about_input)
     for key in unknown:
-        if spec[key] and not is_stored(obj) and is_mistake(key, row.names(), _all_names()):
-            yield Caveat(f"spec.{key}", dropped("spec", key, row.names()), effects=Effect.NONE)
+        if spec[key] is not None and not is_stored(obj) and is_mistake(key, row.names(), _all_names()):
+            yield dropped("spec", key, row.names())
         elif spec[key]:
-            yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored")
+            yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored", is_about_input=True)
 
 
 @functools.cache

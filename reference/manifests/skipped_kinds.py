@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.templates import at
+from reference.manifests.dropped_fields import likely_meant
 from reference.parsing.document import Field
 
 _POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
@@ -34,8 +36,8 @@ class SkippedKinds:
         self._kinds: dict[str, Field] = {}
         self._controllers: list[tuple[Field, str]] = []
 
-    def add(self, field: Field, kind: str) -> None:
-        """Skip an object."""
+    def add(self, field: Field, kind: str, known: Collection[str] = ()) -> None:
+        """Skip an object. ``known`` are the kinds of its API group that are read."""
         if is_irrelevant(field, kind):
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
@@ -43,13 +45,17 @@ class SkippedKinds:
                 field,
                 Caveat("skipped files", f"{field.document.file} has a {kind}, not objects", effects=Effect.ASSUMES),
             )
+        elif not is_stored(field) and (meant := likely_meant(kind, known)):
+            text = f"skipping the unknown kind {kind} (did you mean {meant}?)"
+            self._notices.caveat(field, Caveat(kind, text, effects=Effect.BLOCKS | Effect.ADMITS, is_about_input=True))
+            self._notices.unread_work.add(kind)
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)
         elif is_stored(field):  # its pods are read regardless of their owner
             self._controllers.append((field, kind))
         else:
             text = f"skipping unsupported kind {kind}: the pods that it would create are not counted"
-            self._notices.caveat(field, Caveat(kind, text))
+            self._notices.caveat(field, Caveat(kind, text, is_about_input=True))
             self._notices.unread_work.add(kind)
 
     def report(self) -> None:

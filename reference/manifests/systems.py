@@ -21,8 +21,7 @@ from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.peers import link_peers, note_missing_services
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.assembly.uncounted_usage import usage_doubts
-from reference.manifests.assembly.unread_objects import unread_doubts
-from reference.manifests.assembly.unread_rivals import has_ended, rival_doubts
+from reference.manifests.assembly.unread import has_ended, unread_caveats
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.leftovers import Leftovers
@@ -176,9 +175,7 @@ def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: F
         notices.general_caveat(caveat)
     notices.caveats.update(dict.fromkeys(disagreements(cluster, builder.collection)))
     notices.caveats.update(dict.fromkeys(usage_doubts(builder, cluster)))
-    for unread in notices.unread.values():
-        notices.caveats.update(dict.fromkeys(unread_doubts(unread, cluster)))
-    notices.caveats.update(dict.fromkeys(rival_doubts(notices.unread.values(), cluster)))
+    notices.caveats.update(dict.fromkeys(unread_caveats(notices.unread.values(), cluster)))
     check_enforcement(builder, cluster)
     note_policies(builder.collection, cluster)
     note_missing_services(builder.collection, cluster, builder.pods)

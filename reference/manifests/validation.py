@@ -24,7 +24,7 @@ def pod_refusals(pod: Field) -> Iterator[Caveat]:
     spec = section(pod, "spec")
     of_pod = {name for key in _AMOUNTS for name in mapping_at(spec, "resources", key)}
     for name in sorted(name for name in of_pod if not is_pod_level(name)):
-        yield Caveat(
+        yield _refusal(
             "spec.resources",
             f"{name} belongs in the resources of a container, not of the pod: "
             "the API server refuses the pod, or by default before 1.34 drops the request",
@@ -35,7 +35,8 @@ def pod_refusals(pod: Field) -> Iterator[Caveat]:
         for key in _AMOUNTS:
             for name, quantity in section(container, "resources", key).members():
                 if _is_extended(name) and is_fraction(quantity.scalar()):
-                    yield Caveat("resources", f"the API server refuses a container that asks for a fraction of {name}")
+                    text = f"the API server refuses a container that asks for a fraction of {name}"
+                    yield _refusal("resources", text)
 
 
 def _limit_refusals(holder: Field, what: str) -> Iterator[Caveat]:
@@ -48,13 +49,17 @@ def _limit_refusals(holder: Field, what: str) -> Iterator[Caveat]:
         if excess > 0 or (excess and must_be_equal):
             relation = "differs from" if must_be_equal else "exceeds"
             fault = f"{name} request of {request.scalar()} {relation} its limit of {limit.scalar()}"
-            yield Caveat("resources", f"the API server refuses {what} whose {fault}")
+            yield _refusal("resources", f"the API server refuses {what} whose {fault}")
 
 
 def job_refusals(workload: Workload) -> Iterator[Caveat]:
     """Yield the refusal of a Job, whether the user submits it or a controller creates it."""
     if any(pod_set.job_restart_policy == "Always" for pod_set in workload.pod_sets):
-        yield Caveat("restartPolicy", "the API server refuses a Job whose pods have restartPolicy: Always")
+        yield _refusal("restartPolicy", "the API server refuses a Job whose pods have restartPolicy: Always")
+
+
+def _refusal(subject: str, text: str) -> Caveat:
+    return Caveat(subject, text, is_about_input=True)
 
 
 def _is_extended(resource: str) -> bool:

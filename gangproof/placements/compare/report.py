@@ -40,6 +40,8 @@ class Compared:
     """By policy, the replay of the running pods, if they strand a gang."""
     plans: Mapping[str, AdvisedPlan] = field(default_factory=dict, kw_only=True)
     """By bundled policy, the steps that start a stranded gang."""
+    doubts: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    """The gangs about which the input says too little for this answer, each with the reason."""
     drawn_ties: frozenset[str] = field(default=frozenset(), kw_only=True)
     """The rows that have the option ``tie_seed``."""
     is_of_table: bool = field(default=False, kw_only=True)

@@ -7,7 +7,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from functools import partial
 
-from gangproof.analysis.start_status import doubts_about_slurm, doubts_of, statuses_in_run, timeouts_of
+from gangproof.analysis.input_doubts import input_doubts
+from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.decision_order import decision_order
 from gangproof.placements.compare.dropped_rules import dropped_for_all
@@ -25,7 +26,7 @@ from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import is_external, without_validation
 from reference.framework.ties import TIE_SEED
 from solver_placement.comparison.allowance import Allowance, calls_within
-from solver_placement.comparison.compare import MANY_NODES, Contender, PolicyResult, Studies
+from solver_placement.comparison.compare import MANY_NODES, Comparison, Contender, PolicyResult, Studies
 from solver_placement.comparison.compare import compare as compare_with_optimum
 from solver_placement.comparison.lazy_fields import replace_lazily
 from solver_placement.comparison.stranding import Stranding
@@ -95,7 +96,13 @@ def compare_rows(
         studies=studies,
     )
     runs = {label: runner.whole for label, runner in runners.items() if runner.whole}
-    results = tuple(runners[each.name].with_statuses(each) for each in found.policies)
+    of_input = {
+        each.name: input_doubts(inputs[each.name], each.placement, could_start=_with_room(found, each))
+        for each in found.policies
+    }
+    results = tuple(
+        runners[each.name].with_statuses(replace(each, doubts=of_input[each.name])) for each in found.policies
+    )
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
         found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
@@ -111,8 +118,19 @@ def compare_rows(
         dropped_rules=dropped_for_all(dropped_features, list(runners), own_options),
         clusters={row.label: row.cluster for row in rows},
         plans=plans,
+        doubts={gang: doubt for doubts in of_input.values() for gang, doubt in doubts.items()},
         drawn_ties=frozenset(row.label for row in rows if TIE_SEED in (row.options or {})),
     )
+
+
+def _with_room(found: Comparison, result: PolicyResult) -> set[str]:
+    """Return the gangs that the answer says could start: in the optimum, after moves, or with better packing."""
+    gangs = {*found.solution.placement.admitted, *(found.moves.gangs if found.moves else ())}
+    if result.stranding:
+        gangs.update(result.stranding.gangs, result.stranding.plan.gangs)
+    if result.losses:
+        gangs.update(result.losses.packing.gangs, result.losses.passed_over)
+    return gangs
 
 
 def _caveats_of_runs(cluster: Cluster, runs: Collection[PolicyRun], results: Sequence[PolicyResult]) -> list[Caveat]:
@@ -156,17 +174,15 @@ class _Runner:
         return decision_order(run, self._row.options, follows_priority=follows_priority)
 
     def with_statuses(self, result: PolicyResult) -> PolicyResult:
-        """Add the starts that follow a timeout. Only the cluster's own scheduler is a prediction, and has doubts."""
+        """Add the starts that follow a timeout. Only the cluster's own scheduler is a prediction, with more doubts."""
         row = self._row
-        if doubts := doubts_about_slurm(row.cluster, result.placement):
-            return replace(result, doubts=doubts)
         if self.whole is None or is_external(row.policy):
             return result
         scheduler = scheduler_of(row.policy, row.options)
         if not row.cluster.system or row.policy != default_policy(row.cluster):
             return replace(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
         statuses = statuses_in_run(row.cluster, self.whole, scheduler)
-        return replace(result, doubts=doubts_of(statuses), after_timeouts=timeouts_of(statuses))
+        return replace(result, doubts={**result.doubts, **doubts_of(statuses)}, after_timeouts=timeouts_of(statuses))
 
 
 def with_settings_tried(

@@ -10,7 +10,7 @@ from gangproof.output.owners import showing_owners
 from gangproof.output.text import WIDTH, counted, paragraph, table
 from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime
 from gangproof.placements.simulate.answer import span, unit_for
-from gangproof.placements.wording.placement import caveats_text, release_text
+from gangproof.placements.wording.placement import caveats_text, release_text, unknown_text
 from reference.errors import series
 from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
@@ -53,7 +53,7 @@ def headline(result: ComparedOverTime) -> str:
     parts += dict.fromkeys(common)
     if result.skipped_rows:
         parts.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    return ", ".join(parts)
+    return unknown_text(result.doubts) + ", ".join(parts)
 
 
 def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:

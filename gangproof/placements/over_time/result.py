@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.simulation_input import SimulationInput
 from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_one
@@ -83,6 +84,11 @@ class ComparedOverTime(AboutCluster):
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
     skipped_rows: int
+
+    @property
+    def doubts(self) -> dict[str, str]:
+        """The jobs or parts of the input that we could not read in full, each with the reason."""
+        return doubts_over_time(self.caveats)
 
     @property
     def policy_names(self) -> list[str]:

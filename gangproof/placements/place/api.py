@@ -17,9 +17,8 @@ from gangproof.placements.compare.new_nodes import Launches
 from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
-from reference.cluster import Caveat, Cluster
+from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
-from reference.cluster.reasons import CaveatCode
 from reference.framework.policy import with_gangs_on_hold
 from reference.parsing.pipes import pipes_read_once
 from solver_placement.comparison.scarce_resource import checked_resource, needed_by
@@ -158,29 +157,19 @@ def place(
                 options["objectives"] = _objectives(chosen, cluster, loaded.cluster, resource)
                 solution = _solve(loaded.cluster, **options)
             warnings = loaded.warnings_with(solution.cluster.caveats)
-            doubts = _doubts(loaded.cluster, solution, is_about_all=not gangs)
+            doubts = _doubts(loaded.cluster, solution.placement, of_chosen_gangs=bool(gangs))
             result = Placed(**fields_of(solution), snapshot=loaded.cluster, warnings=warnings, doubts=doubts)
     if raise_if_invalid:
         result.accepted()
     return result
 
 
-def _doubts(cluster: Cluster, solution: solver_placement.Solution, *, is_about_all: bool) -> dict[str, str]:
-    """The proof is about the requests and the room that we have read. Caveats about the scheduler do not touch it."""
-    if not any(caveat.gang for caveat in cluster.caveats):
+def _doubts(cluster: Cluster, placement: Placement, *, of_chosen_gangs: bool) -> dict[str, str]:
+    if not (cluster.caveats or cluster.on_hold()):
         return {}
-    from gangproof.analysis.start_status import doubts_about_slurm
-    from gangproof.analysis.support import Support
+    from gangproof.analysis.input_doubts import input_doubts  # slow to load
 
-    placement, support = solution.placement, Support(cluster, ())
-    asked = {gang.name for gang in solution.cluster.applications}
-    doubts = {gang: why for gang, why in doubts_about_slurm(cluster, placement).items() if gang in asked}
-    for caveat in cluster.caveats:
-        if caveat.gang in placement.admitted:
-            hides_room = caveat.subject == "unreadable object" and support.may_block(caveat, caveat.gang)
-            if hides_room or (is_about_all and caveat.code is CaveatCode.WAITING_RIVAL):
-                doubts.setdefault(caveat.gang, caveat.text)
-    return doubts
+    return input_doubts(cluster, placement, is_alone=of_chosen_gangs)
 
 
 def _objectives(chosen: tuple[str, ...], source: Input, cluster: Cluster, resource: str | None) -> tuple[str, ...]:

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, overload
 
+from gangproof.analysis.input_doubts import input_doubts
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.inputs.about import AboutCluster
@@ -153,7 +154,7 @@ def schedule(
         findings=run.findings,
         seconds=seconds,
         after_timeouts=later,
-        doubts=doubts_of(statuses),
+        doubts=input_doubts(snapshot, run.placement) | doubts_of(statuses),
         warnings=loaded.warnings_with(run.caveats),
     )
 

@@ -8,7 +8,7 @@ from gangproof.inputs.about import DESIGN_POLICY
 from gangproof.output.owners import showing_owners
 from gangproof.output.text import counted, paragraph, percent, table
 from gangproof.placements.simulate.api import Simulated
-from gangproof.placements.wording.placement import caveats_text, cut, release_text
+from gangproof.placements.wording.placement import caveats_text, cut, release_text, unknown_text
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.jobs import JobState
@@ -41,7 +41,7 @@ def _text(result: Simulated) -> str:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:
         others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    parts = [paragraph(head, indent="  ")]
+    parts = [paragraph(unknown_text(result.doubts) + head, indent="  ")]
     if others:
         parts.append(paragraph(", ".join(others)))
     if m.killed:

@@ -10,6 +10,7 @@ from fractions import Fraction
 from pathlib import Path
 from typing import Final, Literal
 
+from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
@@ -88,6 +89,11 @@ class Simulated(AboutCluster):
     def snapshot(self) -> Cluster:  # type: ignore[override]
         """The same as ``cluster``."""
         return self.cluster
+
+    @property
+    def doubts(self) -> dict[str, str]:
+        """The jobs or parts of the input that we could not read in full, each with the reason."""
+        return doubts_over_time(self.caveats)
 
     @property
     def gap(self) -> Fraction | None:

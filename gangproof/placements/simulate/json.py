@@ -70,7 +70,7 @@ SIMULATION = View(
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
     "policy order strict options seed",
     At("run.metrics", _METRICS),
-    "seconds caveats warnings release owners skipped_rows status gap violations",
+    "seconds caveats warnings release owners skipped_rows doubts status gap violations",
     completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _job),
     log_entries=At("run", _log_entries),
@@ -98,7 +98,7 @@ _POLICY = View(
 OVER_TIME = View(
     "ComparisonOverTime",
     "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
-    "seeds status caveats warnings release owners skipped_rows violations",
+    "seeds status caveats warnings release owners skipped_rows doubts violations",
     completion_bound_ms="completion_bound",
     policies=each("rows", _POLICY),
 )

@@ -125,6 +125,13 @@ def caveats_text(caveats: Sequence[Caveat], limit: int | None = None) -> str:
     return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:limit]), *rest])
 
 
+def unknown_text(doubts: Mapping[str, str]) -> str:
+    """Return the sentences that come before the figures of a simulation in doubt, or else ""."""
+    if not doubts:
+        return ""
+    return f"UNKNOWN: the input says too little about {sample(list(doubts), 3)}; see the caveats. As it was read: "
+
+
 def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
     """Put last the caveats that only name a default, or that change no answer."""
     return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))

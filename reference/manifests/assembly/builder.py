@@ -42,7 +42,7 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.origins import Origins, gang_origin, local_data
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.assembly.unenforced import Unenforced
-from reference.manifests.assembly.unread_rivals import waiting_pods
+from reference.manifests.assembly.unread import waiting_pods
 from reference.manifests.core.absence import doubted
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both

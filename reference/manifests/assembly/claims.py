@@ -108,7 +108,8 @@ class Claims:
     def _unlisted_caveats(self, *, has_devices: bool, has_volumes: bool) -> Iterator[Caveat]:
         for resource in self._builder.collection.unlisted:
             if has_devices if resource.endswith(".resource.k8s.io") else has_volumes:
-                yield Caveat(resource, f"its claims depend on {resource}, which the snapshot could not list")
+                text = f"its claims depend on {resource}, which the snapshot could not list"
+                yield Caveat(resource, text, is_about_input=True)
 
 
 class _Competition:

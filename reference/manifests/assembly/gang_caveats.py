@@ -14,7 +14,7 @@ from reference.manifests.core.admission import admission_caveats, namespace_cave
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
+from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.validation import job_refusals, pod_refusals
 from reference.parsing.document import Field
@@ -66,8 +66,6 @@ def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
     if pod.rollout:  # the lifetime of its old pods already puts the answer in doubt
         yield Caveat("rollout", pod.rollout, effects=Effect.NONE)
     if not is_stored(pod.source):
-        for text in pod_warnings(pod.source):
-            index.notices.add(pod.source, text, text)
         yield from pod_refusals(pod.source)
         yield from admission_caveats(pod.spec, index)
         yield from namespace_caveats(pod.namespace, {**pod.annotations.raw, **pod.labels.raw}, index)

@@ -32,7 +32,7 @@ def note_named_nodes(cluster: Cluster, members: Mapping[str, Sequence[Pod]], not
     unaffected = {app.name: app for app in cluster.applications}
     for gang, pods in templates.items():
         text = f"the pods of {gang} have a nodeName, so they skip the scheduler: the kubelet runs or fails them at once"
-        notices.caveat(pods[0].source, Caveat(_SUBJECT, text, gang, effects=_OF_THE_GANG))
+        notices.caveat(pods[0].source, Caveat(_SUBJECT, text, gang, effects=_OF_THE_GANG, is_about_input=True))
         names = {pod.named_node for pod in pods}
         nodes = [node for node in cluster.nodes if node.name in names]
         text = f"the pods of {gang} can take room on {pods[0].named_node} ahead of any other gang"

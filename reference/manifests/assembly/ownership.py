@@ -16,7 +16,7 @@ from reference.manifests.assembly.missing_pods import missing_pods
 from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.assembly.owner_chains import OwnerChains
 from reference.manifests.assembly.rollouts import mark_rollouts
-from reference.manifests.assembly.unread_rivals import has_ended
+from reference.manifests.assembly.unread import has_ended
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod

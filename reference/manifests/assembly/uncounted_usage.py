@@ -49,7 +49,7 @@ def _doubts_under(queue: Queue, uncounted: Resources, cluster: Cluster) -> Itera
             )
             for gang in waiting:
                 if any(group.pod_resource.amount(resource) for group in gang.task_groups):
-                    yield Caveat("uncounted usage", text, gang.name)
+                    yield Caveat("uncounted usage", text, gang.name, is_about_input=True)
 
 
 def _is_within(leaf: str, queue: Queue) -> bool:

@@ -103,7 +103,7 @@ def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
     """Yield a caveat if the input lacks what ``admitted`` needs for a new pod."""
     if (name := text_at(spec, "runtimeClassName")) and index.find(*_RUNTIME_CLASS, name) is None:
         text = f"RuntimeClass {name} is not in the input: its overhead and node selector are not applied"
-        yield Caveat("spec.runtimeClassName", text)
+        yield Caveat("spec.runtimeClassName", text, is_about_input=True)
     for key in _untolerated(spec, index):
         text = f"its pods do not tolerate the taint {key}, unless the API server runs ExtendedResourceToleration"
         yield Caveat("ExtendedResourceToleration", text, effects=Effect.ASSUMES)
@@ -128,7 +128,8 @@ def namespace_caveats(namespace: str, marks: Mapping[str, str], index: Index) ->
         )
     for key, plugin in _NAMESPACE_PLUGINS.items():
         if marks.get(key) and (key, index.provider) != (_NODE_SELECTOR, "AKS"):
-            yield Caveat(plugin, f"the namespace's annotation {key} is not applied: it needs the plugin {plugin}")
+            text = f"the namespace's annotation {key} is not applied: it needs the plugin {plugin}"
+            yield Caveat(plugin, text, is_about_input=True)
 
 
 def _namespace_selector(namespace: str, index: Index) -> dict[str, str]:

@@ -40,7 +40,7 @@ class Claimed:
 
     def with_caveat(self, subject: str, text: str, effects: Effect = Effect.BLOCKS) -> Claimed:
         """Return a copy with one more caveat."""
-        return replace(self, caveats=(*self.caveats, Caveat(subject, text, effects=effects)))
+        return replace(self, caveats=(*self.caveats, Caveat(subject, text, effects=effects, is_about_input=True)))
 
 
 NO_CLAIMS: Final = Claimed()

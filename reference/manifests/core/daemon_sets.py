@@ -44,7 +44,7 @@ def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Se
             added += _pods_of(each, named, hosted, index)
         except ManifestError as error:
             text = f"the pods of DaemonSet {text_at(each.field, 'metadata', 'name')} are not counted: {error.cause}"
-            index.notices.caveat(each.field, Caveat("DaemonSet", text))
+            index.notices.caveat(each.field, Caveat("DaemonSet", text, is_about_input=True))
             index.notices.unread_work.add("DaemonSet")
     return added
 

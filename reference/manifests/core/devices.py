@@ -201,7 +201,7 @@ class Devices:
                     if doubt := doubt or ("" if is_default else f"{cluster.system} may not count its devices"):
                         text = f"DRA may supply {name} through DeviceClass {supply.name}, but {doubt}"
                         effects = Effect.BLOCKS if supply.is_counted else Effect.BLOCKS | Effect.ADMITS
-                        yield Caveat("DeviceClass", text, gang.name, effects=effects)
+                        yield Caveat("DeviceClass", text, gang.name, effects=effects, is_about_input=True)
 
 
 def current_slices(slices: Sequence[Object]) -> list[Object]:

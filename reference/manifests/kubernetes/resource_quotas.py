@@ -174,8 +174,9 @@ def _note_object_counts(builder: ClusterBuilder, quota: Object, templates: Seque
         else:
             gangs = [] if limited_resource(key) else short_of_objects(builder.index, quota, key, workloads)
             text = f"has no room in {key} for what its controller may create"
+        caveat = Caveat("object count", f"ResourceQuota {quota.full_name} {text}", is_about_input=True)
         for gang in gangs:
-            builder.notices.caveat(hard, Caveat("object count", f"ResourceQuota {quota.full_name} {text}", gang))
+            builder.notices.caveat(hard, replace(caveat, gang=gang))
 
 
 def is_over_quota(pod: Pod) -> bool:

@@ -59,7 +59,7 @@ class HyperNodes:
             return ()
         if not self.tiers:
             text = "networkTopology is not applied: the input has no HyperNodes"
-            notices.caveat(field, Caveat("networkTopology", text))
+            notices.caveat(field, Caveat("networkTopology", text, is_about_input=True))
             return ()
         if tier is None and name is None:
             return self._without_tier(mode or field, required, notices)

@@ -96,7 +96,12 @@ def _refused_restart_policies(obj: Object) -> Iterator[Caveat]:
     if obj.kind == "MPIJob" and text_at(obj.field, "apiVersion") == "kubeflow.org/v2beta1":
         for _, replica in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
             if (policy := text_at(replica, "restartPolicy")) not in ("", "Never", "OnFailure"):
-                yield Caveat("restartPolicy", f"mpi-operator refuses a replica type with restartPolicy: {policy}")
+                text = f"mpi-operator refuses a replica type with restartPolicy: {policy}"
+                yield Caveat(
+                    "restartPolicy",
+                    text,
+                    is_about_input=True,
+                )
 
 
 def _pod_sets(obj: Object, selector: dict[str, str]) -> tuple[PodSet, ...]:

@@ -63,7 +63,7 @@ def application(obj: Object, index: Index) -> Iterator[Workload]:
     suspended = spec.optional("suspend", Field.boolean, False)
     finished = text_at(obj.status, "applicationState", "state") in ("COMPLETED", "FAILED", "SUCCEEDING", "FAILING")
     caveats = tuple(
-        Caveat(key, f"the file that {key} names is not read")
+        Caveat(key, f"the file that {key} names is not read", is_about_input=True)
         for key in section(spec, "sparkConf").mapping()
         if key.endswith((".podTemplateFile", ".podGroupTemplateFile"))
     )

@@ -98,7 +98,12 @@ def _host_port_caveats(spec: Field, pod_sets: Sequence[PodSet]) -> Iterator[Cave
     on_host = any(section(each.template, "spec").mapping().get("hostNetwork") for each in pod_sets)
     for name in ("mpi", "pytorch", "ray"):
         if on_host and name in section(spec, "plugins").mapping():
-            yield Caveat(f"spec.plugins.{name}", f"the host ports that the {name} plugin adds are not modelled")
+            text = f"the host ports that the {name} plugin adds are not modelled"
+            yield Caveat(
+                f"spec.plugins.{name}",
+                text,
+                is_about_input=True,
+            )
 
 
 def _why_all_pods(spec: Field, pod_sets: Sequence[PodSet]) -> str:

@@ -47,7 +47,7 @@ def _subject(rule: DroppedRule) -> str:
 def _of_policy(subject: Subject) -> Iterator[Note]:
     result = subject.result
     yield from _unproved(subject)
-    if result.doubts and not subject.compared.is_of_slurm:  # there the answer and a caveat say it
+    if result.doubts:
         gangs = list(result.doubts)
         yield Note(doubt_text(result), f"It is unknown whether {series(gangs, 1)} {verb(gangs, 'start')} now.")
     if text := tie_loss_text(result):

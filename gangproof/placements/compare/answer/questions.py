@@ -11,7 +11,13 @@ from typing import Final
 
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
-from gangproof.placements.compare.answer.gap import extra_nodes_text, preference_losses, tie_loss_text, timeout_text
+from gangproof.placements.compare.answer.gap import (
+    doubt_text,
+    extra_nodes_text,
+    preference_losses,
+    tie_loss_text,
+    timeout_text,
+)
 from gangproof.placements.compare.answer.losses import held_back_text, loss_range, nothing_placed_hint
 from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.placements.compare.answer.settings import setting_change
@@ -61,10 +67,12 @@ def _of_placement(subject: Subject) -> Finding:
     found = stranded_finding(subject, result.stranding) if result.stranding else Finding()
     if losses.has_loss:
         found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
-    if found.lost:
+    doubts = {gang: doubt for gang, doubt in result.doubts.items() if gang in subject.compared.doubts}
+    lost = (*losses.packing.gangs, *losses.passed_over, *(result.stranding.gangs if result.stranding else ()))
+    if found.lost and doubts.keys().isdisjoint(lost):
         return found
-    if result.doubts and subject.compared.is_of_slurm:
-        return Finding(["That is unknown."], [f"{next(iter(result.doubts.values()))}."])
+    if doubts:
+        return Finding(["That is unknown."], [doubt_text(result)])
     if losses.held_back_loss and losses.held_back_loss.value:
         return _by_rules(subject, losses)
     if result.standing.falls_short:

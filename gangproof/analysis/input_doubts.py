@@ -1,0 +1,50 @@
+"""The doubts that hold under every policy and for the optimum, because they are about what we have read.
+
+A placement is valid for the requests and the room in the ``Cluster``. If a reader had to leave something out, the real
+ones may differ, whoever places the gangs. Caveats about the scheduler do not touch a proof about placements.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from typing import Final
+
+from gangproof.analysis.support import Support
+from reference.cluster import Caveat, Cluster, Effect, Placement, Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
+
+_CHANGES_A_START: Final = (
+    Effect.BLOCKS | Effect.BLOCKS_LATER | Effect.BLOCKS_ADMISSION | Effect.ADMITS | Effect.ADMITS_IF_POSSIBLE
+)
+
+
+def input_doubts(
+    cluster: Cluster, placement: Placement, *, could_start: Collection[str] = (), is_alone: bool = False
+) -> dict[str, str]:
+    """Return each gang of ``placement`` whose result may be different in the real cluster, with the reason.
+
+    ``could_start`` are pending gangs for which the answer finds room in another way, as after a move.
+    With ``is_alone``, the question leaves out all other work that waits.
+    """
+    caveats = [caveat for caveat in cluster.caveats if caveat.is_about_input]
+    if is_alone:
+        caveats = [caveat for caveat in caveats if caveat.code is not CaveatCode.WAITING_RIVAL]
+    support, holds, gangs = Support(cluster, caveats), cluster.on_hold(), cluster.gangs()
+    rivals = {caveat.gang: caveat.text for caveat in caveats if caveat.code is CaveatCode.WAITING_RIVAL}
+    starting = gangs.keys() & {*placement.admitted, *could_start}  # a user's policy may invent names
+    doubts = {gang: support.against_start(gang, at_once=True) or rivals.get(gang, "") for gang in starting}
+    for gang in placement.pending.keys() & gangs.keys():
+        reason = Reason.of(holds.get(gang) or placement.pending[gang])
+        is_unread = not is_alone and gang in holds and reason.code is ReasonCode.UNSUPPORTED
+        doubts[gang] = str(reason) if is_unread else support.against_waiting_now(gang, reason) or doubts.get(gang, "")
+    found = {gang: doubt for gang, doubt in sorted(doubts.items()) if doubt}
+    if found or is_alone:
+        return found
+    # Work that was skipped has no gang, so its kind stands for it.
+    return {caveat.subject: caveat.text for caveat in caveats if caveat.subject in cluster.unread_work}
+
+
+def doubts_over_time(caveats: Iterable[Caveat]) -> dict[str, str]:
+    """Return the doubts about a simulation, by gang or else by subject. Any job can delay any other."""
+    changing = (caveat for caveat in caveats if caveat.is_about_input and caveat.effects & _CHANGES_A_START)
+    return {caveat.gang or caveat.subject: caveat.text for caveat in changing}
