@@ -95,6 +95,14 @@ def with_notices(result: Answer, **options: Any) -> list[Block]:
     return [*blocks, *_with_owners(result, [_warnings(unsaid(result, to_text(blocks)))])]
 
 
+def first_that_fits(result: Answer, documents: Iterable[Iterable[Block]], lines: int) -> list[Block]:
+    """Return the first document that takes at most this many lines of a terminal, or else the last."""
+    for blocks in map(list, documents):
+        if to_text(_with_owners(result, blocks)).count("\n") < lines:
+            break
+    return blocks
+
+
 def without_times(blocks: Iterable[Block]) -> list[Block]:
     """Remove the run times, so that a stored notebook or page is the same for the same answer."""
     return list(edited(blocks, lambda text: _TIME.sub("", text)))

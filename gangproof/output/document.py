@@ -56,15 +56,23 @@ class Heading:
 
 
 @dataclass(frozen=True, slots=True)
+class Labelled:
+    """A paragraph after a label and a colon, such as "Why"."""
+
+    label: str
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
 class Code:
-    """Lines that are never wrapped, such as a command to copy."""
+    """Lines that are never wrapped, such as a command to copy. Only a terminal keeps their common indent."""
 
     text: str
 
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """``head`` may be empty. HTML shows only the first rows of a table that ``may_be_cut``."""
+    """``head`` may be empty. Writers show only the first rows of a table that ``may_be_cut``."""
 
     head: Sequence[str]
     rows: Sequence[Sequence[object]]
@@ -107,6 +115,7 @@ class Figure:
 
     description: str
     draw: Callable[[], str | None]
+    caption: str = ""
 
 
 class Embedded(abc.ABC):
@@ -127,7 +136,9 @@ class Embedded(abc.ABC):
         """Return the block as an HTML fragment."""
 
 
-Block: TypeAlias = str | Headline | Heading | Code | Table | Bullets | Lines | Section | Details | Figure | Embedded
+Block: TypeAlias = (
+    str | Headline | Heading | Labelled | Code | Table | Bullets | Lines | Section | Details | Figure | Embedded
+)
 
 
 def edited(blocks: Iterable[Block], edit: Callable[[str], str]) -> Iterator[Block]:
@@ -140,7 +151,7 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
     match block:
         case str():
             return edit(block)
-        case Headline(text) | Heading(text):
+        case Headline(text) | Heading(text) | Labelled(_, text):
             return replace(block, text=edit(text))
         case Table(_, rows):
             cells = [[cell if isinstance(cell, Status) else edit(str(cell)) for cell in row] for row in rows]
@@ -153,4 +164,6 @@ def _edited(block: Block, edit: Callable[[str], str]) -> Block:
             return Section(edit(title), list(edited(inner, edit)))
         case Details(summary, folded):
             return Details(edit(summary), lambda: edited(folded(), edit))
+        case Figure(description, draw, caption):
+            return Figure(description, draw, edit(caption))
     return block

@@ -11,6 +11,7 @@ import hashlib
 from collections.abc import Iterable
 from html import escape
 from pathlib import Path
+from textwrap import dedent
 from typing import Final
 
 from gangproof.output.document import (
@@ -22,6 +23,7 @@ from gangproof.output.document import (
     Figure,
     Heading,
     Headline,
+    Labelled,
     Lines,
     Section,
     Status,
@@ -86,8 +88,10 @@ def _block(block: Block) -> str:
             return f'<p class="lead">{f"{_cell(status)} " if status else ""}{escape(text)}</p>'
         case Heading(text):
             return f"<h3>{escape(text)}</h3>"
+        case Labelled(label, text):
+            return f"<p><b>{escape(label)}:</b> {escape(text)}</p>"
         case Code(text):
-            return f'<pre style="margin:.5em 0;font-family:monospace">{escape(text)}</pre>' if text else ""
+            return f'<pre style="margin:.5em 0;font-family:monospace">{escape(dedent(text))}</pre>' if text else ""
         case Table():
             return _table(block) if block.rows else ""
         case Bullets(items):
@@ -128,6 +132,7 @@ def _figure(figure: Figure) -> str:
         if (error.name or "").partition(".")[0] not in ("matplotlib", "pygraphviz"):
             raise
         return _block(f"To see a figure here, install gangproof[plots]: {error.name} is missing.")
-    return (
-        f'<p><img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="max-width:100%"></p>' if svg else ""
-    )
+    if not svg:
+        return ""
+    image = f'<img src="{data_uri(svg)}" alt="{escape(figure.description)}" style="max-width:100%">'
+    return f"{_block(figure.caption)}<p>{image}</p>"

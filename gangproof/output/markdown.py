@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Lines, Section, Table
+from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Labelled, Lines, Section, Table
+from gangproof.output.text import MAX_ROWS, first_rows
 
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 _LIST_OR_RULE: Final = re.compile(r"^(\d+(?=[.)](?: |$))|(?=[-+]))")
@@ -35,8 +37,12 @@ def _block(block: Block) -> str:
             return f"**{escaped(status.word)}:** {prose(text)}" if status else prose(text)
         case Heading(text):
             return f"### {prose(text)}"
+        case Labelled(label, text):
+            return f"**{escaped(label)}:** {prose(text)}"
         case Code(text):
-            return fenced(text) if text else ""
+            return fenced(textwrap.dedent(text)) if text else ""
+        case Table(_, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
+            return to_markdown(first_rows(block))
         case Table(head, rows) if rows:
             cells = ([prose(str(cell)) for cell in row] for row in rows)
             return markdown_table([escaped(name) for name in head] or [""] * len(rows[0]), cells)

@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Lines, Section, Table
+from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Labelled, Lines, Section, Table
 from gangproof.output.owners import with_owners
 
 if TYPE_CHECKING:
     from fractions import Fraction
 
 WIDTH = 80
+MAX_ROWS = 40
+NO_BREAK = "\N{NO-BREAK SPACE}"
 
 _INDENT = "  "
-_JOINED_PERCENT = "\N{NO-BREAK SPACE}%"
 _MIN_WIDTH = 16
 _MIN_WIDTH_OF_TWO = 40
 """The minimum width of the last column: of any table, and of one with two columns."""
@@ -35,8 +37,12 @@ def _block(block: Block, width: int, indent: str) -> str:
             return paragraph(text, width, _INDENT)
         case Heading(text):
             return paragraph(f"{text}:", width, indent)
+        case Labelled(label, text):
+            return paragraph(f"{label}: {text}", width, _INDENT)
         case Code(text):
             return text
+        case Table(_, rows, may_be_cut=True) if len(rows) > MAX_ROWS:
+            return _lines(first_rows(block), width, indent)
         case Table(head, rows) if rows:
             return table(head, rows, width) if head else table([""] * len(rows[0]), rows, width).split("\n", 2)[2]
         case Bullets(items):
@@ -44,8 +50,9 @@ def _block(block: Block, width: int, indent: str) -> str:
         case Lines(inner):
             return _lines(inner, width, _INDENT)
         case Section(title, inner):
-            body = _lines(inner, width - len(_INDENT), indent="")
-            return "\n".join(filter(None, (paragraph(title, width, _INDENT), textwrap.indent(body, _INDENT))))
+            margin = " " * number.end() if (number := re.match(r"\d+\. ", title)) else _INDENT
+            body = _lines(inner, width - len(margin), indent="")
+            return "\n".join(filter(None, (paragraph(title, width, margin), textwrap.indent(body, margin))))
         case Embedded():
             return block.text(width)
     return ""
@@ -55,12 +62,17 @@ def _lines(blocks: Iterable[Block], width: int, indent: str) -> str:
     return "\n".join(filter(None, (_block(block, width, indent) for block in blocks)))
 
 
+def first_rows(long: Table) -> list[Block]:
+    """Return the first rows of a table, and the number of the others."""
+    return [Table(long.head, long.rows[:MAX_ROWS]), f"... and {len(long.rows) - MAX_ROWS:,} more; --json lists all"]
+
+
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:
     """Return a table whose last column is wrapped. An entry too long for the first column gets a line of its own."""
     cells = [[with_owners(str(x)) for x in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
     beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
-    room = width - beside - (min(_MIN_WIDTH_OF_TWO, widths[-1]) if len(head) == 2 else _MIN_WIDTH)
+    room = width - beside - min(_MIN_WIDTH_OF_TWO if len(head) == 2 else _MIN_WIDTH, widths[-1])
     widths[0] = max(1, len(head[0]), *(len(row[0]) for row in cells if len(row[0]) <= room))
     indent = widths[0] + beside if len(widths) > 1 else 0
     last = max(_MIN_WIDTH, width - indent)
@@ -83,9 +95,9 @@ def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
 
 def _wrap(text: str, width: int, indent: str = "") -> list[str]:
     """Break at spaces, but not before a percent sign."""
-    joined = text.replace(" %", _JOINED_PERCENT)
+    joined = text.replace(" %", f"{NO_BREAK}%")
     lines = textwrap.wrap(joined, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
-    return [line.replace(_JOINED_PERCENT, " %") for line in lines]
+    return [line.replace(NO_BREAK, " ") for line in lines]
 
 
 def counted(number: int, noun: str, plural: str = "") -> str:
