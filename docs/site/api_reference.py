@@ -40,7 +40,7 @@ def sections() -> str:
 
 
 def _functions() -> list[Callable[..., object]]:
-    return [each for name in gangproof.__all__ if inspect.isfunction(each := getattr(gangproof, name))]
+    return [each for name in dir(gangproof) if inspect.isfunction(each := getattr(gangproof, name))]
 
 
 def _summary(function: Callable[..., object]) -> str:

@@ -54,7 +54,7 @@ def schemas() -> Iterator[tuple[Path, str]]:
 
 def answer_types() -> list[type[Answer]]:
     """Return the type of every result."""
-    for name in gangproof.__all__:
+    for name in dir(gangproof):
         getattr(gangproof, name)  # imports its module
     found = Answer.__subclasses__()
     for kind in found:
