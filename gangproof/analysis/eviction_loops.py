@@ -7,8 +7,7 @@ get nothing done, so every command names it.
 from __future__ import annotations
 
 import contextlib
-import pkgutil
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -18,9 +17,6 @@ from reference.cluster import Settings
 from reference.dynamics import Action, Event, Model, State
 from reference.dynamics.loops import Loop
 from reference.errors import series
-
-SettingsChange = tuple[str, Callable[[Settings], Settings]]
-"""A change in words, and its effect."""
 
 _SECONDS: Final = 5
 """The limit of the run with single submissions, and of the trials of all changes together."""
@@ -88,9 +84,8 @@ def _in_separate_parts(facts: Facts) -> Iterator[tuple[Loop, State]]:
 
 def _endings(facts: Facts, loop: Loop, state: State, budget: Budget) -> Iterator[str]:
     """Yield the changes after which ``state`` does not lead to the loop: settings first, and then a gang less."""
-    cluster, changes = facts.cluster, facts.profile.loop_changes if facts.profile else ""
-    own: Iterable[SettingsChange] = pkgutil.resolve_name(changes)(cluster, loop.gangs) if changes else ()
-    for text, change in own:
+    cluster = facts.cluster
+    for text, change in facts.profile.loop_changes(cluster, loop.gangs):
         changed = replace(state, base=replace(state.base, settings=change(state.base.settings)))
         if _avoids(_model_with(facts, change(cluster.settings)), changed, loop, budget):
             yield text

@@ -6,7 +6,6 @@ from __future__ import annotations
 import contextlib
 import functools
 import math
-import pkgutil
 import sys
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -26,7 +25,7 @@ from gangproof.analysis.verification.leaks import leak_caveats
 from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
-from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
+from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats, system_of
 from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats
@@ -73,7 +72,7 @@ class Facts:
         self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
     ) -> None:
         self.cluster, self.policy = cluster, policy
-        self.profile = None if options else profile_of(policy)
+        self.profile = profile_of(None if options else system_of(policy))
         self.model = Model(cluster, scheduler_of(policy, options), known)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
         if uncertain := stranded(self.model) | crowded_out(self.model, self._counting):
@@ -109,7 +108,7 @@ class Facts:
 
     def _counting(self) -> Prover | None:
         """Return proofs that never run the scheduler, and so need no time limit."""
-        if not (self.profile and self.profile.rules and self.has_known_races):
+        if not (self.profile.rules and self.has_known_races):
             return None
         return Prover(self.model, self.rules_for(at_worst(self.model)), self.profile.counting, lambda _: False)
 
@@ -199,16 +198,15 @@ class Facts:
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""
-        assert self.profile is not None
+        assert self.profile.rules is not None
         scheduler = self.model.scheduler
         reduced, _ = reduce_with_caveats(cluster, scheduler.policy.supported(), self.policy)
-        rules: Rules = pkgutil.resolve_name(self.profile.rules)(Inventory(reduced))
-        return rules
+        return self.profile.rules(Inventory(reduced))
 
     @cached_property
     def rules(self) -> Rules | None:
         """What proofs may assume if all work stays that is not sure to end. None for a policy without rules."""
-        return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
+        return self.rules_for(at_worst(self.model)) if self.profile.rules else None
 
     @cached_property
     def rules_at_best(self) -> Rules:
@@ -233,9 +231,7 @@ class Facts:
                 return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
             return self.alone(name, self.budget).has_started(name)
 
-        return (
-            Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules and self.profile else None
-        )
+        return Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules else None
 
     def prover(self, budget: Budget) -> Prover | None:
         """Return the proofs, if there are any that cover this scheduler."""
@@ -259,7 +255,7 @@ class Facts:
         self, budget: Budget, names: Collection[str], blocked: Collection[str] = ()
     ) -> dict[str, tuple[Condition, ...]]:
         """Return those of the gangs that are proved to start under conditions on evictions, each with those."""
-        if not (self.rules and self.profile and self.has_known_races):
+        if not (self.rules and self.has_known_races):
             return {}
         if not (conditions := self.rules.eviction_conditions()):
             return {}

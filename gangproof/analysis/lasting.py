@@ -8,7 +8,6 @@ some copies, which comes from ``verify`` like any other.
 # float: seconds only
 from __future__ import annotations
 
-import pkgutil
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from functools import cached_property
@@ -20,7 +19,7 @@ from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
-from gangproof.systems import PROFILES
+from gangproof.systems import DEFAULT_POLICIES, profile_of
 from reference.cluster import Cluster
 from reference.errors import sample
 
@@ -37,7 +36,7 @@ _LIKELY_STATES: Final = 400
 def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 5.0) -> tuple[Result, ...]:
     """For each of the ``results`` that holds, decide whether it lasts. Each search may take ``time_limit`` seconds."""
     holding = [each for each in results if each.verdict is Verdict.HOLDS]
-    if not holding or not PROFILES[cluster.system or "yunikorn"].rules:  # Ray has demand, not gangs with shapes
+    if not holding or not profile_of(cluster.system or "yunikorn").rules:  # Ray has demand, not gangs with shapes
         return ()
     prover = _Prover(cluster, time_limit)
     return tuple(prover.answer(each) for each in holding)
@@ -45,9 +44,11 @@ def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 
 
 class _Prover:
     def __init__(self, cluster: Cluster, seconds: float) -> None:
-        self._profile = PROFILES[cluster.system or "yunikorn"]
-        kind: type[Arrivals] = pkgutil.resolve_name(self._profile.arrivals) if self._profile.arrivals else Arrivals
-        self._arrivals, self._seconds = kind(replace(cluster, system=self._profile.name)), seconds
+        system = cluster.system or "yunikorn"
+        profile = profile_of(system)
+        assert profile.rules is not None
+        self._rules, self._policy, self._seconds = profile.rules, DEFAULT_POLICIES[system], seconds
+        self._arrivals = (profile.arrivals or Arrivals)(replace(cluster, system=system))
         self._answers: dict[tuple[Question, tuple[tuple[str, int], ...]], Result] = {}
 
     def answer(self, now: Result) -> Result:
@@ -131,14 +132,14 @@ class _Prover:
     @cached_property
     def _may_crowd(self) -> bool:
         copies = self._arrivals.with_copies(dict.fromkeys(self._arrivals.shapes, 1))
-        rules: Rules = pkgutil.resolve_name(self._profile.rules)(Inventory(copies))
+        rules = self._rules(Inventory(copies))
         return rules.copies_may_run_in_part()
 
     def _verified(self, question: Question, copies: Mapping[str, int], states: int = _MAX_STATES) -> Result:
         key = question, tuple(copies.items())
         if key not in self._answers or (self._answers[key].verdict is Verdict.UNKNOWN and states > _LIKELY_STATES):
             cluster = self._arrivals.with_copies(copies)
-            analysis = Analysis(cluster, self._profile.policy)
+            analysis = Analysis(cluster, self._policy)
             analysis.sample_runs = 0  # these gangs are copies, so no order of them is the ordinary one
             found = verify(
                 cluster, questions=[question], time_limit=self._seconds, max_states=states, analysis=analysis
@@ -148,8 +149,7 @@ class _Prover:
 
     @cached_property
     def _rules(self) -> Rules:
-        rules: Rules = pkgutil.resolve_name(self._profile.rules)(Inventory(self._arrivals.with_copies(self._pairs)))
-        return rules
+        return self._rules(Inventory(self._arrivals.with_copies(self._pairs)))
 
     def _enforces_maxima(self) -> bool:
         queues = self._arrivals.idle.queues

@@ -1,14 +1,13 @@
-"""The scheduling systems. Each has a folder with a ``Profile``, which is registered here."""
+"""The scheduling systems. Each is listed here, and has a folder with profile.py and releases.py."""
 
 from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final, cast
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.support import Support
-from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.systems.autoscaling import autoscaler_caveats
 from gangproof.systems.profile import Profile
 from gangproof.systems.releases import Prediction, Release, Releases
@@ -20,26 +19,25 @@ from reference.framework.findings import as_caveats
 if TYPE_CHECKING:
     from reference.dynamics import Scheduler
 
-PROFILES: Final[dict[str, Profile]] = {}
-DEFAULT_POLICIES: Final[dict[str, str]] = {}
-"""The policy of each system that has a reference scheduler."""
-STAND_INS: Final[dict[str, str]] = {}
+DEFAULT_POLICIES: Final = {
+    "yunikorn": "yunikorn-current",
+    "volcano": "volcano",
+    "kubernetes": "kubernetes",
+    "kueue": "kueue",
+    "ray": "kubernetes",
+}
+"""The policy of each system that has a reference scheduler. A system is a value of ``Cluster.system``."""
+STAND_INS: Final = {"kai": "volcano", "coscheduling": "kubernetes"}
 """The closest policy for each system that has none."""
+SYSTEMS: Final = (*DEFAULT_POLICIES, *STAND_INS)
 
 
-def register(profile: Profile) -> None:
-    """Add a system."""
-    if profile.policy_location:
-        registry.register(profile.policy, profile.policy_location)
-    PROFILES[profile.name] = profile
-    (STAND_INS if profile.is_stand_in else DEFAULT_POLICIES)[profile.name] = profile.policy
-
-
-for _system in (yunikorn, volcano, kubernetes, kueue, ray, kai, coscheduling):
-    register(_system.PROFILE)
-
-SYSTEMS: Final = tuple(PROFILES)
-"""The bundled systems."""
+def profile_of(system: str | None) -> Profile:
+    """Return the profile of a system, which is imported on first use. That of an unknown system is empty."""
+    if system not in DEFAULT_POLICIES and system not in STAND_INS:
+        return Profile()
+    profile: Profile = pkgutil.resolve_name(f"{__name__}.{system}.profile:PROFILE")
+    return profile
 
 
 def default_policy(cluster: Cluster) -> str:
@@ -47,16 +45,16 @@ def default_policy(cluster: Cluster) -> str:
     return DEFAULT_POLICIES.get(cluster.system) or STAND_INS.get(cluster.system, "yunikorn")
 
 
-def profile_of(policy: str) -> Profile | None:
+def system_of(policy: str) -> str | None:
     """Return the system that ``policy`` is the reference scheduler of."""
-    return next((each for each in PROFILES.values() if each.policy == policy and not each.is_stand_in), None)
+    return next((system for system, own in DEFAULT_POLICIES.items() if own == policy), None)
 
 
 def scheduler_of(policy: str, options: Mapping[str, object] | None = None) -> Scheduler:
     """Return a policy as the scheduler of the transition model."""
-    profile = profile_of(policy) or Profile("", policy)
-    scheduler: Scheduler = pkgutil.resolve_name(profile.scheduler)(get_policy(policy), options)
-    return scheduler
+    from reference.dynamics import Scheduler
+
+    return (profile_of(system_of(policy)).scheduler or Scheduler)(get_policy(policy), options)
 
 
 def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
@@ -75,8 +73,11 @@ def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
 
 def releases_of(system: str) -> Releases | None:
     """Return what is known about the releases of a system, or None if it is not modelled."""
-    name = PROFILES[system].releases if system in PROFILES else ""
-    return cast(Releases, pkgutil.resolve_name(name)) if name else None
+    if system not in DEFAULT_POLICIES:
+        return None
+    # They are no part of the profile, because a command that runs no scheduler also names the release.
+    releases: Releases = pkgutil.resolve_name(f"{__name__}.{system}.releases:RELEASES")
+    return releases
 
 
 def release_of(system: str, tag: str) -> Release | None:
@@ -90,10 +91,9 @@ def installation_caveats(cluster: Cluster, policy: str, schedule: Callable[[], P
     releases, prediction = releases_of(cluster.system), Prediction(cluster, schedule)
     if releases is None or policy != default_policy(cluster):
         return ()
-    profile = PROFILES[cluster.system]
-    own = pkgutil.resolve_name(profile.caveats)(cluster) if profile.caveats else ()
-    of_decision = pkgutil.resolve_name(profile.decision_caveats)(prediction) if profile.decision_caveats else ()
-    return (*releases.caveats(prediction), *autoscaler_caveats(prediction), *own, *of_decision)
+    profile = profile_of(cluster.system)
+    own = (*profile.caveats(cluster), *profile.decision_caveats(prediction))
+    return (*releases.caveats(prediction), *autoscaler_caveats(prediction), *own)
 
 
 def run_scheduler(

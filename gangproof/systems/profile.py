@@ -2,38 +2,41 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from reference.cluster import Settings
+
+if TYPE_CHECKING:
+    from gangproof.analysis.arrivals import Arrivals
+    from gangproof.analysis.verification.rules import Rules
+    from gangproof.analysis.verification.suspects import ProofFactory
+    from gangproof.systems.releases import Prediction
+    from reference.cluster import Caveat, Cluster
+    from reference.dynamics import Scheduler
+
+SettingsChange = tuple[str, Callable[[Settings], Settings]]
+"""A change in words, and its effect."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Profile:
-    """One system. Code is named as ``module:attribute``, so that it is imported only when a cluster needs it."""
+    """The code of one system. Where a class is missing, its base class is used."""
 
-    name: str
-    """The value of ``Cluster.system`` and of ``--system``."""
-    policy: str
-    """The reference scheduler that predicts it."""
-    is_stand_in: bool = False
-    """Whether ``policy`` models another system, and is only the closest one."""
-    rules: str = ""
-    """A subclass of ``Rules``: what proofs may assume about it. Without one, its verdicts are NOT CHECKED."""
+    rules: type[Rules] | None = None
+    """What proofs may assume about it. Without them, its verdicts are NOT CHECKED."""
+    arrivals: type[Arrivals] | None = None
+    """What the proofs about any number of future gangs may assume."""
+    scheduler: type[Scheduler] | None = None
+    """Its admission step, timers and state in the transition model."""
+    counting: ProofFactory | None = None
+    """A proof that gangs start in every run, instead of ``Counting``."""
+    caveats: Callable[[Cluster], Iterable[Caveat]] = lambda cluster: ()
+    """Yields what the real scheduler may do to a gang in a cluster, and the model does not."""
+    decision_caveats: Callable[[Prediction], Iterable[Caveat]] = lambda prediction: ()
+    """The same for caveats that depend on what the model decides."""
+    loop_changes: Callable[[Cluster, Collection[str]], Iterable[SettingsChange]] = lambda cluster, gangs: ()
+    """Yields each change that may end an eviction loop of these gangs."""
     remedies: str = ""
-    """A subclass of ``Remedies``: its own settings that may fix a problem, and the rules of its webhooks."""
-    arrivals: str = ""
-    """A subclass of ``Arrivals``: what the proofs about any number of future gangs may assume."""
-    scheduler: str = "reference.dynamics:Scheduler"
-    """A subclass of ``Scheduler``: its admission step, timers and state in the transition model."""
-    counting: str = "gangproof.analysis.verification.suspects:Counting"
-    """A ``Proof`` that gangs start in every run."""
-    races: str = ""
-    """Deprecated and not used. A scheduler offers its races in ``Scheduler.actions``."""
-    policy_location: str = ""
-    """Its ``Policy``, unless ``policy`` is registered already."""
-    releases: str = ""
-    """Its ``Releases``: the modelled one, and how others differ from it."""
-    caveats: str = ""
-    """A function of a cluster that yields what the real scheduler may do to a gang there, and the model does not."""
-    decision_caveats: str = ""
-    """The same as a function of a ``Prediction``, for caveats that depend on what the model decides."""
-    loop_changes: str = ""
-    """A function of a cluster and the gangs of an eviction loop that yields each ``SettingsChange`` that may end it."""
+    """Its ``Remedies``, as ``module:attribute``. They take long to import, and only the search for fixes needs them."""

@@ -5,7 +5,6 @@ A state is at rest if the scheduler is idle, no work is sure to finish, and only
 
 from __future__ import annotations
 
-import pkgutil
 from collections.abc import Callable, Collection, Mapping
 from functools import cache, cached_property
 from typing import TYPE_CHECKING
@@ -17,7 +16,7 @@ from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst, needs_peers
 from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.suspects import Proof, Suspects
+from gangproof.analysis.verification.suspects import Counting, ProofFactory, Suspects
 from gangproof.analysis.verification.victims import Victims
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_with_caveats
@@ -32,12 +31,14 @@ _NONE: frozenset[str] = frozenset()
 
 
 class Prover:
-    """The proofs for one snapshot. ``counting`` names a ``Proof``. Methods raise Exhausted when the time is up."""
+    """The proofs for one snapshot. Methods raise Exhausted when the time is up."""
 
-    def __init__(self, model: Model, rules: Rules, counting: str, starts_alone: Callable[[str], bool]) -> None:
+    def __init__(
+        self, model: Model, rules: Rules, counting: ProofFactory | None, starts_alone: Callable[[str], bool]
+    ) -> None:
         self._model, self._state, self._rules = model, model.snapshot, rules
-        self._proof: Callable[[Rules, Model, Callable[[str], bool]], Proof] = pkgutil.resolve_name(counting)
-        self._counting: Proof = self._proof(rules, model, starts_alone)
+        self._proof: ProofFactory = counting or Counting
+        self._counting = self._proof(rules, model, starts_alone)
         self._by_priority = cache(self._new_by_priority)
         self._count, self._solver = cache(self._new_count), cache(self._new_solver)
         self.victims = Victims(model, rules)

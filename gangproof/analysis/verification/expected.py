@@ -6,7 +6,6 @@ repeated with them as waiting services.
 
 from __future__ import annotations
 
-import pkgutil
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
@@ -17,6 +16,7 @@ from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.headroom import Headroom, reachable_nodes
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
+from gangproof.analysis.verification.suspects import Counting
 from gangproof.systems.profile import Profile
 from reference.cluster import (
     NOTHING,
@@ -47,7 +47,7 @@ _CAVEAT_OF_KIND: Final = {
 class _Facts(Protocol):
     cluster: Cluster
     model: Model
-    profile: Profile | None
+    profile: Profile
 
     @property
     def rules(self) -> Rules | None: ...
@@ -85,7 +85,7 @@ def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
 
 def _lost_room(analysis: _Facts, expected: Sequence[Application]) -> Iterator[Caveat]:
     expected = sorted(expected, key=lambda app: _kind(app) != FOREIGN_SERVICE)
-    if analysis.profile is None or analysis.rules is None:
+    if analysis.rules is None:
         yield from (_rival_caveat(expected[0], app.name) for app in analysis.cluster.applications)
         return
     model, rules = _with_services(analysis, expected)
@@ -93,9 +93,7 @@ def _lost_room(analysis: _Facts, expected: Sequence[Application]) -> Iterator[Ca
     if analysis.rules.gap():
         suspects = set(now.left)
     else:
-        suspects = set(
-            pkgutil.resolve_name(analysis.profile.counting)(rules, model, lambda name: False).suspects().gangs
-        )
+        suspects = set((analysis.profile.counting or Counting)(rules, model, lambda name: False).suspects().gangs)
         suspects |= rivals.room.blockable([rivals.room.claim(name) for name in now.left.keys() - now.waiting.keys()])
     for name in sorted(suspects - {app.name for app in expected}):
         if rival := rivals.of(now.left[name]):

@@ -68,6 +68,9 @@ class Proof(ABC):
         return False
 
 
+ProofFactory = Callable[[Rules, Model, Callable[[str], bool]], Proof]
+
+
 class Counting(Proof):
     """The proof for one snapshot. ``starts_alone`` runs the scheduler on one gang beside the services."""
 

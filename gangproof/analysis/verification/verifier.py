@@ -11,7 +11,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted, time_share
 from gangproof.analysis.verification.qualification import qualified
 from gangproof.analysis.verification.results import Question, Result, Verdict, Verification
-from gangproof.systems import PROFILES
+from gangproof.systems import DEFAULT_POLICIES, profile_of
 from reference.cluster import Cluster
 from reference.schedulers.limits import refuse_too_many_pods
 
@@ -32,11 +32,11 @@ def verify(
     Raises InputError if the cluster has too many pods for the reference scheduler.
     """
     system = system or cluster.system or "yunikorn"
-    if system not in PROFILES or not PROFILES[system].rules:
+    if not profile_of(system).rules:
         text = f"verification does not cover {system}"
         return Verification(system, "", tuple(Result(each, Verdict.NOT_CHECKED, text) for each in questions))
     refuse_too_many_pods(cluster)
-    policy = PROFILES[system].policy
+    policy = DEFAULT_POLICIES[system]
     analysis = analysis or Analysis(replace(cluster, system=system), policy)
     results, timed_out = dict[Question, Result](), list[Question]()
     wanted = list(questions)

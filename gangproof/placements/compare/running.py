@@ -16,7 +16,7 @@ from gangproof.placements.compare.helpful_setting import SettingTrials, try_sett
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
 from gangproof.placements.compare.report import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
-from gangproof.systems import default_policy, profile_of, run_scheduler, scheduler_of
+from gangproof.systems import default_policy, run_scheduler, scheduler_of, system_of
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import Feature
@@ -78,7 +78,7 @@ def compare_rows(
         contender = Contender(row.cluster, order=runners[row.label].order)
         if is_external(row.policy):
             return contender
-        if profile_of(row.policy):
+        if system_of(row.policy):
             ties = TieSearch(row.cluster, row.policy, row.options, budget, only_admission=only_admission, seed=seed)
             contender = replace(contender, outcomes=ties)
         if studies.moves_whole_jobs:  # such a move is a requeue, and needs no plan of cordons and evictions

@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 
 from gangproof.analysis.ample_room import always_has_room
 from gangproof.placements.compare.contenders import Row
-from gangproof.systems import profile_of, scheduler_of
+from gangproof.systems import scheduler_of, system_of
 from reference.cluster import Cluster, Placement
 from reference.dynamics import Model
 from reference.dynamics.ties import distinct_nodes
@@ -144,7 +144,7 @@ class TieSearch:
 
 def draws_ties(row: Row) -> bool:
     """Return whether the row is a reference scheduler whose real one breaks ties between nodes at random."""
-    is_reference = not is_external(row.policy) and profile_of(row.policy) is not None
+    is_reference = not is_external(row.policy) and system_of(row.policy) is not None
     return is_reference and scheduler_of(row.policy, row.options).draws_nodes
 
 

@@ -11,7 +11,7 @@ from typing import Final
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.workloads import Shapes, at_most
 from gangproof.placements.rankings.drawing import Drawer
-from gangproof.systems import default_policy, profile_of
+from gangproof.systems import default_policy, system_of
 from reference.cluster import Cluster, Node, Placement
 from reference.errors import InputError
 from reference.framework import get_policy
@@ -165,7 +165,7 @@ def _hopeless(row: Row, shapes: Sequence[str]) -> Iterator[tuple[str, str]]:
     presolved = solve(question, time_limit=0, fewest_nodes=False)
     yield from ((name, str(why)) for name, why in presolved.placement.pending.items() if not is_left_out(why))
     # Only the cluster's own scheduler says which queues refuse gangs, so that no policy can excuse itself.
-    if profile_of(own := default_policy(cluster)):
+    if system_of(own := default_policy(cluster)):
         examples = {(gang.queue, gang.is_gang): gang for gang in gangs.values()}
         pending = get_policy(own).run(replace(cluster, applications=tuple(examples.values()))).placement.pending
         for name, gang in gangs.items():

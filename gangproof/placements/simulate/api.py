@@ -26,7 +26,7 @@ from gangproof.runtime.arguments import StrPath, value_text, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import counting, shows_progress
-from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
+from gangproof.systems import default_policy, installation_caveats, stand_in_caveats, system_of
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
 from reference.cluster.edits import is_expected_to_finish
@@ -476,7 +476,7 @@ def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Ite
         yield Caveat("on hold", f"not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:
         yield Caveat("services", f"assumed never to end, and not counted as jobs: {sample(list(start.staying))}")
-    has_profile = profile_of(policy.name) is not None
-    if "release_ms" in policy.simulator_flags and (given.release_ms or not has_profile):
-        what = "the release of a placeholder" if has_profile else f"a placeholder timeout of {policy.name}"
+    is_reference = system_of(policy.name) is not None
+    if "release_ms" in policy.simulator_flags and (given.release_ms or not is_reference):
+        what = "the release of a placeholder" if is_reference else f"a placeholder timeout of {policy.name}"
         yield Caveat("policy", f"in a run that starts from the snapshot, {what} takes no time")

@@ -24,7 +24,7 @@ from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from gangproof.review.fixes.parts import Part, part_of
 from gangproof.review.fixes.results import PendingPods
 from gangproof.review.fixes.rollout import Rollout
-from gangproof.systems import PROFILES, default_policy
+from gangproof.systems import default_policy, profile_of
 from gangproof.systems.remedies.base import Remedies
 from gangproof.systems.remedies.scope import Scope, is_small
 from gangproof.systems.remedies.workloads import leaks
@@ -67,8 +67,8 @@ def as_changed(cluster: Cluster) -> Cluster:
 
 def remedies_of(cluster: Cluster) -> type[Remedies]:
     """Return the remedies of a cluster's system."""
-    profile = PROFILES.get(cluster.system or "yunikorn")
-    found: type[Remedies] = pkgutil.resolve_name(profile.remedies) if profile and profile.remedies else Remedies
+    location = profile_of(cluster.system or "yunikorn").remedies
+    found: type[Remedies] = pkgutil.resolve_name(location) if location else Remedies
     return found
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final, NamedTuple
 
-from gangproof.analysis.eviction_loops import SettingsChange
+from gangproof.systems.profile import SettingsChange
 from reference.cluster import Cluster, Settings
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy, QueueSpec
 from reference.errors import series

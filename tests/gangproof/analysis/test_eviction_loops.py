@@ -22,6 +22,6 @@ def test_a_loop_of_volcano_ends_without_its_action():
 def test_without_a_setting_to_change_a_gang_is_withdrawn():
     analysis = Analysis(gangproof.load(RECLAIM_LOOP).cluster, "volcano")
     prospects(analysis.cluster, "volcano", analysis=analysis)
-    analysis.profile = replace(analysis.profile, loop_changes="")
+    analysis.profile = replace(analysis.profile, loop_changes=lambda cluster, gangs: ())
     (loop,) = eviction_loops(analysis)
     assert loop.ends_with.endswith("default/large")

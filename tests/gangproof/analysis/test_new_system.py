@@ -1,7 +1,6 @@
-"""A system is one folder and one registration."""
+"""A system is one folder and an entry in each of two tables."""
 
 import textwrap
-from importlib import import_module
 
 import gangproof
 from gangproof import systems
@@ -10,10 +9,11 @@ from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Reso
 from reference.framework import registry
 
 FOLDER = {
-    "__init__.py": """
+    "profile.py": """
+        from gangproof.systems.lifo.rules import LifoRules
         from gangproof.systems.profile import Profile
 
-        PROFILE = Profile("lifo", "lifo", rules="lifo.rules:LifoRules", policy_location="lifo.policy:POLICY")
+        PROFILE = Profile(rules=LifoRules)
     """,
     "policy.py": """
         from dataclasses import replace
@@ -25,6 +25,11 @@ FOLDER = {
             return get_policy("first-fit").schedule(replace(cluster, applications=newest_first))
 
         POLICY = Policy("lifo", schedule)
+    """,
+    "releases.py": """
+        from gangproof.systems.releases import Releases
+
+        RELEASES = Releases("lifo", "1.0")
     """,
     "rules.py": """
         from gangproof.analysis.verification.rules import Rules
@@ -40,12 +45,9 @@ def test_a_new_system_gets_verdicts_and_outlooks(tmp_path, monkeypatch):
     (tmp_path / "lifo").mkdir()
     for name, text in FOLDER.items():
         (tmp_path / "lifo" / name).write_text(textwrap.dedent(text))
-    monkeypatch.syspath_prepend(tmp_path)
-    for table in (systems.PROFILES, systems.DEFAULT_POLICIES, registry._LOCATIONS):
-        monkeypatch.setitem(table, "lifo", None)  # so that the registration is undone
-        del table["lifo"]
-
-    systems.register(import_module("lifo").PROFILE)
+    monkeypatch.setattr(systems, "__path__", [*systems.__path__, str(tmp_path)])
+    monkeypatch.setitem(systems.DEFAULT_POLICIES, "lifo", "lifo")
+    monkeypatch.setitem(registry._LOCATIONS, "lifo", "gangproof.systems.lifo.policy:POLICY")
 
     sizes = {"old": 3, "new": 3, "huge": 5}
     gangs = (

@@ -3,26 +3,25 @@
 from __future__ import annotations
 
 import functools
-import pkgutil
 from collections.abc import Callable
 from typing import NamedTuple
 
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
-from gangproof.systems import PROFILES, scheduler_of
+from gangproof.systems import default_policy, profile_of, scheduler_of
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.dynamics import Action, Event, Model
 
 
 def model_of(cluster: Cluster) -> Model:
-    return Model(cluster, scheduler_of(PROFILES[cluster.system].policy))
+    return Model(cluster, scheduler_of(default_policy(cluster)))
 
 
 def prover_of(cluster: Cluster, starts_alone: Callable[[str], bool] | None = None) -> Prover:
-    profile, model = PROFILES[cluster.system], model_of(cluster)
-    reduced, _ = reduce_with_caveats(at_worst(model), model.scheduler.policy.supported(), profile.policy)
+    profile, model = profile_of(cluster.system), model_of(cluster)
+    reduced, _ = reduce_with_caveats(at_worst(model), model.scheduler.policy.supported(), default_policy(cluster))
 
     @functools.cache
     def run_alone(gang: str) -> bool:
@@ -31,7 +30,7 @@ def prover_of(cluster: Cluster, starts_alone: Callable[[str], bool] | None = Non
         alone = state.without_workloads(state.members.keys() - kept).changed()
         return model.next_state(alone, Action(Event.CYCLE)).has_started(gang)
 
-    rules = pkgutil.resolve_name(profile.rules)(Inventory(reduced))
+    rules = profile.rules(Inventory(reduced))
     return Prover(model, rules, profile.counting, starts_alone or run_alone)
 
 

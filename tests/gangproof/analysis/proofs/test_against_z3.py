@@ -1,6 +1,5 @@
 """Every answer of CP-SAT in the proofs is checked by z3, on clusters where memory in bytes is the tight resource."""
 
-import pkgutil
 from collections import Counter
 from random import Random
 
@@ -11,7 +10,7 @@ from gangproof.analysis.proofs import program
 from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.proofs.solver import Solver
 from gangproof.analysis.verification.budget import Budget
-from gangproof.systems import PROFILES
+from gangproof.systems import profile_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from solver_placement import engine
 from tests.helpers.gangproof.provers import prover_of
@@ -119,7 +118,7 @@ def test_z3_confirms_each_infeasibility_and_each_solution(seeds, monkeypatch):
         print("seed", seed)
         cluster = short_of_memory(seed)
         ask_the_solver(cluster)
-        if arrivals := PROFILES[cluster.system].arrivals:
-            pkgutil.resolve_name(arrivals)(cluster).blocked_gangs(2)
+        if arrivals := profile_of(cluster.system).arrivals:
+            arrivals(cluster).blocked_gangs(2)
     assert min(confirmed["sat"], confirmed["unsat"]) > len(seeds) // 3
     assert confirmed["unknown"] <= confirmed["unsat"] // 10

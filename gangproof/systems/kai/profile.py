@@ -1,0 +1,5 @@
+"""The profile of KAI."""
+
+from gangproof.systems.profile import Profile
+
+PROFILE = Profile()

@@ -1,0 +1,5 @@
+"""The profile of Ray."""
+
+from gangproof.systems.profile import Profile
+
+PROFILE = Profile()
