@@ -2,43 +2,45 @@
 
 from __future__ import annotations
 
-import difflib
-import re
+import contextlib
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import NamedTuple
 
-import numpy as np
-
-from model.difference.effect import have_same_graph
-from model.difference.inclusion import Search, Side, Unfinished, Witness
+from model.difference.costs import most_calls
+from model.difference.declarations import edits_between, redefined_properties
+from model.difference.inclusion import MAX_PAIRS, Runs
 from model.difference.observing import Observer, RefinementMapping, observer
-from model.difference.restating import DEADLOCK, former, with_old_statements
-from model.difference.result import NEVER_FIRES, NO_EFFECT, SLIP, Change, Difference, Edited, Inclusion, PropertyChange
+from model.difference.restating import former, with_old_statements
+from model.difference.result import (
+    NEVER_FIRES,
+    NO_EFFECT,
+    SLIP,
+    Change,
+    Difference,
+    Edited,
+    Failures,
+    Inclusion,
+    MostCalls,
+    PropertyChange,
+    Trend,
+)
+from model.difference.sides import Check
+from model.difference.trends import Trends
 from model.explain.evidence import with_evidence
-from model.explain.listing import declarations
 from model.explain.scenes import illustrated
-from model.explain.stepping import Run
 from model.explore import INTERRUPTED, Exploration, Progress
+from model.explore.search.budget import OutOfBudget
 from model.explore.search.limits import out_of_time
-from model.explore.traces.steps import Numbers, Steps
-from model.language import Action, Expr, Location, Machine, PropertyKind
-from model.language.printing.helpers import HelperWording, enabled_text
-from model.language.printing.statements import Part, behaviour, claims
-from model.language.printing.wording import Wording
+from model.language import Action, Location, Machine
+from model.language.printing.helpers import HelperWording
 from model.language.terms.walking import walk
-from model.results.trace import Trace
+from model.results.trace import in_steps
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import typed
-from model.semantics import Semantics
-
-MAX_PAIRS = 20_000_000
-"""The default limit of the search for a run, which takes about 100 bytes for each pair of states."""
 
 _STATEMENTS = ("property", "terminal")
-_CALL = re.compile(r"\b(\w+)\(")
 
 
 def difference(
@@ -74,9 +76,9 @@ def difference(
 
     def check(pairs: int) -> None:
         if why := why_to_end(time.perf_counter() - started, time_limit, stop):
-            raise Unfinished(why)
+            raise OutOfBudget(why)
         if pairs > max(max_states or 0, MAX_PAIRS):
-            raise Unfinished(f"there are more than {pairs:,} pairs of states")
+            raise OutOfBudget(f"there are more than {pairs:,} pairs of states")
 
     edits = list(edits_between(old, new)) if mapping is None else []
     redefined = redefined_properties(old, new) if any(edit.kind in _STATEMENTS for edit in edits) else set()
@@ -85,12 +87,12 @@ def difference(
     _ = new.warnings  # of the machine itself, which its copy then shares
     before = explore(old)
     after = explore(with_old_statements(old, new, doubtful))
-    runs = Runs({"old": before, "new": after}, observed, mapping is not None, check)
+    comparison = _Comparison(before, after, observed, check, max_states)
+    failures = comparison.failures(doubtful) if mapping is None else {}
     generated = {each.name for each in old.properties if each.is_generated}
-    old_verdict, new_verdict = (
-        replace(side.audited, properties=with_evidence(side.program.machine, side.audited.properties))
-        for side in (before, after)
-    )
+    # In each story, "the change" is the one from the old spec to the new one, even if the old one is a variation.
+    old_verdict = _explained(before, {}, base=old)
+    new_verdict = _explained(after, failures, base=old if mapping is None else new)
     olds, news = ({each.name: each for each in side.properties} for side in (old_verdict, new_verdict))
     own = {each.name for each in new.properties}
     restated = {
@@ -111,13 +113,14 @@ def difference(
             old_statement=restated.get(name),
             new_statement=verdict[name] if name in restated else None,
             has_lost_a_trigger=_has_lost_a_trigger(before, after, name, former(name) if name in restated else name),
+            failures=failures.get(former(name), failures.get(name)),
         )
         for name in olds | news
     )
     warnings = [*dict.fromkeys((*old_verdict.warnings, *new_verdict.warnings)), *_other_parameters(old, new)]
     warnings += no_longer_firing(before.verdict, after.verdict)
-    only_old = _with_pictures(old, runs.inclusion("old", "new")) if mapping is None else None
-    only_new = _with_pictures(new, runs.inclusion("new", "old"))
+    only_old = _with_pictures(old, comparison.inclusion("old", "new")) if mapping is None else None
+    only_new = _with_pictures(new, comparison.inclusion("new", "old"))
     found = Difference(
         old_verdict,
         verdict,
@@ -129,11 +132,74 @@ def difference(
         (old, new),
         tuple(never_run(old, new, edits, new_verdict)),
         names=(old.name, new.name),
+        most_calls=comparison.most_calls() if mapping is None else {},
     )
     # Even without edits: a change from `quota` to `2` gives the same machine at quota=2.
-    if mapping is None and _has_same_properties(found) and runs.are_the_same():
+    if mapping is None and _has_same_properties(found) and comparison.has_same_graph():
         return replace(found, has_no_effect=True, warnings=(*found.warnings, NO_EFFECT))
     return found
+
+
+class _Comparison:
+    """Compares the state graphs. A limit makes each answer unknown that it has cut short."""
+
+    def __init__(
+        self, old: Exploration, new: Exploration, observed: Observer, check: Check, max_states: int | None
+    ) -> None:
+        self._explored = old, new
+        self._runs = Runs(old, new, observed, check)
+        self._trends = Trends(self._runs, check, max_states)
+        self._budget = old.search.budget or new.search.budget
+
+    def failures(self, restated: Collection[str]) -> dict[str, Failures]:
+        """Compare each property that both specs violate, by the name under which the new spec has its old statement."""
+        before, after = (
+            [result.name for result in explored.audited.properties if result.outcome is Outcome.VIOLATED]
+            for explored in self._explored
+        )
+        found = {}
+        for name in before:
+            name_after = former(name) if name in restated and former(name) in after else name
+            if name_after in after:
+                unfinished = Failures(Trend.UNKNOWN, limit=self._budget) if self._budget else None
+                found[name_after] = unfinished or self._trends.of(name, name_after)
+        return found
+
+    def inclusion(self, leader: str, follower: str) -> Inclusion:
+        """Search for a run of ``leader`` that ``follower`` lacks."""
+        if why := next(filter(None, (e.verdict.what_to_run or e.search.budget for e in self._explored)), None):
+            return Inclusion(leader, Outcome.UNKNOWN, why=why)
+        try:
+            found = self._runs.run_of_only(leader, follower)
+        except OutOfBudget as limit:
+            return Inclusion(leader, Outcome.UNKNOWN, why=str(limit))
+        if found is None and any(explored.program.machine.warnings for explored in self._explored):
+            return Inclusion(leader, Outcome.UNKNOWN, why=SLIP)
+        return found or Inclusion(leader, Outcome.HOLDS)
+
+    def most_calls(self) -> dict[str, MostCalls]:
+        """Return the figures for each action, if they are known."""
+        with contextlib.suppress(OutOfBudget):
+            return {} if self._budget else most_calls(*self._runs.sides.values())
+        return {}
+
+    def has_same_graph(self) -> bool:
+        """Return whether both machines are known to have the same states, and the same steps that change a state."""
+        with contextlib.suppress(OutOfBudget):
+            return not self._budget and self._runs.have_same_graph()
+        return False
+
+
+def _explained(explored: Exploration, failures: Mapping[str, Failures], base: Machine) -> Verdict:
+    """Return the verdict with its evidence. A run that is new takes the place of the shortest one."""
+    results = []
+    for result in with_evidence(explored.program.machine, explored.audited.properties, base=base):
+        if result.name in failures and (added := failures[result.name].added):
+            how = f"violated by a run of {in_steps(len(added.trace))}, which the old spec lacks"
+            results.append(replace(result, how=how, trace=added.trace, note=None))
+        else:
+            results.append(result)
+    return replace(explored.audited, properties=tuple(results))
 
 
 def _has_lost_a_trigger(before: Exploration, after: Exploration, name: str, name_after: str) -> bool:
@@ -234,199 +300,3 @@ def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:
             if old.parameters.get(name, value) != value:
                 before = f"{name}={typed(old.parameters[name])}"
                 yield f"the new spec varies {old.name} with {name}={typed(value)}, but the old one has {before}"
-
-
-# ---- declarations
-
-
-class _Meaning(Wording):
-    """Expands helpers, but not ``enabled``, which changes with its action."""
-
-    def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
-        return super()._text(expr, env) if expr.stands_for is None else enabled_text(self, expr.stands_for, env)
-
-
-class _Lines(NamedTuple):
-    """A declaration as it is listed, and with its helpers expanded."""
-
-    listed: Sequence[str] = ()
-    meant: Sequence[str] = ()
-
-
-def _parts(machine: Machine, wording: HelperWording) -> dict[tuple[str, str], _Lines]:
-    fixed = list(declarations(machine))
-    listed = [*fixed, *behaviour(machine, wording)]
-    expanded = [*fixed, *behaviour(machine, _Meaning(machine))]
-
-    def lines(part: Part) -> list[str]:
-        return [part.head, *(f"  {each}" for each in part.lines)]
-
-    return {(_kind_of(a), a.name): _Lines(lines(a), lines(b)) for a, b in zip(listed, expanded, strict=True)}
-
-
-def _kind_of(part: Part) -> str:
-    properties = {kind.value for kind in PropertyKind} - {"terminal", "initially"}
-    return "property" if part.kind in properties else part.kind
-
-
-def redefined_properties(old: Machine, new: Machine) -> set[str]:
-    """The properties that both machines have, and state differently. Terminal conditions state `deadlock_free`."""
-    before, after = (
-        {(_kind_of(part), part.name): (part.head, part.lines) for part in claims(machine, _Meaning(machine))}
-        for machine in (old, new)
-    )
-    differing = [key for key in before | after if before.get(key) != after.get(key)]
-    names = {name for kind, name in differing if kind == "property" and (kind, name) in before.keys() & after.keys()}
-    return names | {DEADLOCK for kind, _ in differing if kind == "terminal"}
-
-
-def edits_between(old: Machine, new: Machine) -> Iterator[Edited]:
-    """Yield the declarations whose meaning differs, and then the helpers that are new or have changed."""
-    old_wording = HelperWording(old, constructs=True)
-    new_wording = HelperWording(new, constructs=True)
-    before = _parts(old, old_wording)
-    after = _parts(new, new_wording)
-    helpers = _changed_helpers(old_wording.definitions, new_wording.definitions)
-    is_changed = False
-    for key in before | after:
-        was = before.get(key, _Lines())
-        now = after.get(key, _Lines())
-        if was.meant != now.meant:
-            is_changed = True
-            lines = _changed_lines(was.listed, now.listed) or _uses(now.listed, helpers, new_wording.definitions)
-            change = "added" if not was.meant else "removed" if not now.meant else "changed"
-            yield Edited(*key, change, lines or _changed_lines(was.meant, now.meant))
-    yield from helpers if is_changed else ()
-
-
-def _changed_helpers(old: Mapping[str, str], new: Mapping[str, str]) -> list[Edited]:
-    found = []
-    for head, body in sorted(new.items()):
-        before = [f"{head} = {old[head]}"] if head in old else []
-        if lines := _changed_lines(before, [f"{head} = {body}"]):
-            found.append(Edited("helper", head, "changed" if before else "added", lines))
-    return found
-
-
-def _changed_lines(old: Sequence[str], new: Sequence[str]) -> tuple[str, ...]:
-    return tuple(f"{each[0]} {each[1:]}" for each in list(difflib.unified_diff(old, new, n=0))[2:] if each[0] != "@")
-
-
-def _uses(lines: Sequence[str], changed: list[Edited], definitions: Mapping[str, str]) -> tuple[str, ...]:
-    """Return a line that names the changed helpers which ``lines`` call, also through other helpers."""
-    called: set[str] = set()
-    texts = list(lines)
-    while texts:
-        for name in set(_CALL.findall(texts.pop())) - called:
-            called.add(name)
-            texts += [body for head, body in definitions.items() if head.startswith(f"{name}(")]
-    names = sorted(called & {each.name.partition("(")[0] for each in changed if each.change == "changed"})
-    return (f"    through {', '.join(names)}",) if names else ()
-
-
-# ---- runs
-
-
-class Runs:
-    """The state graphs of both machines. Steps match by action, parameters and effect; in a refinement, by effect."""
-
-    def __init__(
-        self, explored: Mapping[str, Exploration], observed: Observer, is_refinement: bool, check: Callable[[int], None]
-    ) -> None:
-        self._explored, self._observed, self._is_refinement, self._check = explored, observed, is_refinement, check
-        self._semantics = {name: Semantics(each.program.machine) for name, each in explored.items()}
-        self._labels: dict[object, int] = {}
-        classes: dict[bytes, int] = {}
-        self._sides = {
-            name: Side(Steps(explored[name].search), self._numbered(self._semantics[name]), observe, classes)
-            for name, observe in (("old", observed.of_old), ("new", observed.of_new))
-        }
-
-    def _numbered(self, semantics: Semantics) -> Numbers:
-        if self._is_refinement:
-            return np.zeros(len(semantics.instances), np.int64)
-        calls = (
-            (each.action.name, *(value for _, value in semantics.arguments(each)[: len(each.action.parameters)]))
-            for each in semantics.instances
-        )
-        return np.array([self._labels.setdefault(call, len(self._labels)) for call in calls], np.int64)
-
-    def inclusion(self, leader: str, follower: str) -> Inclusion:
-        """Search for a run of ``leader`` that ``follower`` lacks."""
-        for each in self._explored.values():
-            if each.verdict.what_to_run:
-                return Inclusion(leader, Outcome.UNKNOWN, why=each.verdict.what_to_run)
-            if not each.search.complete:
-                return Inclusion(leader, Outcome.UNKNOWN, why=str(each.search.budget))
-        try:
-            found = self.run_of_only(leader, follower)
-        except Unfinished as limit:
-            return Inclusion(leader, Outcome.UNKNOWN, why=str(limit))
-        if found is None:
-            slips = [text for each in self._semantics.values() for text in each.machine.warnings]
-            return Inclusion(leader, Outcome.UNKNOWN, why=SLIP) if slips else Inclusion(leader, Outcome.HOLDS)
-        return found
-
-    def are_the_same(self) -> bool:
-        """Return whether both machines are known to have the same states, and the same steps that change a state."""
-        if not all(each.search.complete for each in self._explored.values()):
-            return False
-        try:
-            return have_same_graph(self._sides["old"], self._sides["new"], self._check)
-        except Unfinished:
-            return False
-
-    def run_of_only(self, leader: str, follower: str) -> Inclusion | None:
-        """Return a shortest run of ``leader`` that ``follower`` lacks, if there is one. Raises Unfinished."""
-        found = Search(
-            self._sides[leader], self._sides[follower], stutter=self._is_refinement, check=self._check
-        ).witness()
-        if found is None:
-            return None
-        trace = self._semantics[leader].run(self._raw(leader, found.start), found.instances)
-        return Inclusion(leader, Outcome.VIOLATED, trace, self._why(leader, follower, found, trace))
-
-    def _raw(self, side: str, state: int) -> tuple[int, ...]:
-        return tuple(self._sides[side].steps.raw(np.array([state]))[0].tolist())
-
-    def _seen(self, side: str, raw: tuple[int, ...]) -> dict[str, str]:
-        return self._observed.named(self._sides[side].observe(np.array([raw], np.int64))[0])
-
-    def _why(self, leader: str, follower: str, found: Witness, trace: Trace) -> str:
-        semantics, wanted = self._semantics[follower], self._seen(leader, self._raw(leader, found.end))
-
-        def differing(raw: tuple[int, ...]) -> list[tuple[str, str, str]]:
-            return [
-                (cell, value, wanted[cell])
-                for cell, value in self._seen(follower, raw).items()
-                if value != wanted[cell]
-            ]
-
-        if found.stuck is None:
-            nearest = min(map(differing, semantics.initial_states()[:1000]), key=len)
-            return (
-                f"The {follower} spec does not start with "
-                + ", ".join(f"{cell} = {value}" for cell, _, value in nearest)
-                + "."
-            )
-        state, step = self._raw(follower, found.stuck), trace.steps[-1]
-        if self._is_refinement:
-            changes = "; ".join(f"{cell}: {a} -> {b}" for cell, a, b in differing(state))
-            return f"Under the mapping, the last step is {changes}. No action of the {follower} spec does that."
-        if all(each.name != step.action for each in semantics.machine.actions):
-            return f"The {follower} spec has no action {step.action}."
-        label = self._sides[leader].labels[found.instances[-1]]
-        same = [semantics.instances[each] for each in np.flatnonzero(self._sides[follower].labels == label).tolist()]
-        if not same:
-            return f"In the {follower} spec, {step.action} does not take these arguments."
-        results = [semantics.fire(each, state) for each in same if semantics.is_enabled(each, state)]
-        if not results:
-            arguments = [value for _, value in semantics.arguments(same[0])[: len(same[0].action.parameters)]]
-            return (
-                f"In the {follower} spec, {Run.from_state(semantics.machine, state).why_not(step.action, *arguments)!r}"
-            )
-        states = [each for each in results if isinstance(each, tuple)]
-        if not states:
-            return f"In the {follower} spec, the last step is an error: {results[0].message}."  # type: ignore[union-attr]
-        values = ", ".join(f"{cell} = {a} instead of {b}" for cell, a, b in min(map(differing, states), key=len))
-        return f"In the {follower} spec, the last step gives {values}."

@@ -1,72 +1,30 @@
 """Finds the shortest run of one machine that another cannot follow.
 
-The search is breadth-first over pairs: a state of the leader, and the set of states that the follower can be in after
-the same observations. The set has one member unless the follower has hidden choices.
+Usually there is a short one, or each state has a partner that can take all its steps. One pass over the states shows
+the latter, so the search over pairs is long only if the follower has hidden choices.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import functools
 from dataclasses import dataclass
+from typing import Final
 
 import numpy as np
 
-from model.explore.traces.steps import Numbers, Steps
-from model.export.columns import Column
+from model.difference.observing import Observer
+from model.difference.pairs import EMPTY, Follower, Pairs
+from model.difference.parting import parting
+from model.difference.result import Inclusion
+from model.difference.sides import Check, Side, chunks, sides_of, step_keys
+from model.explore import Exploration
+from model.explore.traces.steps import Numbers
+from model.results.trace import Trace
+from model.results.verdict import Outcome
+from model.semantics import State
 
-CHUNK = 1 << 14
-_LABEL_BITS, _CLASS_BITS = 22, 27
-"""A step is one integer: its pair within a chunk, its label, and the class of its target."""
-
-
-class Unfinished(Exception):
-    """A limit has ended the search."""
-
-
-class Side:
-    """The state graph of one machine. States are in one class if their observations are equal.
-
-    ``labels`` has a number for each action instance. ``classes`` is shared with the other side.
-    """
-
-    def __init__(
-        self, steps: Steps, labels: Numbers, observe: Callable[[Column], Column], classes: dict[bytes, int]
-    ) -> None:
-        self.steps, self.labels, self.observe = steps, labels, observe
-        self._classes = classes
-        self._known = np.full(steps.count, -1, np.int64)
-
-    def classes(self, states: Numbers) -> Numbers:
-        """Return the class of each state."""
-        new = np.unique(states[self._known[states] < 0])
-        for first in range(0, len(new), CHUNK):
-            some = new[first : first + CHUNK]
-            rows = self.observe(self.steps.raw(some))
-            small = rows.astype(np.int8)
-            keys = (
-                a.tobytes() if fits else b.tobytes()
-                for a, b, fits in zip(small, rows, (small == rows).all(axis=1), strict=True)
-            )
-            self._known[some] = [self._classes.setdefault(key, len(self._classes)) for key in keys]
-        if len(self._classes) >> _CLASS_BITS:
-            raise Unfinished("there are too many states")
-        return self._known[states]
-
-    def leaving(self, states: Numbers) -> tuple[Numbers, Numbers, Numbers]:
-        """Return the steps from ``states``: the position of the source in ``states``, the target and the instance."""
-        batches = list(self.steps.batches(np.unique(states)))
-        sources, targets, instances = (
-            np.concatenate([getattr(each, name) for each in batches]) for name in ("sources", "targets", "instances")
-        )
-        order = np.lexsort((instances, sources))
-        low, high = (np.searchsorted(sources[order], states, side) for side in ("left", "right"))
-        counts = high - low
-        chosen = order[np.repeat(low - np.cumsum(counts) + counts, counts) + np.arange(counts.sum())]
-        return (
-            np.repeat(np.arange(len(states)), counts),
-            targets[chosen].astype(np.int64),
-            instances[chosen].astype(np.int64),
-        )
+MAX_PAIRS: Final = 20_000_000
+"""The default limit of the search for a run, which takes up to 100 bytes for each pair of states."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,98 +37,133 @@ class Witness:
     stuck: int | None
 
 
-@dataclass(frozen=True, slots=True)
-class _Level:
-    states: Numbers
-    sets: Numbers
-    parents: Numbers
-    instances: Numbers
+class Runs:
+    """Compares the runs of two complete searches. Its methods raise OutOfBudget.
 
+    Steps match by action, parameters and effect; in a refinement, by effect alone.
+    """
 
-class Search:
-    """With ``stutter``, the follower may also stay where it is. ``check`` gets the number of pairs, and may raise."""
+    def __init__(self, old: Exploration, new: Exploration, observed: Observer, check: Check) -> None:
+        self._explored: Final = old, new
+        self._observed: Final = observed
+        self._check: Final = check
+        self._in_step: Final[set[str]] = set()
 
-    def __init__(self, leader: Side, follower: Side, *, stutter: bool, check: Callable[[int], None]) -> None:
-        self._leader, self._follower, self._stutter, self._check = leader, follower, stutter, check
-        self._sets: dict[tuple[int, ...], int] = {}
-        self._members: list[tuple[int, ...]] = []
-        self._seen: set[int] = set()
-        self._levels: list[_Level] = []
+    @functools.cached_property
+    def sides(self) -> dict[str, Side]:
+        """The "old" and the "new" side."""
+        return {side.name: side for side in sides_of(*self._explored, self._observed, self._check)}
 
-    def witness(self) -> Witness | None:
-        """Return a shortest run that the follower cannot follow, if there is one."""
-        starts, theirs = self._leader.steps.at_depth(0), self._follower.steps.at_depth(0)
-        sets, is_matched = self._match(self._leader.classes(starts), self._follower.classes(theirs), theirs)
-        if not is_matched.all():
-            start = int(starts[np.argmin(is_matched)])
-            return Witness(start, [], start, None)
-        level = self._unseen(_Level(starts, sets, starts, starts))
-        while len(level.states):
-            self._levels.append(level)
-            parts = []
-            for first in range(0, len(level.states), CHUNK):
-                self._check(len(self._seen))
-                step, is_matched = self._successors(level, first)
-                if not is_matched.all():
-                    return self._traced(step, int(np.argmin(is_matched)))
-                parts.append(self._unseen(step))
-            level = _Level(*(np.concatenate([getattr(each, name) for each in parts]) for name in _Level.__slots__))
-        return None
+    def run_of_only(self, leader: str, follower: str) -> Inclusion | None:
+        """Return a shortest run of ``leader`` that ``follower`` lacks, if there is one."""
+        sides = self.sides[leader], self.sides[follower]
+        if follows_in_step(*sides, self._check):
+            self._in_step.add(leader)
+            return None
+        if (found := witness(*sides, self._check)) is None:
+            return None
+        trace = sides[0].semantics.run(sides[0].raw(found.start), found.instances)
+        why = self._why_no_refinement(found) if self._observed.is_refinement else self._why(trace, sides[1])
+        return Inclusion(leader, Outcome.VIOLATED, trace, why)
 
-    def _successors(self, level: _Level, first: int) -> tuple[_Level, np.ndarray]:
-        leader, follower = self._leader, self._follower
-        pairs, targets, instances = leader.leaving(level.states[first : first + CHUNK])
-        owners, members = self._expanded(level.sets[first : first + CHUNK])
-        sources, theirs, their_instances = follower.leaving(members)
-        keys = step_keys(owners[sources], follower.labels[their_instances], follower.classes(theirs))
-        if self._stutter:
-            keys = np.concatenate([keys, step_keys(owners, np.zeros_like(owners), follower.classes(members))])
-            theirs = np.concatenate([theirs, members])
-        sets, is_matched = self._match(
-            step_keys(pairs, leader.labels[instances], leader.classes(targets)), keys, theirs
+    @staticmethod
+    def _why(trace: Trace, follower: Side) -> str:
+        found = parting(trace, follower.semantics, follower.name)
+        return "" if found is None else found.why
+
+    def _why_no_refinement(self, found: Witness) -> str:
+        old, new, observed = self.sides["old"], self.sides["new"], self._observed
+        wanted = observed.named(observed.of_new(np.array([new.raw(found.end)], np.int64))[0])
+
+        def differing(state: State) -> list[tuple[str, str, str]]:
+            seen = observed.named(observed.of_old(np.array([state], np.int64))[0])
+            return [(cell, value, wanted[cell]) for cell, value in seen.items() if value != wanted[cell]]
+
+        if found.stuck is None:
+            nearest = min(map(differing, old.semantics.initial_states()[:1000]), key=len)
+            return f"The old spec does not start with {', '.join(f'{cell} = {value}' for cell, _, value in nearest)}."
+        changes = "; ".join(f"{cell}: {before} -> {after}" for cell, before, after in differing(old.raw(found.stuck)))
+        return f"Under the mapping, the last step is {changes}. No action of the old spec does that."
+
+    def have_same_graph(self) -> bool:
+        """Return whether both machines have the same states, and the same steps that change a state.
+
+        No property can break then, so HOLDS says nothing of the change.
+        """
+        old, new = self.sides.values()
+        if old.steps.count != new.steps.count or self._hides_a_change(old) or self._hides_a_change(new):
+            return False
+        if len(self._in_step) == 2:
+            return True
+        # Each class now has one state.
+        partners = old.partners_in(new)
+        if partners.min() < 0 or not np.array_equal(np.sort(partners[old.starts]), new.starts):
+            return False
+        return all(
+            np.array_equal(_changing_steps(old, states), _changing_steps(new, partners[states]))
+            for states in chunks(old.steps.count, self._check)
         )
-        return _Level(targets, sets, pairs + first, instances), is_matched
 
-    def _match(self, wanted: Numbers, keys: Numbers, targets: Numbers) -> tuple[Numbers, np.ndarray]:
-        """Return for each wanted key the set of ``targets`` with that key, and whether there is any."""
-        if not len(keys):
-            return wanted, np.zeros(len(wanted), bool)
-        order = np.lexsort((targets, keys))
-        keys, targets = keys[order], targets[order]
-        distinct, low, counts = np.unique(keys, return_index=True, return_counts=True)
-        sets = targets[low]
-        for group in np.flatnonzero(sets != targets[low + counts - 1]).tolist():
-            members = tuple(np.unique(targets[low[group] : low[group] + counts[group]]).tolist())
-            if members not in self._sets:  # a set of one is its state's number, and the others are negative
-                self._sets[members] = ~len(self._members)
-                self._members.append(members)
-            sets[group] = self._sets[members]
-        places = np.minimum(np.searchsorted(distinct, wanted), len(distinct) - 1)
-        return sets[places], distinct[places] == wanted
-
-    def _expanded(self, sets: Numbers) -> tuple[Numbers, Numbers]:
-        """Return the position in ``sets`` and the state of each member."""
-        single = np.flatnonzero(sets >= 0)
-        more = [(at, each) for at in np.flatnonzero(sets < 0).tolist() for each in self._members[~sets[at]]]
-        owners, members = np.array(more, np.int64).reshape(-1, 2).T
-        return np.concatenate([single, owners]), np.concatenate([sets[single], members])
-
-    def _unseen(self, level: _Level) -> _Level:
-        codes, first = np.unique((level.states << 32) + level.sets, return_index=True)
-        listed = codes.tolist()
-        kept = np.sort(first[np.array([each not in self._seen for each in listed], bool)])
-        self._seen.update(listed)
-        return _Level(level.states[kept], level.sets[kept], level.parents[kept], level.instances[kept])
-
-    def _traced(self, step: _Level, at: int) -> Witness:
-        instances, end, at = [int(step.instances[at])], int(step.states[at]), int(step.parents[at])
-        stuck = int(self._expanded(self._levels[-1].sets[at : at + 1])[1][0])
-        for level in reversed(self._levels[1:]):
-            instances.append(int(level.instances[at]))
-            at = int(level.parents[at])
-        return Witness(int(self._levels[0].states[at]), instances[::-1], end, stuck)
+    def _hides_a_change(self, side: Side) -> bool:
+        """Whether a cell that the other side lacks takes several values."""
+        if len(self._observed.cells) == len(side.semantics.cells):
+            return False
+        observe = self._observed.of_old if side.name == "old" else self._observed.of_new
+        first = side.steps.raw(np.array([0]))
+        return any(
+            np.count_nonzero(raw != first) > np.count_nonzero(observe(raw) != observe(first))
+            for raw in map(side.steps.raw, chunks(side.steps.count, self._check))
+        )
 
 
-def step_keys(pairs: Numbers, labels: Numbers, classes: Numbers) -> Numbers:
-    """Return one integer for each step of a chunk."""
-    return (pairs << _LABEL_BITS | labels) << _CLASS_BITS | classes
+def _changing_steps(side: Side, states: Numbers) -> Numbers:
+    positions, targets, instances = side.leaving(states)
+    keys = step_keys(positions, side.labels[instances], side.classes[targets])
+    return np.unique(keys[targets != states[positions]])
+
+
+def follows_in_step(leader: Side, follower: Side, check: Check) -> bool:
+    """Return whether each state of the leader has one partner that can take all its steps."""
+    partners = leader.partners_in(follower)
+    if partners.min() < 0 or not np.isin(partners[leader.starts], follower.starts).all():
+        return False
+    for states in chunks(leader.steps.count, check):
+        positions, targets, instances = leader.leaving(states)
+        wanted = np.sort(step_keys(positions, leader.labels[instances], partners[targets]))
+        positions, targets, instances = follower.leaving(partners[states])
+        offered = np.sort(step_keys(positions, follower.labels[instances], targets))
+        if np.array_equal(wanted, offered):
+            continue
+        if not np.array_equal(np.append(offered, -1)[np.searchsorted(offered, wanted)], wanted):
+            return False
+    return True
+
+
+def witness(leader: Side, side: Side, check: Check) -> Witness | None:
+    """Return a shortest run of ``leader`` that ``side`` cannot follow, if there is one."""
+    follower, starts = Follower(side), leader.starts
+    sets = follower.start(leader.classes[starts])
+    if EMPTY in sets:
+        start = int(starts[np.argmax(sets == EMPTY)])
+        return Witness(start, [], start, None)
+    pairs = Pairs(leader, follower)
+    pairs.add(starts, sets)
+    arrivals = [np.zeros((2, len(starts)), np.int64)]  # for each pair, the pair and the instance that first led to it
+    for steps in pairs.expanded():
+        check(pairs.count)
+        if EMPTY in steps.sets_after:
+            refused = int(np.argmax(steps.sets_after == EMPTY))
+            position = int(steps.positions[refused])
+            parents, instances = np.concatenate(arrivals, axis=1)
+            pair, backwards = steps.first + position, [int(steps.instances[refused])]
+            while pair >= len(starts):
+                backwards.append(int(instances[pair]))
+                pair = int(parents[pair])
+            _, members = follower.members(steps.sets[position : position + 1])
+            return Witness(int(starts[pair]), backwards[::-1], int(steps.targets[refused]), int(members[0]))
+        known = pairs.count
+        numbers = pairs.add(steps.targets, steps.sets_after)
+        fresh = np.flatnonzero(numbers >= known)
+        fresh = fresh[np.unique(numbers[fresh], return_index=True)[1]]
+        arrivals.append(np.stack([steps.first + steps.positions[fresh], steps.instances[fresh]]))
+    return None

@@ -32,6 +32,7 @@ class Observer:
     old: Machine
     cells: list[int]
     readers: list[Reader]
+    is_refinement: bool
 
     def of_old(self, states: Column) -> Column:
         """Reduce raw states of the old machine."""
@@ -73,7 +74,7 @@ def observer(old: Machine, new: Machine, mapping: RefinementMapping | None) -> O
     if mapping is not None and missing:
         names = ", ".join(dict.fromkeys(each.partition("[")[0] for each in missing))
         raise QueryError(f"the mapping must give {names}: {new.name} has no {missing[0]} of the same type")
-    return Observer(old, cells, readers)
+    return Observer(old, cells, readers, is_refinement=mapping is not None)
 
 
 def _converted(read: Reader, given: Type, wanted: Type) -> Reader:

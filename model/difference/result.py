@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import math
 import pkgutil
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -20,6 +21,8 @@ _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLD
 
 NEVER_FIRES: Final = "never fires in the new spec"
 HOLLOW: Final = "only because its trigger no longer occurs"
+_FEWER: Final = "but in fewer runs, and in no new one"
+_MAY_HIDE: Final = "the old fault may hide a new one"
 SLIP: Final = "a spec has a likely slip"
 NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
 
@@ -34,6 +37,53 @@ class Change(enum.Enum):
     ADDED = "added"
     UNDECIDED = "undecided"
     UNCHANGED = "unchanged"
+
+
+class Trend(enum.Enum):
+    """What became of a property that both specs violate. The worst comes first."""
+
+    WORSE = "worse"
+    UNKNOWN = "unknown"
+    BETTER = "better"
+    SAME = "same"
+
+
+_TRENDS: Final = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse", Trend.BETTER: "better"}
+
+
+@dataclass(frozen=True, slots=True)
+class FailingRun:
+    """A run that fails in one spec. The other spec first differs at this ``step``, and ``why`` says how."""
+
+    trace: Trace
+    step: int
+    why: str
+
+
+@dataclass(frozen=True, slots=True)
+class Failures:
+    """How the failing runs differ, for a property that both specs violate."""
+
+    trend: Trend
+    added: FailingRun | None = None
+    """The new fault or, if the trend is UNKNOWN, a run that may be one."""
+    removed: FailingRun | None = None
+    """A run that no longer fails."""
+    limit: str = ""
+    """If the trend is UNKNOWN because a budget ran out, which one."""
+
+
+class MostCalls(NamedTuple):
+    """The most times that an action happens in one run of each spec. None means that there is no limit."""
+
+    old: int | None
+    new: int | None
+
+    @property
+    def increase(self) -> float:
+        """How many more calls the new spec allows. It is infinite if only one spec has a limit."""
+        before, after = (math.inf if figure is None else figure for figure in self)
+        return 0 if before == after else after - before
 
 
 class Row(NamedTuple):
@@ -68,6 +118,13 @@ class PropertyChange:
     """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
     lost_elsewhere: PropertyChange | None = field(default=None, kw_only=True)
     """If it is still violated in one scope, its change in another where it ``is_lost``."""
+    failures: Failures | None = field(default=None, kw_only=True)
+    """If both specs violate it, how their failing runs differ. A refinement check does not compare them."""
+
+    @property
+    def trend(self) -> Trend | None:
+        """The trend of the ``failures``."""
+        return None if self.failures is None else self.failures.trend
 
     @property
     def change(self) -> Change:
@@ -85,6 +142,8 @@ class PropertyChange:
     @property
     def outcome(self) -> Outcome:
         """HOLDS unless the property is, or may be, worse off than before."""
+        if self.trend in (Trend.WORSE, Trend.UNKNOWN):
+            return Outcome.VIOLATED if self.trend is Trend.WORSE else Outcome.UNKNOWN
         if self.lost_elsewhere:
             return self.lost_elsewhere.outcome
         if self.new is None or self.new.outcome is Outcome.HOLDS or self.is_excused:
@@ -97,6 +156,13 @@ class PropertyChange:
     def is_still_violated(self) -> bool:
         """Whether both specs violate the property."""
         return self.change is Change.UNCHANGED and self.new is not None and self.new.outcome is Outcome.VIOLATED
+
+    @property
+    def healed_run(self) -> Trace | None:
+        """A run of the old spec that no longer fails."""
+        if self.failures is not None and self.failures.removed is not None:
+            return self.failures.removed.trace
+        return self.old.trace if self.old is not None and self.change is Change.HEALED else None
 
     @property
     def holds_only_as_restated(self) -> bool:
@@ -123,6 +189,8 @@ class PropertyChange:
             words = [self.change.value]
         elif self.old.outcome is not self.new.outcome:
             words = [f"was {self.old.outcome.value}"]
+        elif self.trend in _TRENDS:
+            words = [_TRENDS[self.trend]]
         else:
             words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
         if self.is_redefined:
@@ -226,6 +294,8 @@ class Difference(Displayed):
     """Whether both specs have the same states, properties and steps, apart from steps that change nothing."""
     broken_scopes: tuple[BrokenScope, ...] = field(default=(), kw_only=True)
     """What a short search of the declared scopes has found. It does not affect the outcome."""
+    most_calls: Mapping[str, MostCalls] = field(default_factory=dict, kw_only=True)
+    """The figures for each action. It is empty in a refinement check, and if a limit was reached."""
 
     def __bool__(self) -> bool:
         """True only if the outcome is HOLDS, so that ``assert diff(new)`` tests that nothing got worse."""
@@ -256,8 +326,34 @@ class Difference(Displayed):
 
     @property
     def still_violated(self) -> tuple[str, ...]:
-        """The properties that both specs violate. They do not affect the outcome."""
+        """The properties that both specs violate."""
         return tuple(change.name for change in self.properties if change.is_still_violated)
+
+    @property
+    def worse(self) -> tuple[str, ...]:
+        """Those of them that fail in a new way."""
+        return tuple(change.name for change in self.properties if change.trend is Trend.WORSE)
+
+    @property
+    def better(self) -> tuple[str, ...]:
+        """Those of them that fail in fewer runs, and in no new one."""
+        return tuple(change.name for change in self.properties if change.trend is Trend.BETTER)
+
+    @property
+    def costs(self) -> list[tuple[str, MostCalls]]:
+        """The figures of ``most_calls`` that change, the one that matters first.
+
+        A loop that comes or goes matters most. Every action of a loop changes with it, and the one that closes it, such
+        as a restart, is one that a good run can do without. So it need not fire, or it has the lowest figure.
+        """
+        optional = {action.name for machine in self.machines for action in machine.actions if not action.must_fire}
+
+        def rank(name: str) -> tuple[bool, bool, int]:
+            figures = self.most_calls[name]
+            return None not in figures, name not in optional, min(n for n in figures if n is not None)
+
+        changed = (name for name, figures in self.most_calls.items() if figures.increase)
+        return [(name, self.most_calls[name]) for name in sorted(changed, key=rank)]
 
     @property
     def became_vacuous(self) -> tuple[str, ...]:
@@ -282,9 +378,9 @@ class Difference(Displayed):
 
     @property
     def violations(self) -> tuple[PropertyChange, ...]:
-        """The properties that only the new spec violates, those with the shortest traces first."""
+        """The properties that only the new spec violates, and then the `worse` ones. Short traces come first."""
         found = [each for each in self.properties if each.outcome is Outcome.VIOLATED]
-        return tuple(sorted(found, key=lambda each: trace_rank(each.new or self.new[each.name])))
+        return tuple(sorted(found, key=lambda c: (c.is_still_violated, trace_rank(c.new or self.new[c.name]))))
 
     def is_secondary(self, name: str) -> bool:
         """Return whether a property is neither a main one nor a part of one. As a key, it sorts those first."""
@@ -295,7 +391,10 @@ class Difference(Displayed):
         """The violation to show: a new one, or else one that the new spec does not heal, restate or mark."""
         unhealed = (self[name] for name in self.still_violated if not self[name].holds_only_as_restated)
         unmarked = [change for change in unhealed if change.new and not change.new.is_known]
-        return min(self.violations or unmarked, key=lambda change: self.is_secondary(change.name), default=None)
+        broken = [change for change in self.violations if not change.is_still_violated]
+        in_doubt = [change for change in self.properties if change.failures and change.failures.added]
+        candidates = broken or self.violations or in_doubt or unmarked
+        return min(candidates, key=lambda change: self.is_secondary(change.name), default=None)
 
     @property
     def leading_name(self) -> str | None:
@@ -306,7 +405,7 @@ class Difference(Displayed):
     def counterexamples(self) -> list[PropertyChange]:
         """The properties that the new spec violates, in the order in which their runs are shown."""
         first = self.leading_violation
-        violated = [*self.violations, *(self[name] for name in self.still_violated)]
+        violated = [*self.violations, *(self[name] for name in self.still_violated if name not in self.worse)]
         return sorted(violated, key=lambda change: change is not first)
 
     @property
@@ -351,7 +450,7 @@ class Difference(Displayed):
         for each in (change.lost_elsewhere or change for change in self.properties):
             if each.is_lost and each.is_redefined and each.outcome is outcome is Outcome.VACUOUS:
                 groups.setdefault("redefined, and not checked as it was", []).append(each.name)
-            elif each.outcome is outcome and outcome is not Outcome.HOLDS:
+            elif each.outcome is outcome and outcome is not Outcome.HOLDS and not each.is_still_violated:
                 is_added = each.change is Change.ADDED
                 groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
         if self.never_run and outcome is Outcome.VACUOUS:
@@ -369,7 +468,20 @@ class Difference(Displayed):
             unbroken += " at these sizes" if self.broken_scopes and not self.has_no_effect else ""
             reason = "; ".join([*still, *words, unbroken, *self._harmless_changes()])
             return f"{reason}. {self.new.caution}" if self.new.caution else reason
+        words += self._new_failures()
         return "; ".join([*(words or ["the runs were not all compared"]), *still])
+
+    def _new_failures(self) -> list[str]:
+        words = [f"{self._are(self.worse, 'fail')} in a new way"] if self.worse else []
+        if in_doubt := [change.name for change in self.properties if change.trend is Trend.UNKNOWN]:
+            limits = (change.failures.limit for change in self.properties if change.failures)
+            why = next((f"the runs were not all compared: {limit}" for limit in limits if limit), _MAY_HIDE)
+            words.append(f"{self._are(in_doubt, 'fail')} in both specs, and {why}")
+        return words
+
+    def _are(self, names: Sequence[str], verb: str) -> str:
+        """The names as the subject of a regular ``verb``."""
+        return f"{_few(sorted(names, key=self.is_secondary))} {verb}{'s' * (len(names) == 1)}"
 
     @property
     def _budget(self) -> str | None:
@@ -377,8 +489,10 @@ class Difference(Displayed):
 
     def _unhealed(self) -> list[str]:
         restated = [change.name for change in self.properties if change.holds_only_as_restated]
-        violated = sorted((name for name in self.still_violated if name not in restated), key=self.is_secondary)
-        return _listed({"still violated": violated, "holds only as restated": restated})
+        same = [name for name in self.still_violated if name not in restated and self[name].trend not in _TRENDS]
+        better = [f"{self._are(self.better, 'still fail')}, {_FEWER}"] if self.better else []
+        others = {"still violated": sorted(same, key=self.is_secondary), "holds only as restated": restated}
+        return [*better, *_listed(others)]
 
     def _harmless_changes(self) -> list[str]:
         untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
@@ -396,7 +510,10 @@ class Difference(Displayed):
     @property
     def label(self) -> str:
         """The first word of the headline. HOLDS would mislead while the new spec violates a property."""
-        return "NO WORSE" if self.outcome is Outcome.HOLDS and self.still_violated else self.outcome.name
+        if self.outcome is Outcome.HOLDS and self.still_violated:
+            return "BETTER" if self.better else "NO WORSE"
+        is_only_worse = self.worse and len(self.worse) == len(self.violations)
+        return "WORSE" if is_only_worse else self.outcome.name
 
     def part_with(self, finding: PropertyVerdict | Inclusion) -> Difference:
         """Return the difference in the scope from which ``finding`` was taken. Without scopes, that is this one."""

@@ -9,7 +9,7 @@ from typing import Any
 
 from model.difference.comparing import difference, never_run, no_longer_firing, why_to_end
 from model.difference.observing import RefinementMapping
-from model.difference.result import NO_EFFECT, Difference, Edited, Inclusion, PropertyChange
+from model.difference.result import NO_EFFECT, Difference, Edited, Inclusion, MostCalls, PropertyChange, Trend
 from model.explore.explorer import unexplored
 from model.language import Machine, PropertyKind
 from model.language.terms.components import Scope
@@ -85,9 +85,19 @@ def merged_difference(parts: Sequence[Difference]) -> Difference:
         warnings=tuple(dict.fromkeys((*old.warnings, *new.warnings, *others, *no_longer_firing(old, new)))),
         never_run=tuple(dict.fromkeys(unused)),
         has_no_effect=has_no_effect,
+        most_calls=_worst_increases(parts),
         scope=None,
         scopes=tuple(parts),
     )
+
+
+def _worst_increases(parts: Sequence[Difference]) -> dict[str, MostCalls]:
+    """For each action, the figures of the part in which they grow most. Those that do not change come last."""
+    by_action: dict[str, list[MostCalls]] = {}
+    for part in parts:
+        for name, figures in part.most_calls.items():
+            by_action.setdefault(name, []).append(figures)
+    return {name: max(all_, key=lambda f: (f.increase != 0, f.increase)) for name, all_ in by_action.items()}
 
 
 def _merged_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
@@ -109,14 +119,14 @@ def _deciding(results: Iterable[PropertyVerdict | None]) -> PropertyVerdict | No
 def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
     """Each scope is compared by itself first. Otherwise an old violation in one would hide a new one in another."""
     if broken := [change for change in changes if change.outcome is Outcome.VIOLATED]:
-        return min(broken, key=lambda change: trace_rank(change.new) if change.new else ())
+        return min(broken, key=lambda change: (change.is_still_violated, trace_rank(change.new) if change.new else ()))
     if undecided := [change for change in changes if change.outcome is Outcome.UNKNOWN]:
         return max(undecided, key=_doubt)
     lost = [change for change in changes if change.is_lost and not _is_excused_goal(change)]
     # A lost statement is harmless in a scope where the property was violated or vacuous, and still is.
     worst_lost = next((change for change in lost if change.outcome is Outcome.VACUOUS), None)
     if still_violated := [change for change in changes if change.is_still_violated]:
-        worst = min(still_violated, key=lambda change: change.holds_only_as_restated)
+        worst = min(still_violated, key=lambda change: (change.holds_only_as_restated, change.trend is Trend.SAME))
         return replace(worst, lost_elsewhere=worst_lost)
     if lost:
         return worst_lost or lost[0]

@@ -7,7 +7,7 @@ from typing import Final
 
 from model.language import Action, Expr, Machine
 from model.language.variations.inheritance import before_users_edits
-from model.language.variations.rerunning import differ, occurs_in
+from model.language.variations.rerunning import compared
 from model.language.variations.variation import Variation
 
 NEW: Final = "new"
@@ -15,17 +15,20 @@ CHANGED: Final = "changed"
 
 
 class Edits:
-    """Compares ``machine`` with its ``base``, which is None if it is no variation. Then nothing has a mark."""
+    """Compares ``machine`` with ``base``, which is by default the spec that the user has varied.
 
-    def __init__(self, machine: Machine) -> None:
-        self.base: Final = before_users_edits(machine)
+    If there is none, or it is the machine itself, nothing has a mark.
+    """
+
+    def __init__(self, machine: Machine, base: Machine | None = None) -> None:
+        self.base: Final = base or before_users_edits(machine)
         self._inherited = {action.name: action for action in self.base.actions} if self.base else {}
         self._changed: dict[str, Callable[[Expr], bool]] = {}
         """For each changed action, whether it had an expression before."""
-        if isinstance(machine, Variation):
+        if base is not None or isinstance(machine, Variation):
             for action in machine.actions:
-                if (old := self._inherited.get(action.name)) and differ(machine, old, action):
-                    self._changed[action.name] = occurs_in(machine, old)
+                if (old := self._inherited.get(action.name)) and (was_there := compared(old, action)):
+                    self._changed[action.name] = was_there
 
     def mark(self, action: Action) -> str:
         """Return NEW, CHANGED or nothing. A replaced helper changes each action that uses it."""

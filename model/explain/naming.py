@@ -13,7 +13,7 @@ from types import CodeType, FunctionType
 from typing import Final
 
 from model.explain.edits import Edits
-from model.language import Const, Expr, Ite, Lookup, Op, Quantified, Read, Share, Symbol
+from model.language import Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Share, Symbol
 from model.language.printing.helpers import HelperWording, is_opaque, not_passed
 from model.language.printing.wording import ATOM
 from model.language.python.origins import Call, Site
@@ -36,7 +36,7 @@ _SUM: Final = 5
 class Naming(HelperWording):
     """The wording of explanations. It collects the ``parameters`` of the spec that it has named."""
 
-    def __init__(self, semantics: Semantics) -> None:
+    def __init__(self, semantics: Semantics, base: Machine | None = None) -> None:
         super().__init__(semantics.machine, constructs=True, functions=True)
         self._semantics = semantics
         self._reads: dict[int, tuple[Expr, bool]] = {}
@@ -45,7 +45,7 @@ class Naming(HelperWording):
         self._scalars = {variable.label for variable in semantics.machine.variables if not variable.sorts}
         """A parameter of such a name would read as that variable."""
         self.parameters: Final[dict[str, int]] = {}
-        self.edits: Final = Edits(semantics.machine)
+        self.edits: Final = Edits(semantics.machine, base)
 
     def short(self, expr: Expr, env: Mapping[int, int]) -> str:
         """Return the text of ``expr``, within a few lines."""

@@ -17,23 +17,21 @@ from model.semantics import Fault, Semantics, State
 
 
 class Original:
-    """The spec ``base``, from which ``machine`` is varied."""
+    """The spec ``base``, of which ``machine`` is a changed version."""
 
     def __init__(self, base: Machine, machine: Machine) -> None:
         self._semantics = semantics = Semantics(base)
-        self._naming = Naming(semantics)
+        self._naming = Naming(semantics, base)
         self._instances = {(each.action.name, semantics.arguments(each)): each for each in semantics.instances}
-        places = {machine.show_cell(cell): place for place, cell in enumerate(machine.cells())}
-        self._cells = [(places.get(base.show_cell(c)), base.values(c.variable.domain)) for c in semantics.cells]
-        """For each of its cells, the place in a state of the variation, and the values that it can hold."""
+        self._machine = machine
 
     def instead_of(self, step: Step, before: State) -> tuple[Reason, ...]:
         """Return how it would differ from ``step``. Nothing if it would not, or has no such step or state."""
         # A change may have added choices at the end.
         calls = ((step.action, step.arguments[:count]) for count in range(len(step.arguments), -1, -1))
         instance = next(filter(None, map(self._instances.get, calls)), None)
-        state = tuple(before[place] for place, values in self._cells if place is not None and before[place] in values)
-        if instance is None or len(state) < len(self._cells):
+        state = self._like(before)
+        if instance is None or state is None:
             return ()
         if not self._semantics.is_enabled(instance, state):
             call = stopped(instance, Reasoner(self._semantics, self._naming, state, is_thorough=True))
@@ -47,3 +45,17 @@ class Original:
             if step.state.get(cell, value) != value
         ]
         return (Reason(0, f"without the change, {few_changes(others)}"),) if others else ()
+
+    def _like(self, state: State) -> State | None:
+        """Return the state with the same values. None if a cell is missing, or a value means something else."""
+        base, machine = self._semantics.machine, self._machine
+        values = {machine.show_cell(cell): (cell, raw) for cell, raw in zip(machine.cells(), state, strict=True)}
+        found = []
+        for cell in self._semantics.cells:
+            if (theirs := values.get(base.show_cell(cell))) is None:
+                return None
+            domain, raw = cell.variable.domain, theirs[1]
+            if raw not in base.values(domain) or base.show(domain, raw) != machine.show(theirs[0].variable.domain, raw):
+                return None
+            found.append(raw)
+        return tuple(found)

@@ -72,13 +72,17 @@ class WhyNot(Displayed):
 class _Interpreter(Semantics):
     """What the runs of one machine share."""
 
+    def __init__(self, machine: Machine, base: Machine | None = None) -> None:
+        super().__init__(machine)
+        self._base = base
+
     @functools.cached_property
     def wording(self) -> HelperWording:
         return HelperWording(self.machine, functions=True)
 
     @functools.cached_property
     def naming(self) -> Naming:
-        return Naming(self)
+        return Naming(self, self._base)
 
 
 class Run(Displayed):
@@ -103,9 +107,9 @@ class Run(Displayed):
         raise QueryError(f"{where!r} holds in no initial state of {machine.name}")
 
     @classmethod
-    def from_state(cls, machine: Machine, state: State) -> Run:
-        """Begin in any raw state."""
-        return cls(_Interpreter(machine), (state,))
+    def from_state(cls, machine: Machine, state: State, *, base: Machine | None = None) -> Run:
+        """Begin in any raw state. Explanations mark the changes since ``base``, as in `Edits`."""
+        return cls(_Interpreter(machine, base), (state,))
 
     @classmethod
     def following(cls, machine: Machine, trace: Trace, steps: int | None = None) -> Run:

@@ -153,8 +153,9 @@ class Exploration:
         if resume is not None:
             read(resume, self.search)
         self.search.run()
-        self._budget = Budget(self.search)
-        self._recovery = recovering(self.search, 0 if any_traces else MAX_STATES, self._budget)
+        self.budget = Budget(self.search)
+        """What the limits leave for analyses of the states."""
+        self._recovery = recovering(self.search, 0 if any_traces else MAX_STATES, self.budget)
         properties = tuple(map(self._property, machine.properties)) + tuple(
             self._universal(event.name, event.kind.value, event.kind, []) for event in BUILT_IN_EVENTS
         )
@@ -198,12 +199,12 @@ class Exploration:
     @functools.cached_property
     def unseen(self) -> Unseen:
         """The coverage report: blocked actions, values never taken, and steps that change nothing."""
-        return unseen(self.search, self._recovery, self._budget)
+        return unseen(self.search, self._recovery, self.budget)
 
     @functools.cached_property
     def audited(self) -> Verdict:
         """The verdict, in which a property or a ``when`` block that checks or does nothing is VACUOUS."""
-        return audited(self.search, self._budget, self.verdict)
+        return audited(self.search, self.budget, self.verdict)
 
     def with_coverage(self) -> Verdict:
         """The verdict with the coverage report. `deadlock_free` also counts the states that have only idle steps."""
@@ -296,7 +297,7 @@ class Exploration:
     @functools.cached_property
     def liveness(self) -> Liveness:
         """The analysis of the liveness properties."""
-        return Liveness(self.search, self._recovery, self._all_states(), self._budget)
+        return Liveness(self.search, self._recovery, self._all_states(), self.budget)
 
     def _sometimes(self, p: Property) -> PropertyVerdict:
         found = self._first(Event(EventKind.SOMETIMES, p.name))
@@ -318,7 +319,7 @@ class Exploration:
         if undecided is not None:
             return undecided
         try:
-            stuck = first_stuck(self.search, self.liveness.graphs, dict(self.program.possible)[p.name], self._budget)
+            stuck = first_stuck(self.search, self.liveness.graphs, dict(self.program.possible)[p.name], self.budget)
         except OutOfBudget as out:
             how = f"{out} while checking reachability in {self._all_states()}"
             return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, how)

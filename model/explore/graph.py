@@ -114,6 +114,18 @@ class Graph:
         """Also flag the states of ``components`` that can reach a flagged state."""
         analysis_kernel(analyses.spread_back)(*self.arguments, *components.arguments, flags.ctypes.data)
 
+    def most_steps(self, components: Components, counted: Flags) -> int | None:
+        """The most edges of the ``counted`` instances on a path, or None if a cycle has one.
+
+        The ``components`` cover all states.
+        """
+        most = np.zeros(len(self.spans), np.int32)
+        instances = self.instances.ctypes.data, self.instances.itemsize
+        found = analysis_kernel(analyses.most_steps)(
+            *self.arguments, *instances, *components.arguments, counted.ctypes.data, most.ctypes.data
+        )
+        return None if found < 0 else found
+
     def reachable(self, starts: Flags, inside: Flags, budget: Budget) -> Flags:
         """The states that paths through ``inside`` reach from ``starts``, which are inside."""
         size = int(np.count_nonzero(inside))
@@ -130,9 +142,13 @@ class Graphs:
 
     ``asks`` has a word of bits for each instance. Once any graph is built, ``busy`` has for each state the union of
     those words over its edges, and ``restarts`` says whether an edge leads back to the first initial state.
+    ``with_idle_steps``, a step that changes nothing is an edge too.
     """
 
-    def __init__(self, search: Search, asks: NDArray[np.uint64], budget: Budget) -> None:
+    def __init__(
+        self, search: Search, asks: NDArray[np.uint64], budget: Budget, *, with_idle_steps: bool = False
+    ) -> None:
+        self._with_idle_steps: Final = with_idle_steps
         self._search: Final = search
         self._asks: Final = asks
         self._budget: Final = budget
@@ -147,7 +163,7 @@ class Graphs:
     def whole(self) -> Graph | None:
         """The graph of all states, or None if it leaves too little memory to work with it."""
         search, budget = self._search, self._budget.part()
-        recorded = search.take_edges()
+        recorded = None if self._with_idle_steps else search.take_edges()
         kept = search.count * (8 + 1 + self.busy.itemsize) + search.transitions * self._edge_bytes
         if not budget.has(kept + search.count * WORK_BYTES):
             return None
@@ -194,7 +210,7 @@ class Graphs:
         addresses = np.array([block.address for block in blocks], np.int64)
         if blocks:
             edges.attach(shard, blocks[shard])
-            blocks[shard].words[c.MOVES_ONLY] = 1
+            blocks[shard].words[c.MOVES_ONLY] = not self._with_idle_steps
         edge = start = shard * edges.targets.shape[1]
         for first, states in search.parts(shard):
             budget.check_time()

@@ -61,7 +61,7 @@ class Layout:
 
     def unpack_all(self, states: NDArray[np.uint64]) -> NDArray[np.int64]:
         """Unpack ``states`` of shape (n, words) into raw values of shape (n, cells)."""
-        out = np.empty((len(states), len(self.fields)), np.int64)
+        out = np.empty((len(states), len(self.fields)), np.int64, order="F")
         for i, f in enumerate(self.fields):
             raw = (states[:, f.word] >> np.uint64(f.shift)) & np.uint64((1 << f.bits) - 1) if f.bits else np.uint64(0)
             out[:, i] = np.asarray(raw).astype(np.int64) + f.start

@@ -11,10 +11,10 @@ from typing import Final
 
 import numpy as np
 
-from model.difference.comparing import MAX_PAIRS, Runs
-from model.difference.inclusion import Unfinished
+from model.difference.inclusion import MAX_PAIRS, Runs
 from model.difference.observing import observer
 from model.explore import Exploration
+from model.explore.search.budget import OutOfBudget
 from model.explore.traces.steps import Steps
 from model.language import Machine, PropertyKind, SpecError
 from model.language.terms.properties import NO_FAULT
@@ -136,11 +136,11 @@ class Judge:
         if self._has_same_graph(explored):
             return JudgedMutant(mutation, MutantFate.UNCHANGED)
         observed = observer(self._machine, explored.program.machine, None)
-        runs = Runs({"old": self._original, "new": explored}, observed, False, self._check_limits)
+        runs = Runs(self._original, explored, observed, self._check_limits)
         for leader, follower in (("new", "old"), ("old", "new")):
             try:
                 found = runs.run_of_only(leader, follower)
-            except Unfinished as limit:
+            except OutOfBudget as limit:
                 return JudgedMutant(mutation, MutantFate.UNDECIDED, why=str(limit))
             if found is not None:
                 why = found.why.replace("old spec", "spec").replace("new spec", "mutant")
@@ -151,9 +151,9 @@ class Judge:
 
     def _check_limits(self, pairs: int) -> None:
         if self._time_left() == 0:
-            raise Unfinished(_OUT_OF_TIME)
+            raise OutOfBudget(_OUT_OF_TIME)
         if pairs > MAX_PAIRS:
-            raise Unfinished(f"there are more than {MAX_PAIRS:,} pairs of states")
+            raise OutOfBudget(f"there are more than {MAX_PAIRS:,} pairs of states")
 
     def _explore(self, machine: Machine, max_states: int | None) -> Exploration:
         return Exploration(

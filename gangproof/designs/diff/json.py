@@ -27,7 +27,8 @@ class ChangeJson(TypedDict):
     """A property in both specs. A verdict is null where a spec lacks it. trace is the new spec's, if it is violated.
 
     If the new spec was checked against both statements of a redefined property, old_statement and new_statement are
-    its verdicts on them.
+    its verdicts on them. If both specs violate it, trend compares their failing runs. trace is then a run that is new,
+    if there is one, and no_longer_fails is a run of the old spec.
     """
 
     name: str
@@ -35,12 +36,14 @@ class ChangeJson(TypedDict):
     old: OutcomeJson | None
     new: OutcomeJson | None
     how: str | None
+    trend: Literal["worse", "unknown", "better", "same"] | None
     redefined: bool
     old_statement: OutcomeJson | None
     new_statement: OutcomeJson | None
     loop_start: int | None
     trace: list[StepJson]
     evidence: EvidenceJson | None
+    no_longer_fails: list[StepJson]
 
 
 class EditJson(TypedDict):
@@ -60,6 +63,13 @@ class InclusionJson(TypedDict):
     trace: list[StepJson]
 
 
+class MostCallsJson(TypedDict):
+    """The most times that an action happens in one run of each spec. null means that there is no limit."""
+
+    old: int | None
+    new: int | None
+
+
 class DifferenceJson(TypedDict):
     """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null."""
 
@@ -75,6 +85,7 @@ class DifferenceJson(TypedDict):
     warnings: Sequence[str]
     still_violated: Sequence[str]
     no_effect: bool
+    most_calls: dict[str, MostCallsJson]
 
 
 class BrokenScopeJson(TypedDict):
@@ -181,6 +192,7 @@ def _difference(result: Difference) -> DifferenceJson:
         "warnings": result.warnings,
         "still_violated": result.still_violated,
         "no_effect": result.has_no_effect,
+        "most_calls": {name: {"old": old, "new": new} for name, (old, new) in result.most_calls.items()},
     }
 
 
@@ -203,12 +215,14 @@ def _change(each: PropertyChange) -> ChangeJson:
         "old": None if each.old is None else each.old.outcome.value,
         "new": None if each.new is None else each.new.outcome.value,
         "how": None if each.new is None else each.new.how,
+        "trend": None if each.trend is None else each.trend.value,
         "redefined": each.is_redefined,
         "old_statement": None if each.old_statement is None else each.old_statement.outcome.value,
         "new_statement": None if each.new_statement is None else each.new_statement.outcome.value,
         "loop_start": None if trace is None else trace.loop_start,
         "trace": [] if trace is None else trace.to_json(),
         "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
+        "no_longer_fails": [] if each.healed_run is None else each.healed_run.to_json(),
     }
 
 

@@ -13,7 +13,7 @@ from gangproof.designs.reproduction.volcano import FairShare, PredicateCache, Re
 from gangproof.designs.reproduction.yunikorn import YuniKorn
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.owners import owner_of
-from model.difference.comparing import edits_between
+from model.difference.declarations import edits_between
 from model.explain.scenes import illustrated
 from model.language import Machine
 from model.results.trace import NamedState, Step, Trace, named_state

@@ -7,7 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 from typing import Any, Final
 
-from model.difference.comparing import is_same_scope, redefined_properties
+from model.difference.comparing import is_same_scope
+from model.difference.declarations import redefined_properties
 from model.difference.over_ranges.doubts import Doubts
 from model.difference.over_ranges.facts import HINTS, TOLD, Fact, Kind
 from model.difference.over_ranges.pair import Pair

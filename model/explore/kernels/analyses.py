@@ -186,6 +186,38 @@ def spread_back(spans: I64, targets: I32, marks: U32, order: I32, size: int, fla
         first = last
 
 
+def most_steps(
+    spans: I64,
+    targets: I32,
+    instances: int,
+    instance_bytes: int,
+    marks: U32,
+    order: I32,
+    size: int,
+    counted: U8,
+    most: I32,
+) -> int:
+    """The most edges of ``counted`` instances on a path, or -1 if a cycle has one.
+
+    ``order`` has all nodes. ``most`` is zero at first, and receives the figure of the paths from each node.
+    """
+    first, overall = 0, 0
+    while first < size:
+        last, best = component_end(marks, order, size, first), 0
+        for place in range(first, last):
+            prefetch_edges(spans, targets, order, size, place)
+            node = order[place]
+            for edge in range(first_edge(spans[node]), end_edge(spans[node])):
+                target, gain = targets[edge], counted[load_sized(instances, instance_bytes, edge)]
+                if gain and marks[target] == marks[node]:
+                    return -1
+                best = max(best, most[target] + gain)
+        for place in range(first, last):
+            most[order[place]] = best
+        first, overall = last, max(overall, best)
+    return overall
+
+
 def visit(spans: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> None:
     """Clear the flags of the nodes that the ``size`` nodes in ``queue`` reach through flagged nodes.
 

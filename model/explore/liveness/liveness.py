@@ -35,7 +35,7 @@ from model.lowering.lower import EventKind, LiveClaim
 from model.results.trace import Trace, in_steps
 from model.results.verdict import STOPS_AT_INVALID_STEP, Outcome, PropertyVerdict
 from model.semantics import Semantics
-from model.semantics.liveness import counted_instances, demands
+from model.semantics.liveness import Demand, counted_instances, demands
 
 _MAX_CLAIMS = 32  # two conditions each, in one word
 _FEW_CLAIMS = 4  # in one byte
@@ -74,6 +74,25 @@ class _Sinks:
         return bool(self.stays.any() or self.fair.any())
 
 
+@dataclass(frozen=True, slots=True)
+class FailingRuns:
+    """The fair runs that violate a claim. One reaches a state of ``starts``, and never leaves ``within`` after that.
+
+    In the end it ``stays`` in a state, or goes round a ``fair`` cycle. ``without`` has the states in which the goal is
+    false. If it ``is_recurrent``, the cycle must have one of those, or a step of a ``counted`` instance.
+    """
+
+    is_recurrent: bool
+    has_trigger: bool
+    starts: Flags
+    within: Flags
+    stays: Flags
+    fair: Flags
+    without: Flags
+    counted: frozenset[int]
+    asked: Sequence[Demand]
+
+
 class Liveness:
     """Checks up to 64 liveness properties of a complete ``search``. ``of`` describes its states: "all 12 states"."""
 
@@ -109,6 +128,25 @@ class Liveness:
         except OutOfBudget as out:
             how = f"{out} while checking liveness in {self._of}"
             return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
+
+    def failing_runs(self, claim: LiveClaim) -> FailingRuns:
+        """All runs that violate a claim whose property has got its `verdict`. May raise OutOfBudget."""
+        assert self._core is not None
+        number, budget = self._number(claim), self._budget.part()
+        without, triggered = _Claims(self._search, self._steps, [claim], budget.part()).flags(0)
+        sinks = self._sinks(self._core, claim, without, triggered, self._with_invalid_steps(number), budget)
+        is_recurrent = claim.property.kind is PropertyKind.FINITELY_OFTEN
+        return FailingRuns(
+            is_recurrent=is_recurrent,
+            has_trigger=claim.trigger is not None,
+            starts=_initial(self._steps) if is_recurrent else without & triggered,
+            within=np.ones_like(without) if is_recurrent else without,
+            stays=sinks.stays,
+            fair=sinks.fair,
+            without=without,
+            counted=counted_instances(self._instances, claim.property),
+            asked=self._asked[number],
+        )
 
     def _verdict(self, p: Property) -> PropertyVerdict:
         self._budget.check_time()
@@ -327,4 +365,4 @@ def _describe(found: _Violation) -> str:
     return f"a fair run{about} {rounds if loop else stays}"
 
 
-__all__ = ["Liveness"]
+__all__ = ["FailingRuns", "Liveness"]

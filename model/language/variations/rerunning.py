@@ -80,10 +80,12 @@ def differ(machine: Variation, first: Part, second: Part) -> bool:
     return first is not second and _Shapes(first.name, machine._successors).differ(first, second)
 
 
-def occurs_in(machine: Variation, part: Action) -> Callable[[Expr], bool]:
-    """Return a test of whether an expression states the same as one of those in ``part``."""
-    shapes = _Shapes(part.name, machine._successors)
-    known = set(map(shapes._of, _own_expressions(part)))
+def compared(old: Action, new: Action) -> Callable[[Expr], bool] | None:
+    """If the actions differ, return a test of whether ``old`` has an expression. They may be of unrelated machines."""
+    shapes = _ShapesByName(old.name, {})
+    if old is new or not shapes.differ(old, new):
+        return None
+    known = set(map(shapes._of, _own_expressions(old)))
     return lambda expr: shapes._of(expr) in known
 
 
@@ -216,3 +218,18 @@ class _Shapes:
 
     def _variable(self, variable: VariableBase) -> object:
         return "variable", variable.name if variable.is_local else id(self._successors.get(id(variable), variable))
+
+
+class _ShapesByName(_Shapes):
+    """Each build of a spec has its own sorts, tables and variables. Here they count by their names."""
+
+    def _label(self, expr: Expr) -> object:
+        match expr:
+            case Symbol(domain=type() as domain):
+                return expr.name, domain.__name__
+            case Lookup(table=table):
+                return "table", table.name, tuple(table.values.items())
+        return super()._label(expr)
+
+    def _variable(self, variable: VariableBase) -> object:
+        return "variable", variable.name

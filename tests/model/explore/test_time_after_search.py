@@ -59,8 +59,8 @@ def ladder(length: int) -> Machine:
 def late(exploration: Exploration) -> None:
     """Use up the time that remains after the search."""
     exploration.search.seconds = 1e9
-    exploration._budget = Budget(exploration.search)
-    exploration._recovery = Recovery(exploration.search, budget=exploration._budget)
+    exploration.budget = Budget(exploration.search)
+    exploration._recovery = Recovery(exploration.search, budget=exploration.budget)
 
 
 def answers(exploration: Exploration) -> list[PropertyVerdict]:

@@ -1,0 +1,146 @@
+"""Searches for a new way to violate a liveness property, for one combination of its arguments.
+
+A failing run ends in a standstill or a fair loop, while the goal is still *owed*. The leader is no worse if each such
+end is a failing end of the follower too, however a run gets there. It is not enough that the follower has the loop's
+steps: if it also has a way out that fairness demands, the loop is no fault of the follower.
+
+There is a new fault in three cases, which all begin with calls that both specs take:
+
+1. The leader stands still, where the follower goes on and can reach the goal.
+2. The leader goes round a fair loop, through states in which the follower has no failing loop.
+3. The follower can no longer fail or get stuck, and the leader can fail.
+
+Any other end leaves the answer open. A harmless action that is added to an old loop makes new loops, for example.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+import numpy as np
+
+from model.difference.fair_loops import FairLoops, FollowerSteps
+from model.difference.graphs import Mask, Path, ending_at, has_no_edge, mask_of, reached, reaching, shortest_path
+from model.difference.safety import NewRun
+from model.difference.sides import Side
+from model.difference.together import Together
+from model.explore.graph import Graph
+from model.explore.liveness.liveness import FailingRuns
+from model.results.trace import Trace
+
+
+def new_lasso(together: Together, runs: FailingRuns, theirs: FailingRuns) -> NewRun | None:
+    """Return a run that shows a new fault, or else one whose end may be new. None if the graph has neither.
+
+    ``runs`` are those of the leader, and ``theirs`` those of the follower.
+    """
+    search = _Search(together, runs, _Follower(together.follower.side, theirs))
+    if (trace := next(search.new_faults(), None)) is not None:
+        return NewRun(trace, is_a_new_fault=True)
+    trace = search.other_end()
+    return None if trace is None else NewRun(trace, is_a_new_fault=False)
+
+
+class _Follower:
+    """The states of the follower, by what they mean for its claim."""
+
+    def __init__(self, side: Side, runs: FailingRuns) -> None:
+        graph, budget, within = side.graph, side.budget, runs.within != 0
+        self.runs: Final = runs
+        self.owed: Final = reached(ending_at(graph, ~within), runs.starts != 0, budget) & within
+        self.stays: Final = self.owed & (runs.stays != 0)
+        self.ends: Final = self.stays | (self.owed & (runs.fair != 0))
+        self.hopeless: Final = self.owed & ~reaching(graph, ~within, budget) & (not runs.is_recurrent)
+        """Every run from these fails, so no run of the leader can be worse."""
+        stuck = has_no_edge(graph) & ~side.where(side.explored.program.terminal)
+        self.sound: Final = ~reaching(graph, self.ends | stuck, budget)
+
+
+class _Search:
+    def __init__(self, together: Together, runs: FailingRuns, follower: _Follower) -> None:
+        self._together, self._runs, self._follower = together, runs, follower
+        self._within, self._stays = runs.within[together.states] != 0, runs.stays[together.states] != 0
+        self._starts = runs.starts[together.states] != 0
+        if not runs.has_trigger:
+            self._starts &= together.is_start
+
+    def new_faults(self) -> Iterator[Trace]:
+        """Yield a run for each of the three cases that has one."""
+        together, follower, graph = self._together, self._follower, self._together.followed
+        is_followed = reached(graph, together.is_start, together.budget)
+        owed = self._owed(graph, self._starts & is_followed)
+        may_fail = together.any_in(follower.stays | follower.hopeless)
+        if (alone := together.unshared(owed & self._stays & ~may_fail, follower.stays)).any():
+            yield together.trace(self._stem(graph, alone), loop=())
+        clear = together.all_in(~(follower.ends | follower.hopeless))
+        loops = FairLoops(together, self._runs, owed & clear, avoided=together.refused)
+        if loops.nodes.any():
+            yield self._lasso(graph, loops, loops.nodes)
+        if (sound := is_followed & together.all_in(follower.sound)).any():
+            yield from self._failing_after(sound, owed)
+
+    def _failing_after(self, sound: Mask, owed: Mask) -> Iterator[Trace]:
+        """The goal is owed already when the follower becomes sound, or it becomes owed later."""
+        together, budget = self._together, self._together.budget
+        loops = FairLoops(together, self._runs, self._within)
+        ends, unmet = self._stays | loops.nodes, ending_at(together.graph, ~self._within)
+        can_fail = reaching(unmet, ends, budget)
+        starts = self._starts & can_fail
+        if (late := sound & owed & can_fail).any():
+            path = self._stem(together.followed, late)
+        elif self._runs.has_trigger and (early := sound & reaching(together.graph, starts, budget)).any():
+            path = shortest_path(together.followed, together.starts, early).continued(together.graph, starts)
+        else:
+            return
+        path = path.continued(unmet, ends)
+        yield together.trace(path, loop=() if self._stays[path.end] else loops.shortest_from(path.end))
+
+    def other_end(self) -> Trace | None:
+        """Return a run whose end is not known to be a failing end of the follower."""
+        together, follower = self._together, self._follower
+        owed = self._owed(together.graph, self._starts) & ~together.all_in(follower.hopeless)
+        if (alone := together.unshared(owed & self._stays & ~together.all_in(follower.stays), follower.stays)).any():
+            return together.trace(self._stem(together.graph, alone), loop=())
+        loops = FairLoops(together, self._runs, owed)
+        if not loops.nodes.any():
+            return None
+        is_owed_too = (together.sets >= 0) & together.all_in(follower.owed)
+        if (elsewhere := loops.nodes & ~is_owed_too).any():
+            return self._lasso(together.graph, loops, elsewhere)
+        steps = FollowerSteps(together, loops)
+        if (unlike := self._unlike(loops, steps)).any():
+            return self._lasso(together.graph, loops, unlike)
+        return self._unfair_for_follower(loops, steps)
+
+    def _unlike(self, loops: FairLoops, steps: FollowerSteps) -> Mask:
+        """The nodes of loops at which the follower lacks the step, or the event of a `finitely_often`."""
+        together, runs, theirs = self._together, self._runs, self._follower.runs
+        is_counted = np.isin(together.graph.instances[steps.edges], list(runs.counted))
+        edges = steps.edges[~steps.is_matched | (is_counted & ~steps.taking(theirs.counted))]
+        lacks_event = (runs.without[together.states] != 0) & ~together.all_in(theirs.without != 0)
+        return mask_of(together.graph.targets[edges], together.count) | (loops.nodes & lacks_event)
+
+    def _unfair_for_follower(self, loops: FairLoops, steps: FollowerSteps) -> Trace | None:
+        """Return a run whose loop never meets a demand of the follower, although that is enabled there."""
+        for demand in self._follower.runs.asked:
+            if not (enabled := steps.enabling(demand.instances)).any():
+                continue
+            inside = loops.nodes if demand.strong else enabled
+            unfair = FairLoops(self._together, self._runs, inside, avoided=steps.edges[steps.taking(demand.instances)])
+            if (ends := unfair.nodes & enabled).any():
+                return self._lasso(self._together.graph, unfair, ends)
+        return None
+
+    def _owed(self, graph: Graph, starts: Mask) -> Mask:
+        return reached(ending_at(graph, ~self._within), starts, self._together.budget) & self._within
+
+    def _stem(self, graph: Graph, ends: Mask) -> Path:
+        """Return a short path to one of the ``ends``, at which the goal is owed."""
+        unmet = ending_at(graph, ~self._within)
+        starts = self._starts & reaching(unmet, ends, self._together.budget)
+        return shortest_path(graph, self._together.starts, starts).continued(unmet, ends)
+
+    def _lasso(self, graph: Graph, loops: FairLoops, ends: Mask) -> Trace:
+        stem = self._stem(graph, ends)
+        return self._together.trace(stem, loop=loops.shortest_from(stem.end))

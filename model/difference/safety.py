@@ -1,0 +1,105 @@
+"""Searches for a new way to violate a property that fails in finitely many steps.
+
+A failing run of the leader is *new* unless the follower has failed too, on the same calls or on the first of them. If
+no run is new, the leader is no worse. But a new run alone proves little. A harmless change allows new runs, and some of
+them then meet the old fault: if instances are launched earlier, a gang exceeds the quota on those too. So a new run
+shows a new fault only in four cases:
+
+1. The follower takes the same calls, and does not fail.
+2. The follower refuses the last call, and that call breaks the property.
+3. An action breaks the property that never does so in the follower.
+4. After the first calls, the follower can no longer fail or get stuck.
+
+Any other new run leaves the answer open. Two faults that always occur in the same order look like one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import numpy as np
+
+from model.difference.failing_states import FailingStates
+from model.difference.graphs import Mask, Path, ending_at, leaving, mask_of, reached, reaching, shortest_path
+from model.difference.together import Together
+from model.results.trace import Trace
+
+
+@dataclass(frozen=True, slots=True)
+class NewRun:
+    """A failing run of the leader that the follower lacks. Unless it ``is_a_new_fault``, it may show an old one."""
+
+    trace: Trace
+    is_a_new_fault: bool
+
+
+def new_run(together: Together, leader: FailingStates, follower: FailingStates) -> NewRun | None:
+    """Return a short run that shows a new fault, or else any new run. None if the graph has no new run."""
+    search = _Search(together, leader, follower)
+    if faults := list(search.new_faults()):
+        return NewRun(together.trace(min(faults, key=lambda path: len(path.edges))), is_a_new_fault=True)
+    path = search.any_new_run()
+    return None if path is None else NewRun(together.trace(path), is_a_new_fault=False)
+
+
+class _Search:
+    def __init__(self, together: Together, leader: FailingStates, follower: FailingStates) -> None:
+        self._together, self._leader, self._follower = together, leader, follower
+        self._failed = leader.failed[together.states]
+        self._graph = ending_at(together.graph, self._failed)
+        self._can_fail = reaching(self._graph, self._failed, together.budget)
+
+    def new_faults(self) -> Iterator[Path]:
+        """Yield a run for each of the four cases that has one. In these, the follower cannot have failed before."""
+        together, follower = self._together, self._follower
+        ends = self._failed | together.any_in(follower.failed)
+        followed = reached(ending_at(together.followed, ends), together.is_start, together.budget)
+        alone = together.unshared(followed & self._failed & ~together.any_in(follower.lost), follower.failed)
+        if alone.any():
+            yield self._to(alone, ends)
+        if self._leader.blames_a_step:
+            yield from self._after_refusal(followed, ends, self._failed, self._failed)
+            yield from self._by_another_action(followed, ends)
+        exposed = followed & self._can_fail & ~self._failed & together.all_in(follower.sound)
+        if exposed.any():
+            yield self._to(exposed, ends).continued(self._graph, self._failed)
+
+    def any_new_run(self) -> Path | None:
+        """Return a new run, if there is one."""
+        together, follower = self._together, self._follower
+        ends = self._failed | together.all_in(follower.failed)
+        followed = reached(ending_at(together.followed, ends), together.is_start, together.budget)
+        alone = together.unshared(followed & self._failed & ~together.all_in(follower.lost), follower.failed)
+        if alone.any():
+            return self._to(alone, ends)
+        return next(self._after_refusal(followed, ends, self._can_fail, self._failed), None)
+
+    def _by_another_action(self, followed: Mask, ends: Mask) -> Iterator[Path]:
+        together, graph, known = self._together, self._graph, self._follower.breaking_actions
+        others = self._leader.breaking_actions - known
+        instances = together.leader.semantics.instances
+        if not known <= {instance.action.name for instance in instances}:  # one of them may have a new name
+            others &= {action.name for action in self._follower.side.semantics.machine.actions}
+        if not others:
+            return
+        edges, sources = leaving(graph, np.arange(together.count))
+        is_other = np.array([instance.action.name in others for instance in instances])
+        is_breaking = is_other[graph.instances[edges]] & self._failed[graph.targets[edges]]
+        edges, sources = edges[is_breaking], sources[is_breaking]
+        brink = mask_of(sources, together.count)
+        for path in self._after_refusal(followed, ends, reaching(graph, brink, together.budget), brink):
+            yield path.with_edge(graph, int(edges[np.searchsorted(sources, path.end)]))
+
+    def _after_refusal(self, followed: Mask, ends: Mask, targets: Mask, goals: Mask) -> Iterator[Path]:
+        """Yield a run, if there is one, in which a refused call leads to one of the ``targets``, and on to a goal."""
+        together = self._together
+        chosen = (followed & ~ends)[together.refusing] & targets[together.graph.targets[together.refused]]
+        if chosen.any():
+            edges, sources = together.refused[chosen], together.refusing[chosen]
+            path = self._to(mask_of(sources, together.count), ends)
+            path = path.with_edge(self._graph, int(edges[np.searchsorted(sources, path.end)]))
+            yield path.continued(self._graph, goals)
+
+    def _to(self, goals: Mask, ends: Mask) -> Path:
+        return shortest_path(ending_at(self._together.followed, ends), self._together.starts, goals)
