@@ -15,7 +15,7 @@ from gangproof.runtime import shared_names as _shared_names
 from gangproof.runtime.errors import explain_platform
 from gangproof.runtime.shadowing import explain_shadowing
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"
 
 _shared_names.install()
 _cells.current_notebook()  # a cell may define helpers before anything else is imported
