@@ -37,7 +37,7 @@ SCOPES: Scopes = MappingProxyType(
             "edition=current apps=2",
         ),
         "autoscaled_gang": ("policy=fair", "vanish=true"),
-        "kubernetes": ("edition=seed", "pods=2 nodes=2 misfits=0 cycle=pod_by_pod"),
+        "kubernetes": ("edition=design", "pods=2 nodes=2 misfits=0 cycle=pod_by_pod"),
         "composite": (
             "pods=2,1 min_count=1 slots=1,0,2,0 busy=2 changes=0",
             "children=4 middles=2 middle_min=2 min_groups=1 pods=1 min_count=1 slots=1,2,1,2 busy=2",
@@ -61,7 +61,7 @@ SCOPES: Scopes = MappingProxyType(
             "annotation=one_role edition=current",
             "workload=tfjob",
         ),
-        "ray": ("edition=seed", "kuberay=true", "errors=true", "reconfigure=true repaired=true"),
+        "ray": ("edition=design", "kuberay=true", "errors=true", "reconfigure=true repaired=true"),
     }
 )
 """Additional scopes of each spec: its editions, and the main ones in its README."""

@@ -132,11 +132,7 @@ def assert_holds(
         if name not in known:
             raise ValueError(f"{verdict.spec} has no property {name!r}: {', '.join(known)}")
     faults = [p.name for p in verdict.properties if p.name in NO_FAULT and p.outcome is Outcome.VIOLATED]
-    asked = (
-        {*with_definedness(machine, machine.with_parts(only)), *faults}
-        if only
-        else set(known).difference(verdict.excused_goals)
-    )
+    asked = {*with_definedness(machine, machine.with_parts(only)), *faults} if only else set(known)
     failing = [p for p in verdict.properties if p.outcome is not Outcome.HOLDS and p.name in asked]
     if failing:
         reasons = [f"{p.name} {p.outcome.value}: {p.how}" for p in failing]

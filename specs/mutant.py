@@ -7,11 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from functools import partial
 from typing import Any
 
-from model.language import Machine
-from model.language.mutation import Edit, mutated
+from model.language import Machine, Variation
+from model.language.mutation import Edit
 from specs._support.parameters import shown
 
 
@@ -45,9 +44,7 @@ class Mutant:
 
     def make(self) -> Machine:
         """Build the spec with the fault."""
-        machine = mutated(partial(self.build, **{**self.parameters, **self.changed}), *self.edits)
-        machine._added -= {self.violated, *self.consequences}  # its author knows these properties
-        return machine
+        return Variation(self.build(**{**self.parameters, **self.changed})).apply(*self.edits)
 
     @property
     def lines(self) -> int:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from enum import Enum
 from typing import Final
 
@@ -10,7 +9,6 @@ from gangproof.designs.specs import SpecInfo, summary_of
 from gangproof.output.text import counted, paragraph, table
 from model.language.terms.parameters import spelled
 from model.results.wording import typed
-from specs._support.editions import EDITION
 from specs._support.meanings import meanings
 from specs._support.parameters import Parameter, shown
 from specs.registry import SHIPPED, SOURCE_DESIGNS
@@ -51,10 +49,9 @@ def spec_text(entry: SpecInfo) -> str:
     if difference := _BEYOND_THE_DESIGN.get(entry.name):
         lines += ["", paragraph(f"Compared with its design.py ({entry.name}:design), it {difference}.")]
     lines += ["", "Parameters:"]
-    editions = {m.value: spelled(m) for p in entry.parameters if p.name == EDITION for m in type(p.default)}
     parameters = {parameter.name: parameter for parameter in entry.parameters}
     for names, meaning in meanings(entry.name):
-        group = "; ".join(_parameter(parameters[name], editions) for name in names)
+        group = "; ".join(_parameter(parameters[name]) for name in names)
         lines.append(paragraph(f"  {group}", indent="  "))
         lines.append(paragraph(f"      {meaning}", indent="      "))
     lines += [
@@ -65,9 +62,9 @@ def spec_text(entry: SpecInfo) -> str:
     return "\n".join(lines)
 
 
-def _parameter(parameter: Parameter, editions: Mapping[str, str]) -> str:
+def _parameter(parameter: Parameter) -> str:
     """Return the default, or that of each edition if they differ, and the possible values."""
-    defaults = [f"{_value(value)} in {editions[name]}" for name, value in (parameter.by_edition or {}).items()]
+    defaults = [f"{_value(value)} in {name}" for name, value in (parameter.by_edition or {}).items()]
     first, *others = parameter.kinds
     kind = "|".join(map(spelled, first)) if issubclass(first, Enum) and not others else parameter.kind
     return f"{parameter.name}={', '.join(defaults) or _value(parameter.default)} ({kind})"

@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from gangproof.designs.specs import Instance, Spec, current_machine, header, takes_parameters
+from gangproof.designs.specs import Instance, Spec, command_words, current_machine, header, takes_parameters
 from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import StrPath, fields_of
 from gangproof.runtime.errors import UserError
@@ -20,8 +20,8 @@ from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
-from model.language.machine.versions import EARLIER, earlier_spec_warning
-from model.language.released.carried import stored_forms
+from model.language.storage.carried import earlier_form, is_stamped
+from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from model.parameters.tuples import is_numeric
 from model.results.errors import FileError, QueryError
 from model.results.wording import format_values
@@ -50,39 +50,61 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     """
     built = current_machine(spec, **parameters)
     itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
-    if not isinstance(spec, Instance):
-        return _replay_in_any_release(built, itf)
-    stored = _stored_changes(spec, itf)
+    stored = _stored_changes(built, itf)
     # A bool or an enum is not taken over, because a run of one design is often replayed against another.
-    sizes = {name: value for name, value in stored.items() if is_numeric(value)}
-    result = _replay_at(spec, sizes, itf)
-    if sizes and (result is None or result.problem is not None):
-        with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
-            if (plain := _replay_in_any_release(built, itf)).problem is None:
-                return plain
-    result = result or _replay_in_any_release(built, itf)
-    if result.problem is not None and (switches := {name: stored[name] for name in stored if name not in sizes}):
+    open_names = stored.keys() - spec.values.keys() if isinstance(spec, Instance) else set()
+    sizes = {name: value for name, value in stored.items() if name in open_names and is_numeric(value)}
+    may_be_old = stored == sizes and _lacks_its_machine(built, itf)
+    file = "TRACE.itf.json" if isinstance(trace, Mapping) or str(trace) == "-" else trace
+    try:
+        result = _replay_at_best_sizes(spec, built, sizes, itf)
+    except FileError as error:
+        if not may_be_old:
+            raise
+        raise NeedsMigration(file, str(error), command_words(spec)) from None
+    if result.problem is None:
+        return result
+    if may_be_old:
+        raise NeedsMigration(file, f"it is not a run of today's spec ({result.problem})", command_words(spec))
+    if switches := {name: value for name, value in stored.items() if name in open_names and name not in sizes}:
         warning = f"the trace was written with {format_values(switches)}; give that to replay it on the same design"
         return replace(result, warnings=(*result.warnings, warning))
     return result
 
 
-def _stored_changes(instance: Instance, itf: object) -> dict[str, Any]:
-    """Return the parameters that have another value in the trace, without those that the user has given."""
+def _lacks_its_machine(built: Machine, itf: object) -> bool:
+    """Return whether gangproof wrote the trace for this spec, in a release that left out the machine."""
+    meta = _meta(itf)
+    is_of_spec = meta.get("source") == built.name and "parameters" in meta
+    return is_of_spec and built.bundled is not None and not is_stamped(meta.get("carried"))
+
+
+def _replay_at_best_sizes(spec: Spec, built: Machine, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay:
+    if not sizes or not isinstance(spec, Instance):
+        return _replay_in_any_release(built, itf)
+    result = _replay_at(spec, sizes, itf)
+    if result is None or result.problem is not None:
+        with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
+            if (plain := _replay_in_any_release(built, itf)).problem is None:
+                return plain
+    return result or _replay_in_any_release(built, itf)
+
+
+def _stored_changes(built: Machine, itf: object) -> dict[str, Any]:
+    """Return the parameters that have another value in the trace."""
     stored = _meta(itf).get("parameters")
     if not isinstance(stored, Mapping):
         return {}
+    stored = present_parameters(stored, built.parameters)
     changes = {}
-    for name, own in instance.machine.parameters.items():
-        if name not in instance.values and (value := stored.get(name, own)) != own:
+    for name, own in built.parameters.items():
+        if (value := stored.get(name, own)) != own:
             changes[name] = tuple(value) if isinstance(value, list) else value
     return changes
 
 
 def _replay_at(instance: Instance, sizes: Mapping[str, Any], itf: Mapping[str, Any]) -> Replay | None:
-    """Replay the trace with these other ``sizes``. Return None if there are none, or if they do not fit."""
-    if not sizes:
-        return None
+    """Replay the trace with these other ``sizes``. Return None if they do not fit."""
     try:
         result = _replay_in_any_release(instance.given(keywords={**instance.values, **sizes}).machine, itf)
     except UserError:
@@ -108,19 +130,18 @@ def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
 
 def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:
     """Return the answer for the spec of an earlier release, if the trace is a run of it."""
-    for old, release in _earlier_forms(built, itf):
-        with contextlib.suppress(FileError):
-            if (result := _replay(old, itf)).problem is None:
-                warning = earlier_spec_warning("the trace", release, "the trace is not a run of it")
-                return replace(result, warnings=(warning,), about=EARLIER)
-    return None
-
-
-def _earlier_forms(built: Machine, itf: object) -> Iterator[tuple[Machine, str]]:
     try:
-        yield from stored_forms(built, _meta(itf).get("carried"))
+        earlier = earlier_form(built, _meta(itf).get("carried"))
     except ValueError:
         raise FileError("the trace carries a machine that this version of gangproof cannot read") from None
+    if earlier is None:
+        return None
+    old, release = earlier
+    with contextlib.suppress(FileError):
+        if (result := _replay(old, itf)).problem is None:
+            warning = earlier_spec_warning("the trace", release, "the trace is not a run of it")
+            return replace(result, warnings=(warning,), about=EARLIER)
+    return None
 
 
 def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:

@@ -73,8 +73,7 @@ def restricted_difference(found: Difference, names: Collection[str]) -> Differen
     return replace(
         found,
         new=replace(found.new, selected=selected),
-        # A goal that was asked for has no excuse.
-        properties=tuple(replace(change, is_excused=False) for change in found.properties if change.name not in others),
+        properties=tuple(change for change in found.properties if change.name not in others),
         left_out=tuple(change for change in found.properties if change.name in others),
         scopes=tuple(restricted_difference(part, names) for part in found.scopes),
     )

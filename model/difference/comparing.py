@@ -109,7 +109,6 @@ def difference(
             news.get(name),
             name in redefined,
             (name in doubtful - restated.keys()) if name in news else mapping is None and name not in generated,
-            is_excused=name in verdict.excused_goals,
             old_statement=restated.get(name),
             new_statement=verdict[name] if name in restated else None,
             has_lost_a_trigger=_has_lost_a_trigger(before, after, name, former(name) if name in restated else name),

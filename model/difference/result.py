@@ -108,8 +108,6 @@ class PropertyChange:
     is_redefined: bool = False
     is_lost: bool = False
     """Whether the old statement matters, but was not checked in the new spec."""
-    is_excused: bool = False
-    """Whether it is one of the new verdict's ``excused_goals``."""
     old_statement: PropertyVerdict | None = field(default=None, kw_only=True)
     """If the new spec was checked against both statements, its verdict on the old one."""
     new_statement: PropertyVerdict | None = field(default=None, kw_only=True)
@@ -146,7 +144,7 @@ class PropertyChange:
             return Outcome.VIOLATED if self.trend is Trend.WORSE else Outcome.UNKNOWN
         if self.lost_elsewhere:
             return self.lost_elsewhere.outcome
-        if self.new is None or self.new.outcome is Outcome.HOLDS or self.is_excused:
+        if self.new is None or self.new.outcome is Outcome.HOLDS:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
             return Outcome.HOLDS
@@ -183,9 +181,7 @@ class PropertyChange:
     @property
     def description(self) -> str:
         """The change in a few words."""
-        if self.is_excused:
-            words = ["not tested"]
-        elif self.change is not Change.UNCHANGED or self.old is None or self.new is None:
+        if self.change is not Change.UNCHANGED or self.old is None or self.new is None:
             words = [self.change.value]
         elif self.old.outcome is not self.new.outcome:
             words = [f"was {self.old.outcome.value}"]
@@ -358,7 +354,7 @@ class Difference(Displayed):
     @property
     def became_vacuous(self) -> tuple[str, ...]:
         """The properties that are no longer exercised, and the goals that are no longer reached."""
-        return tuple(name for name in self._names(Change.VACUOUS) if name not in self.new.excused_goals)
+        return self._names(Change.VACUOUS)
 
     @property
     def disappeared(self) -> tuple[str, ...]:
@@ -495,12 +491,10 @@ class Difference(Displayed):
         return [*better, *_listed(others)]
 
     def _harmless_changes(self) -> list[str]:
-        untested = [name for name in self.new.not_tested if name not in self.old.not_tested]
         changes = {
             "left out, and violated": [change.name for change in self.left_out if change.outcome is Outcome.VIOLATED],
             "healed": [name for name in self.healed if not self[name].has_lost_a_trigger],
             f"healed {HOLLOW}": [name for name in self.healed if self[name].has_lost_a_trigger],
-            "no longer reached, so not tested": untested,
             "redefined": [
                 change.name for change in self.properties if change.is_redefined and not change.holds_only_as_restated
             ],

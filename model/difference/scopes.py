@@ -78,7 +78,7 @@ def merged_difference(parts: Sequence[Difference]) -> Difference:
         parts[0],
         old=old,
         new=new,
-        properties=tuple(_merged_change(namesakes, new.excused_goals) for namesakes in changes.values()),
+        properties=tuple(_merged_change(namesakes) for namesakes in changes.values()),
         edits=tuple(edits.values()),
         only_new=_merged_inclusion([part.only_new for part in parts]),
         only_old=parts[0].only_old and _merged_inclusion([part.only_old for part in parts if part.only_old]),
@@ -100,8 +100,8 @@ def _worst_increases(parts: Sequence[Difference]) -> dict[str, MostCalls]:
     return {name: max(all_, key=lambda f: (f.increase != 0, f.increase)) for name, all_ in by_action.items()}
 
 
-def _merged_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
-    worst = _worst_change(changes, excused_goals)
+def _merged_change(changes: Sequence[PropertyChange]) -> PropertyChange:
+    worst = _worst_change(changes)
     if not any(change.old_statement for change in changes):
         return worst
     # In a scope where the two statements are the same, ``new`` is the verdict of both.
@@ -116,7 +116,7 @@ def _deciding(results: Iterable[PropertyVerdict | None]) -> PropertyVerdict | No
     return next(iter(deciding(result for result in results if result)), None)
 
 
-def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str]) -> PropertyChange:
+def _worst_change(changes: Sequence[PropertyChange]) -> PropertyChange:
     """Each scope is compared by itself first. Otherwise an old violation in one would hide a new one in another."""
     if broken := [change for change in changes if change.outcome is Outcome.VIOLATED]:
         return min(broken, key=lambda change: (change.is_still_violated, trace_rank(change.new) if change.new else ()))
@@ -139,7 +139,6 @@ def _worst_change(changes: Sequence[PropertyChange], excused_goals: Sequence[str
         new,
         is_redefined=any(change.is_redefined for change in changes),
         is_lost=new is None and any(change.is_lost for change in changes),
-        is_excused=name in excused_goals,
         has_lost_a_trigger=any(change.has_lost_a_trigger for change in changes),
     )
 

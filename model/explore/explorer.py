@@ -256,7 +256,6 @@ class Exploration:
             coverage,
             warnings,
             need_not_fire=excused,
-            added=machine._added.difference(p.name for p in machine.properties if machine._needs_a_case(p)),
             defaults=machine.defaults,
             changes=machine.changes_in_force,
         )
@@ -272,8 +271,7 @@ class Exploration:
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
             return self._undecided(p.name, p.kind.value) or self.liveness.verdict(p)
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
-        must_apply = self.program.machine._needs_a_case(p)
-        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), must_apply)
+        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), p.must_apply)
 
     def _universal(
         self, name: str, kind: str, event: EventKind, premises: list[tuple[int, Expr]], must_apply: bool = True

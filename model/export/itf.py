@@ -12,7 +12,7 @@ from typing import Any
 
 from model.language import Machine
 from model.language.data.shown import BagText, Compound, Message, QueueText, SetText
-from model.language.released.carried import pack_machine
+from model.language.storage.carried import pack_machine
 from model.results.trace import NamedState, Step, Trace, Value
 
 _UNKNOWN = "?"  # becomes a type variable

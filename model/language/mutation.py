@@ -2,7 +2,7 @@
 
 An edit names the action, and the guard or the variable that it touches:
 
-    mutated(lambda: gang(apps=4), drop_guard("allocate", "quota"))
+    Variation(gang(apps=4)).apply(drop_guard("allocate", "quota"))
 
 What takes more than that is written like an action, by a function of the machine: instead of the action
 (`rewritten`), or as one more beside it (`with_action`); both together split a step. Such a function finds the spec's
@@ -67,13 +67,6 @@ class Edit:
         return sum(_lines(write) for write in (self.instead, self.beside) if write) or 1
 
 
-def mutated(build: Callable[[], Machine], *edits: Edit) -> Machine:
-    """Build a machine, and return a variation of it with ``edits``. Raises SpecError if an edit matches nothing."""
-    from model.language.variations.variation import Variation
-
-    return Variation(build()).apply(*edits)
-
-
 def drop_guard(action: str, guard: str | Place) -> Edit:
     """Drops the condition with the name or the source text ``guard``; see `Variation.drop_guard`."""
     at = where()
@@ -95,7 +88,7 @@ def replace_guard(
         before, found, after = split_at(old, guard, at)
         written = as_written(found.condition) if stage_of(found.condition) is found.stage else found.condition
         new = _condition(old, condition, machine, old=written)
-        new = replace(new, name=found.name, stage=found.stage, former=found.former)
+        new = replace(new, name=found.name, stage=found.stage)
         return replace(old, guards=(*before, old.placed(new), *after))
 
     return Edit(action, f"{action} with the guard {guard} replaced", change)

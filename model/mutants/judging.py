@@ -87,7 +87,6 @@ class Judge:
 
     def _mutated(self, mutant: Mutant) -> Machine:
         machine = mutant.applied_to(self._machine)
-        machine._added = frozenset(self.verdict.not_tested)  # a mutant was not written for an earlier release
         machine.properties = [claim for claim in machine.properties if claim.name in self.catchers]
         return machine
 

@@ -423,7 +423,7 @@ class _Prover:
                 premise = premise_text(self._machine, claim.premises[event.premise])
                 if event in self._never_true:
                     how = f"premise never true: {premise}; {verdict.how}"
-                    outcome = Outcome.VACUOUS if self._machine._needs_a_case(claim) else Outcome.HOLDS
+                    outcome = Outcome.VACUOUS if claim.must_apply else Outcome.HOLDS
                     return replace(claimed, verdict=replace(verdict, outcome=outcome, how=how))
                 how = f"{verdict.how}; premise not seen to be true in {self._looked}: {premise}"
                 return replace(claimed, verdict=replace(verdict, how=how))

@@ -39,7 +39,7 @@ class Sightings:
         self._expected.update(dict.fromkeys(action.name for action in machine.actions if action.must_fire))
         self.note_fired(coverage.fired, has_zero=has_zero)
         self._properties.update(result.name for result in explored.verdict.properties)
-        self._need_a_case.update(claim.name for claim in machine.properties if machine._needs_a_case(claim))
+        self._need_a_case.update(claim.name for claim in machine.properties if claim.must_apply)
         self._need_a_case.update(machine.main_marks)
         for event in explored.program.events:
             if event.kind is EventKind.PREMISE and not self._has_occurred.get(event):

@@ -151,7 +151,7 @@ def holding_text(verdict: Verdict) -> str:
     """Return what a verdict of HOLDS is about."""
     if verdict.selected:
         return ", ".join(dict.fromkeys(verdict.selected))
-    return f"every property except {', '.join(verdict.excused_goals)}" if verdict.excused_goals else "every property"
+    return "every property"
 
 
 def reason_of(verdict: Verdict) -> str:
@@ -172,7 +172,7 @@ def _why_unknown(verdict: Verdict) -> str:
 
 
 def _why_vacuous(verdict: Verdict) -> str:
-    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS and p.name not in verdict.excused_goals]
+    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
     trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
     unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
     silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
@@ -191,8 +191,6 @@ def remarks(verdict: Verdict, *, in_python: bool = False) -> Iterator[str]:
     if own := ",".join(verdict.own_properties_hold):
         advice = f'pass only="{own}"' if in_python else f"add --only {own}"
         yield f"Your own properties hold. What is vacuous is inherited. To check only those, {advice}"
-    if verdict.not_tested_text:
-        yield verdict.not_tested_text
     if count := len(verdict.left_out):
         violated = [result.name for result in verdict.left_out if result.outcome is Outcome.VIOLATED]
         among = f" Violated among them: {', '.join(violated)}." if violated else ""

@@ -32,7 +32,6 @@ def merged(parts: Sequence[ScopeVerdict]) -> Verdict:
         unseen=None,
         never_entered=tuple(line for line in missed if line not in entered) if are_blocks_known else None,
         need_not_fire=tuple(name for name in coverage.actions if name not in must_fire),
-        added=frozenset(name for verdict in verdicts for name in verdict.added),
         scopes=tuple(parts),
     )
 

@@ -299,8 +299,6 @@ class Verdict(Displayed):
     """The actions that are declared with ``must_fire=False``."""
     defaults: Mapping[str, Any] = field(default_factory=dict, kw_only=True, repr=False, compare=False)
     """The default of each of ``parameters``."""
-    added: frozenset[str] = field(default=frozenset(), kw_only=True, repr=False, compare=False)
-    """The properties that need no case only because an earlier release lacked them."""
     selected: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties that the option ``only`` asked for."""
     left_out: tuple[PropertyVerdict, ...] = field(default=(), kw_only=True, repr=False)
@@ -367,16 +365,8 @@ class Verdict(Displayed):
 
     @property
     def not_tested(self) -> tuple[str, ...]:
-        """The properties that would make the outcome VACUOUS, had they not been added after variations were written."""
-        caseless = (result.name for result in self.properties if result.how == DOES_NOT_APPLY)
-        return (*(name for name in caseless if name in self.added), *self.excused_goals)
-
-    @property
-    def excused_goals(self) -> tuple[str, ...]:
-        """The ``added`` goals that no run reaches. Each is VACUOUS, but counts only if ``only`` asks for it."""
-        vacuous = (result for result in self.properties if result.outcome is Outcome.VACUOUS)
-        missed = (result.name for result in vacuous if result.how.startswith(NOT_REACHED))
-        return tuple(name for name in missed if name in self.added and name not in self.selected)
+        """The properties that hold only because no run reaches a case of them, which the spec excuses."""
+        return tuple(result.name for result in self.properties if result.how == DOES_NOT_APPLY)
 
     @property
     def caution(self) -> str:
@@ -391,18 +381,6 @@ class Verdict(Displayed):
         else:
             return ""
         return f"Little was checked: with these parameters, no run reaches a case of {subject}"
-
-    @property
-    def not_tested_text(self) -> str:
-        """A sentence that names `not_tested`, without the selected properties."""
-        names = ", ".join(name for name in self.not_tested if name not in self.selected)
-        return f"Not tested, because no run reaches a case: {names}." if names else ""
-
-    @property
-    def little_checked(self) -> str:
-        """`caution` and `not_tested_text` together."""
-        little = f"{self.caution}. Try other sizes." if self.caution else ""
-        return f"{little} {self.not_tested_text}".strip()
 
     @property
     def never_fired(self) -> tuple[str, ...]:
@@ -422,8 +400,7 @@ class Verdict(Displayed):
     @property
     def outcome(self) -> Outcome:
         """The worst of all: violated, unknown, vacuous, holds."""
-        excused = self.excused_goals
-        found = {p.outcome for p in self.properties if p.name not in excused}
+        found = {p.outcome for p in self.properties}
         undecided = self.vacuity and set(self.vacuity.undecided) - set(self.vacuity.accepted)
         if not self.coverage.complete or undecided or self.never_entered is None:
             found.add(Outcome.UNKNOWN)

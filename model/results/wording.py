@@ -16,9 +16,9 @@ def typed(value: object) -> str:
 
 
 def assignment(name: str, value: object) -> str:
-    """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
+    """``NAME=VALUE`` for people."""
     word = typed(value).replace(", ", ",")  # a shell would split a nested tuple; certificates store it with spaces
-    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={word}"
+    return f"{name}={word}"
 
 
 def format_values(values: Mapping[str, Any]) -> str:

@@ -204,11 +204,11 @@ class Field:
         return default if value is None else read(Field(self.document, (*self.path, key), value))
 
     def choice(self, kind: type[E]) -> E:
-        """Return the member of an enumeration with this value, or with this alias in lower case."""
-        for name, each in kind.__members__.items():
-            if each.value == self.value or (name != each.name and name.lower() == self.value):
-                return each
-        raise self.error("one of " + ", ".join(str(each.value) for each in kind))
+        """Return the member of an enumeration with this value."""
+        try:
+            return kind(self.value)
+        except ValueError:
+            raise self.error("one of " + ", ".join(str(each.value) for each in kind)) from None
 
     def mapping(self, expected: str = "a mapping") -> dict[str, object]:
         """Return the value as a mapping."""

@@ -32,8 +32,6 @@ _NO_VARIATIONS: Final = {
 
 def why_no_variation(name: str, parameter: str) -> str:
     """Say why ``NAME:design`` lacks a parameter of ``NAME``."""
-    if parameter == "legacy":
-        return "it selects the frozen spec of gangproof 0.1"
     return _NO_VARIATIONS.get((name, parameter), "it belongs to edition=current, which is a machine of its own")
 
 

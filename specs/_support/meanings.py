@@ -18,7 +18,6 @@ def meanings(spec: str) -> Iterator[tuple[list[str], str]]:
     if not any("edition" in names for names, _ in rows):
         rows.insert(0, (["edition"], "whether to model the design document or the code"))
     rows += _rows(folder / "current" / "README.md")  # an edition that is a spec of its own
-    rows.append((["legacy"], "build the spec of gangproof 0.1"))
     left = {parameter.name for parameter in parameters_of(spec_function(spec))}
     for names, meaning in rows:
         if unexplained := [name for name in names if name in left]:

@@ -10,7 +10,6 @@ from typing import Any, Final
 from gangproof.runtime.cells import cell_label
 from gangproof.runtime.owners import owner_of
 from model.language import Machine, Variation
-from model.language.machine.versions import EARLIER
 from model.language.variations.inheritance import unchanged
 from specs._support.designs import selects_a_variation
 from specs._support.editions import EDITION, of_edition
@@ -50,8 +49,6 @@ def subject_of(machine: Machine) -> str:
     if own := [file for file in files if not owner_of(file).is_ours]:
         is_file = own[-1].endswith(".py") and cell_label(own[-1]) is None
         return f"your file {Path(own[-1]).name}" if is_file else "your own spec"
-    if machine.bundled and machine.bundled.is_frozen:
-        return EARLIER
     if call is None:
         return ""
     return _bundled_subject(machine, Path(files[0]), of_edition(call.func, call.keywords))

@@ -137,7 +137,7 @@ def _classify(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, st
         return Fate.SURVIVES, f"{name} {_STILL[verdict[name].outcome]}"
     if mutant.report:
         listed = {name, *mutant.consequences}
-        more = after - before - listed - undecided - set(verdict.excused_goals)  # older mutants cannot list those
+        more = after - before - listed - undecided
         if more:
             return Fate.SURVIVES, f"it also breaks {', '.join(sorted(more))}, which it does not list"
         kept = listed - after - undecided

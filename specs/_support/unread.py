@@ -18,7 +18,6 @@ from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import instructions
 from model.language.python.errors import definition
 from specs._support.editions import EDITION
-from specs._support.legacy import LEGACY
 
 _READ_ANY_NAME: Final = frozenset({"locals", "vars", "eval", "exec", "f_locals"})
 _OWN_DECORATORS: Final = ("model.language.", "specs._support.")
@@ -30,7 +29,7 @@ def warn_of_unread(function: Callable[..., object], values: Mapping[str, object]
     if not values or not inspect.isfunction(written) or owner_of(written).is_shipped:
         return
     for name in _unread_parameters(written.__code__):
-        if name in values and name not in (EDITION, LEGACY):  # our decorators read these two
+        if name in values and name != EDITION:  # the loader reads that one
             _print_once(
                 f"warning: {definition(written.__code__)}: {written.__name__} never reads its parameter {name}, so "
                 f"its value has no effect. Use it, or pass it on, as in vary(SPEC, {name}={name})",

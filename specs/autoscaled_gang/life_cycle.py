@@ -47,7 +47,7 @@ TRANSITIONS: Final[Mapping[Status, tuple[Status, ...]]] = {
     **{state: (_S.QUEUED,) for state in GONE},
     **{
         state: tuple(t for t in targets if t not in _LEFT_OUT and _REACHED_FROM.get(t, state) is state)
-        for state, targets in published(Edition.SEED).items()
+        for state, targets in published(Edition.DESIGN).items()
         if state not in _LEFT_OUT and state not in GONE
     },
 }

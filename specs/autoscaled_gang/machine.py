@@ -13,7 +13,7 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Machine, by_size
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang import actions, properties
 from specs.autoscaled_gang.life_cycle import Instance, declare_transitions
@@ -25,7 +25,7 @@ __all__ = ["MOST", "App", "AppState", "Policy", "autoscaled_gang"]
 MOST = 100
 
 
-@versioned
+@bundled
 def autoscaled_gang(
     apps: int = 2,
     size: int = 3,
@@ -37,7 +37,6 @@ def autoscaled_gang(
     max_concurrent_launches: int = 1,
     kuberay: bool = False,
     spare_rows: int = 1,
-    legacy: bool = False,
 ) -> Machine:
     """A gang queue on autoscaled instances. Its order survives failed launches and refused drains, not lost instances.
 

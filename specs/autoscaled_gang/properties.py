@@ -14,7 +14,6 @@ from model.language import (
     count_,
     implies,
 )
-from specs._support.legacy import builds_third_release
 from specs._support.reachability import reachable_if
 from specs.autoscaled_gang.life_cycle import (
     Instance,
@@ -28,7 +27,6 @@ def declare_queue_properties(m: Machine, s: State, unasked: Sequence[Callable[..
     apps, size = s.apps, s.size
     app = s.app
     reserved, waits = s.reserved, s.waits
-    progress = () if builds_third_release() else (app,)
 
     with reachable_if(m, apps > 1):
 
@@ -72,7 +70,7 @@ def declare_queue_properties(m: Machine, s: State, unasked: Sequence[Callable[..
 
         Design rules: Y7, Y10.
         """
-        return implies(any_(waits(a) for a in App), m.any_enabled(but=unasked, toward=progress))
+        return implies(any_(waits(a) for a in App), m.any_enabled(but=unasked, toward=(app,)))
 
     @m.possible
     def every_gang_can_finish() -> Expr:

@@ -7,11 +7,9 @@ a fixed order, without backtracking. Each candidate's result is kept on its own 
 from __future__ import annotations
 
 from functools import partial
-from typing import Final
 
 from model.language import Machine, all_, any_, by_size, implies, ite, require, sum_, when
-from model.language.released.former import excuse_added
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
 from specs.composite.picture import picture
@@ -19,16 +17,8 @@ from specs.composite.properties import declare_cycle, declare_decision, declare_
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.design import Queue
 
-_ADDED_PROPERTIES: Final = (
-    "a_cycle_has_one_snapshot",
-    "children_are_judged_in_turn",
-    "the_policy_decides_a_block",
-    "success_binds_one_block",
-    "no_partial_hierarchy_runs",
-)
 
-
-@versioned
+@bundled
 def composite(
     children: int = 2,
     pods: int | tuple[int, ...] = 2,
@@ -41,7 +31,6 @@ def composite(
     busy: int = 1,
     failures: int = 1,
     changes: int = 1,
-    legacy: bool = False,
 ) -> Machine:
     """Kubernetes' CompositePodGroup cycle: quorum, nested placements, rollback and scoring.
 
@@ -77,7 +66,6 @@ def composite(
     declare_cycle(m, t)
     declare_decision(m, t, changes)
     declare_progress(m, t, failures, busy)
-    excuse_added(m, _ADDED_PROPERTIES)
     _scopes(m)
     m.main("the_decision_has_enough_children", "no_partial_hierarchy_runs", "rack_capacity")
     m.main("deadlock_free", "a_complete_hierarchy_finishes", prove=False)

@@ -11,7 +11,7 @@ import enum
 from collections.abc import Callable
 
 from model.language import Expr, Machine, Sort, after, all_, any_, by_size, each, implies, require, sum_, weak, when
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_each, check_size
 
 
@@ -78,7 +78,7 @@ class Plugin:
                 self.state[b] = GangState.BACKOFF
 
 
-@versioned
+@bundled
 def coscheduling(
     gangs: int = 2,
     size: int | tuple[int, ...] = 2,

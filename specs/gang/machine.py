@@ -11,7 +11,7 @@ import enum
 from functools import partial
 
 from model.language import Expr, Machine, Sort, all_, among, by_size, implies, ite, require, sum_
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_product, check_size
 from specs.gang.picture import picture
 
@@ -36,7 +36,7 @@ class AppState(enum.Enum):
     KILLED = 4
 
 
-@versioned
+@bundled
 def gang(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, quota: int = 3) -> Machine:
     """All-or-nothing reservation with placeholders, under one queue quota.
 

@@ -1,4 +1,4 @@
-"""The released function of the kubernetes spec. It combines design.py with its variations.
+"""The full spec `kubernetes`, which combines design.py with its variations.
 
 `specs.kubernetes.unequal_pods` is a machine of its own, because it has a state for each pod.
 """
@@ -7,20 +7,19 @@ from __future__ import annotations
 
 from functools import partial
 
-from model.language import Machine
-from specs._support.legacy import versioned
+from model.language import Machine, Variation
+from specs._support.bundling import bundled
 from specs._support.parameters import check_each, check_size
 from specs.kubernetes.current import current
 from specs.kubernetes.design import design
 from specs.kubernetes.faults import failed_bindings, late_losses
-from specs.kubernetes.former import keep_former_enums, with_former_names
 from specs.kubernetes.parameters import Cycle, Edition, Scope, Scoring, requests_of, scope
 from specs.kubernetes.picture import picture, picture_of_unequal_pods
 from specs.kubernetes.settings import pod_by_pod, with_memory
 from specs.kubernetes.unequal_pods import Pods, declare_unequal_pods
 
 
-@versioned
+@bundled
 def kubernetes(
     groups: int = 2,
     pods: int = 3,
@@ -37,7 +36,6 @@ def kubernetes(
     needs: int | tuple[int, ...] = 1,
     requests: int | tuple[int, ...] = 0,
     scoring: Scoring = Scoring.LEAST_ALLOCATED,
-    legacy: bool = False,
 ) -> Machine:
     """Kubernetes' PodGroup scheduling cycle: queueing, gang placement, binding, preemption and status.
 
@@ -61,16 +59,16 @@ def kubernetes(
     m = _with_faults(m, failures, late, checked.has_permit)
     if checked.permit:
         m.expect("permit_times_out")
-    released = with_former_names(m, checked)
-    released.base = document
-    released.picture(partial(picture, checked))
-    return released
+    full = Variation(m)
+    full.base = document
+    full.picture(partial(picture, checked))
+    return full
 
 
 def with_variations(
     document: Machine,
     groups: int,
-    edition: Edition = Edition.SEED,
+    edition: Edition = Edition.DESIGN,
     cycle: Cycle = Cycle.POD_GROUP,
     memory: int = 0,
     needs: int | tuple[int, ...] = 1,
@@ -98,7 +96,7 @@ def _with_faults(m: Machine, failures: int, late: bool, has_permit: bool) -> Mac
     m = failed_bindings(m, failures)
     if late:
         m = late_losses(m)
-    # Without ``late``, released variations are free to use the name "waiting" themselves.
+    # The lemmas of stored certificates name this variable, so both names stay.
     return current(m, "waiting" if late else "waiting_at_permit") if has_permit else m
 
 
@@ -108,5 +106,4 @@ def _unequal_pods(checked: Scope, requests: int | tuple[int, ...], scoring: Scor
     m.picture(partial(picture_of_unequal_pods, checked))
     declare_unequal_pods(m, pods)
     m.main("decision_is_atomic", "node_capacity", "deadlock_free", "every_group_can_finish")
-    keep_former_enums(m)
     return m

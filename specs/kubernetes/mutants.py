@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language import Machine, all_, first, ite, min_, require, sum_
+from model.language import Machine, Variation, all_, first, ite, min_, require, sum_
 from model.language.mutation import (
     Body,
     disabled,
@@ -14,7 +14,6 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
-from specs._support.names import state_of
 from specs.kubernetes.design import Condition, Node, PodGroup, Queue
 from specs.kubernetes.machine import kubernetes
 from specs.kubernetes.parameters import Cycle, Edition
@@ -36,7 +35,7 @@ _mutant: Final = Faults(kubernetes, SMALL)
 
 
 def _takes_a_new_snapshot(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def refresh(g: PodGroup) -> None:
         """The snapshot is refreshed between two pods of g."""
@@ -48,7 +47,7 @@ def _takes_a_new_snapshot(m: Machine) -> Body:
 
 
 def _waits_for_two_pods(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def pre_enqueue(g: PodGroup) -> None:
         require(s.queue[g] == Queue.OUTSIDE, s.object[g], s.seen[g] > s.scheduled[g], s.seen[g] >= 2)
@@ -58,7 +57,7 @@ def _waits_for_two_pods(m: Machine) -> Body:
 
 
 def _fails_silently(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def bind_fails(g: PodGroup, n: Node) -> None:
         """The pod is forgotten, and its group stays where it is."""
@@ -72,7 +71,7 @@ def _fails_silently(m: Machine) -> Body:
 
 
 def _binds_what_fits(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def decide_unschedulable(g: PodGroup) -> None:
         """The group is unschedulable, but the pods that were placed are assumed."""
@@ -88,7 +87,7 @@ def _binds_what_fits(m: Machine) -> Body:
 
 
 def _marks_gated_groups(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def tell_gated(g: PodGroup) -> None:
         """A gated group is marked unschedulable."""
@@ -99,7 +98,7 @@ def _marks_gated_groups(m: Machine) -> Body:
 
 
 def _binds_nominations(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def bind_nominated(g: PodGroup, n: Node) -> None:
         """A nominated pod is bound without a further cycle."""
@@ -112,7 +111,7 @@ def _binds_nominations(m: Machine) -> Body:
 
 
 def _sees_victims_gone(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def look_again(g: PodGroup) -> None:
         """The cycle of g sees that all victims have left, but keeps its snapshot."""

@@ -24,9 +24,8 @@ class Cycle(enum.Enum):
 class Edition(enum.Enum):
     """The source that the spec follows."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """The documentation page of the PodGroup scheduling cycle."""
-    DESIGN = SEED
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
 

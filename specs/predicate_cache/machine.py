@@ -1,31 +1,29 @@
-"""The released function `predicate_cache`, which combines design.py with the variations that its parameters select."""
+"""The full spec `predicate_cache`, which combines design.py with the variations that its parameters select."""
 
 from __future__ import annotations
 
 from functools import partial
 
 from model.language import Machine, Variation
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs.predicate_cache.current import current, without_cache
 from specs.predicate_cache.design import Annotation, Constraint, First, Workload, design
-from specs.predicate_cache.former import keep_former_names
 from specs.predicate_cache.parameters import Edition, check_parameters
 from specs.predicate_cache.picture import picture
 
 
-@versioned
+@bundled
 def predicate_cache(
     workload: Workload = Workload.TRAINING,
     constraint: Constraint = Constraint.SELECTOR,
     annotation: Annotation = Annotation.REPLICA_TYPE,
-    edition: Edition = Edition.SEED,
+    edition: Edition = Edition.DESIGN,
     cache: bool = True,
     first: First = First.ANY,
     jobs: int = 2,
     workers: int = 2,
     room: int = 1,
     repaired: bool = False,
-    legacy: bool = False,
     spare_nodes: int = 0,
     spare_cpu_nodes: int = 0,
 ) -> Machine:
@@ -40,14 +38,13 @@ def predicate_cache(
     keyed_by = Annotation.REPLICA_TYPE if repaired else annotation
     document = design(workload, constraint, keyed_by, first, jobs, workers, room, spare_nodes, spare_cpu_nodes)
     m = with_variations(document, edition, cache)
-    released = Variation(m)  # made here, so that its `state` has the names of this function too
-    released.base = document
-    released.picture(partial(picture, room))
-    keep_former_names(released)
-    return released
+    full = Variation(m)  # made here, so that its `state` has the names of this function too
+    full.base = document
+    full.picture(partial(picture, room))
+    return full
 
 
-def with_variations(document: Machine, edition: Edition = Edition.SEED, cache: bool = True) -> Machine:
+def with_variations(document: Machine, edition: Edition = Edition.DESIGN, cache: bool = True) -> Machine:
     """Apply the variations that the parameters select. The defaults select none."""
     if not cache:
         return without_cache(document)

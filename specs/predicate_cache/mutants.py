@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from model.language import Machine, ite, require
+from model.language import Machine, Variation, ite, require
 from model.language.mutation import (
     disabled,
     drop_guard,
@@ -13,7 +13,6 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
-from specs._support.names import state_of
 from specs.mutant import Mutant
 from specs.predicate_cache.design import Annotation, Checked, Constraint, Job, Node, Replica, TaskGroup, Workload
 from specs.predicate_cache.machine import predicate_cache
@@ -23,7 +22,7 @@ _NEVER: Final = ("all_jobs_can_run", "every_job_is_scheduled")
 
 
 def _without_room(m: Machine) -> Callable[[Job, Replica, Node], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def check_node(j: Job, r: Replica, n: Node) -> None:
         require(s.turn == j, s.task == r, s.checked[n] == Checked.NOT_YET)
@@ -33,7 +32,7 @@ def _without_room(m: Machine) -> Callable[[Job, Replica, Node], None]:
 
 
 def _empty_key(m: Machine) -> Callable[[Job, Replica, Node], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def check_node(j: Job, r: Replica, n: Node) -> None:
         require(s.turn == j, s.task == r, s.checked[n] == Checked.NOT_YET)

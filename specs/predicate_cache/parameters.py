@@ -14,9 +14,8 @@ MAX_PODS = 8
 class Edition(enum.Enum):
     """The rule for pods without a role."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """They share errors with all others of their job that have none."""
-    DESIGN = SEED
     CURRENT = "current"
     """Since August 2024: nothing is cached for them."""
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Final
 
 from model.language import Expr, Machine, Variation, among, max_, require
@@ -28,6 +27,12 @@ CHANGED_TRANSITIONS: Final[dict[Status, tuple[Status, ...]]] = {
 }
 
 
+def terminations_first(phases: tuple[Loop, ...]) -> tuple[Loop, ...]:
+    """Return the phases in the order of today's loop (ray#63766)."""
+    swapped = {Loop.LAUNCH: Loop.TERMINATE, Loop.TERMINATE: Loop.LAUNCH}
+    return tuple(swapped.get(phase, phase) for phase in phases)
+
+
 def current(base: Machine) -> Machine:
     """Ray 2.60 terminates before it launches, notices missing nodes, and drains fewer instances that run no Ray."""
     new = Variation(base)
@@ -37,11 +42,7 @@ def current(base: Machine) -> Machine:
         new.step(left_as_published(s.status, source, targets))
     new.excuse("allocation_timeout_is_left_as_published")
 
-    @new.replace_helper("phases")
-    def terminations_first(old: Callable[[], tuple[Loop, ...]]) -> tuple[Loop, ...]:
-        """ray#63766"""
-        swapped = {Loop.LAUNCH: Loop.TERMINATE, Loop.TERMINATE: Loop.LAUNCH}
-        return tuple(swapped.get(phase, phase) for phase in old())
+    new.replace_helper("phases", lambda old: terminations_first(old()))
 
     @new.action(must_fire=False)  # only a fault makes the GCS forget a node
     def ray_node_missing(i: Instance) -> None:

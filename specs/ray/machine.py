@@ -1,25 +1,23 @@
-"""The released spec `ray`, which combines the design with the variations that its parameters select."""
+"""The full spec `ray`, which combines the design with the variations that its parameters select."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from model.language import Machine
-from specs._support.legacy import versioned
+from model.language import Machine, Variation
+from specs._support.bundling import bundled
 from specs.ray import faults, repairs
 from specs.ray.crashes import crashing_autoscaler, restarts
 from specs.ray.current import current, current_timeouts
 from specs.ray.design import design
-from specs.ray.former import with_former_names
 from specs.ray.groups import two_groups
 from specs.ray.parameters import CALM, Edition, Scope, Timers
 from specs.ray.picture import picture
 from specs.ray.snapshots import snapshots
-from specs.ray.state import Phases as Phases  # released name
 from specs.ray.timeouts import late_launches, timeouts
 
 
-@versioned
+@bundled
 def ray(
     edition: Edition = Edition.CURRENT,
     instances: int = 2,
@@ -44,7 +42,6 @@ def ray(
     types: int = 1,
     max_nodes: int = 0,
     autoscaler_crashes: int = 0,
-    legacy: bool = False,
     forget: bool = True,
 ) -> Machine:
     """Ray's autoscaler v2: the instance life cycle and reconcile loop, with an unreliable cloud provider.
@@ -97,18 +94,18 @@ def ray(
         largest_request=request_resources,
         kuberay=kuberay,
     )
-    released = with_former_names(_varied(document, scope), scope)
-    _adapt_scopes(released)
-    released.base = document
-    released.known_violations = frozenset()  # here they depend on the edition and the faults
-    released.picture(partial(picture, scope))
-    return released
+    full = Variation(_varied(document, scope))
+    _adapt_scopes(full)
+    full.base = document
+    full.known_violations = frozenset()  # here they depend on the edition and the faults
+    full.picture(partial(picture, scope))
+    return full
 
 
 def with_variations(
     document: Machine,
     kuberay: bool,
-    edition: Edition = Edition.SEED,
+    edition: Edition = Edition.DESIGN,
     timers: Timers = Timers.OFF,
     retries: int = 1,
     late_launches: int = 0,

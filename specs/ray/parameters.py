@@ -19,9 +19,8 @@ MAX_INSTANCES = 6
 class Edition(enum.Enum):
     """The Ray release."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """Ray 2.48, which the design text describes."""
-    DESIGN = SEED
     CURRENT = "current"
     """Ray 2.60."""
 
@@ -64,7 +63,6 @@ class Scope:
     types: int
     max_nodes: int
     autoscaler_crashes: int = 0
-    legacy: bool = False
     forget: bool = True
 
     def __post_init__(self) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from model.language import Machine, count_, require
+from model.language import Machine, Variation, count_, require
 from model.language.mutation import (
     Edit,
     disabled,
@@ -15,7 +15,6 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
-from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
 from specs.ray.machine import ray
@@ -29,7 +28,7 @@ def _moves(source: Status, target: Status, phase: Loop) -> Edit:
     """Add an action that makes an invalid transition."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
-        s = state_of(m)
+        s = Variation(m).state
 
         def moved(i: Instance) -> None:
             require(s.loop == phase, s.status[i] == source)
@@ -41,7 +40,7 @@ def _moves(source: Status, target: Status, phase: Loop) -> Edit:
 
 
 def _choosing_again(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def terminate_idle_again(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_STOP_REQUESTED, s.needed() < s.counted() - s.chosen)
@@ -51,7 +50,7 @@ def _choosing_again(m: Machine) -> Callable[[Instance], None]:
 
 
 def _counts_drains(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def terminate_idle(i: Instance) -> None:
         draining = count_(s.status[j] == Status.RAY_STOP_REQUESTED for j in Instance)
@@ -64,7 +63,7 @@ def _counts_drains(m: Machine) -> Callable[[Instance], None]:
 
 
 def _reads_jobs_later(m: Machine) -> Callable[[], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def read_jobs_again() -> None:
         require(s.loop == Loop.SYNC)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from model.language import Machine, among, count_, ite, require
+from model.language import Machine, Variation, among, count_, ite, require
 from model.language.mutation import (
     Write,
     disabled,
@@ -18,7 +18,6 @@ from model.language.mutation import (
     with_update,
     without_update,
 )
-from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
 from specs.ray.machine import ray
@@ -31,7 +30,7 @@ _report: Final = Faults(ray).report
 
 
 def _drains_installing(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def terminate_unstarted(i: Instance) -> None:
         require(
@@ -50,7 +49,7 @@ def _refuses(status: Status) -> Write:
     """The transition assertion fails, so the row is unchanged and the loop aborts."""
 
     def write(m: Machine) -> Callable[[Instance], None]:
-        s = state_of(m)
+        s = Variation(m).state
 
         def terminated(i: Instance) -> None:
             require(s.loop == Loop.SYNC, s.has_cloud(i), ~s.cloud[i])
@@ -64,7 +63,7 @@ def _refuses(status: Status) -> Write:
 
 
 def _resends_nothing(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def launch(i: Instance) -> None:
         require(s.loop == Loop.LAUNCH, s.status[i] == Status.QUEUED)
@@ -77,7 +76,7 @@ def _resends_nothing(m: Machine) -> Callable[[Instance], None]:
 
 
 def _scales_with_running(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def launch(i: Instance) -> None:
         require(s.loop == Loop.LAUNCH, s.status[i] == Status.QUEUED)
@@ -90,7 +89,7 @@ def _scales_with_running(m: Machine) -> Callable[[Instance], None]:
 
 
 def _swallows_capped_requests(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def take_as_done(i: Instance) -> None:
         """The group is at its maximum, so the request is dropped without a patch, an error or a retry."""
@@ -102,7 +101,7 @@ def _swallows_capped_requests(m: Machine) -> Callable[[Instance], None]:
 
 
 def _launches_first(m: Machine) -> Callable[[], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def next_phase() -> None:
         require(s.loop != Loop.REST, ~s.has_work())
@@ -113,7 +112,7 @@ def _launches_first(m: Machine) -> Callable[[], None]:
 
 
 def _terminates_what_is_idle(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def terminate_idle(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.reported(i) == Node.IDLE)
@@ -125,7 +124,7 @@ def _terminates_what_is_idle(m: Machine) -> Callable[[Instance], None]:
 
 
 def _counts_running_jobs_again(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def queue_instance(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.ABSENT)
@@ -136,7 +135,7 @@ def _counts_running_jobs_again(m: Machine) -> Callable[[Instance], None]:
 
 
 def _needs_no_job(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def terminate_idle(i: Instance) -> None:
         require(s.loop == Loop.SCALE, s.status[i] == Status.RAY_RUNNING, s.reported(i) == Node.IDLE)
@@ -149,7 +148,7 @@ def _needs_no_job(m: Machine) -> Callable[[Instance], None]:
 
 
 def _reads_nodes_later(m: Machine) -> Callable[[Instance], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def read_node_again(i: Instance) -> None:
         require(s.loop == Loop.SYNC)

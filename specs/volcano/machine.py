@@ -1,23 +1,22 @@
-"""The released function `volcano`, which combines design.py with the variations that its parameters select."""
+"""The full spec `volcano`, which combines design.py with the variations that its parameters select."""
 
 from __future__ import annotations
 
 from functools import partial
 
 from model.language import Machine, Variation
+from specs._support.bundling import bundled
 from specs._support.editions import by_edition
-from specs._support.legacy import versioned
 from specs.volcano import current, examples, faults, reductions, repairs
 from specs.volcano.design import design
-from specs.volcano.former import keep_former_names
 from specs.volcano.parameters import Edition, Events, Layout, Scope, Sizes, check_events, scope
 from specs.volcano.picture import picture
 from specs.volcano.shipped import shipped
 
 
-@versioned
+@bundled
 def volcano(
-    edition: Edition = Edition.SEED,
+    edition: Edition = Edition.DESIGN,
     layout: Layout = Layout.GRID,
     queues: int = Sizes.queues,
     namespaces: int = Sizes.namespaces,
@@ -36,7 +35,6 @@ def volcano(
     bind_failures: int = 0,
     slow_ends: int = 0,
     preempt: bool = False,
-    legacy: bool = False,
 ) -> Machine:
     """Volcano's allocate action with the proportion, namespace fair share, DRF and gang plugins.
 
@@ -65,19 +63,18 @@ def volcano(
     m = _reduced(document, quota_changes, preempt)
     if checked.static:
         m = examples.one_session(m, checked.sizes)
-    if edition is Edition.SEED and layout in examples.TABLES:
+    if edition is Edition.DESIGN and layout in examples.TABLES:
         m = examples.with_table(m, examples.TABLES[layout])
     m = _with_faults(m, events, checked.capacity)
     m = _in_edition(m, edition, events, repaired)
-    released = Variation(m)  # made here, so that its `state` has the names of this function too
-    released.base = document
+    full = Variation(m)  # made here, so that its `state` has the names of this function too
+    full.base = document
     if checked.static:  # the layout fixes all sizes
-        released.scopes = []
+        full.scopes = []
     elif edition is Edition.CURRENT:  # it has no weights
-        released.scopes = [declared for declared in released.scopes if "namespace_weight" not in declared.parameters]
-    released.picture(partial(picture, checked))
-    keep_former_names(released, checked, edition, repaired, events)
-    return released
+        full.scopes = [declared for declared in full.scopes if "namespace_weight" not in declared.parameters]
+    full.picture(partial(picture, checked))
+    return full
 
 
 def with_variations(
@@ -85,9 +82,9 @@ def with_variations(
     capacity: int,
     memory_capacity: int,
     namespace_weight: int | tuple[int, ...],
-    edition: Edition = Edition.SEED,
-    quota_changes: int = by_edition(seed=1, shipped=1, current=0),
-    preempt: bool = by_edition(seed=True, shipped=True, current=False),
+    edition: Edition = Edition.DESIGN,
+    quota_changes: int = by_edition(design=1, shipped=1, current=0),
+    preempt: bool = by_edition(design=True, shipped=True, current=False),
     repaired: bool = False,
     drains: int = 0,
     scale_ups: int = 0,
@@ -100,7 +97,7 @@ def with_variations(
     if edition is Edition.CURRENT and namespace_weight != 1:
         raise ValueError("namespace_weight must be 1 with edition=current, which has no such weights")
     m = _reduced(document, quota_changes, preempt)
-    if repaired or edition is not Edition.SEED or events != Events(quota_changes):
+    if repaired or edition is not Edition.DESIGN or events != Events(quota_changes):
         m = _with_faults(m, events, capacity)
     return _in_edition(m, edition, events, repaired)
 

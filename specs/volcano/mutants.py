@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from model.language import Expr, Ite, Machine, Quantified, all_, any_, implies, ite, require
+from model.language import Expr, Ite, Machine, Quantified, Variation, all_, any_, implies, ite, require
 from model.language.mutation import Body, disabled, drop_guard, rewritten, with_update, without_update
-from specs._support.names import state_of
 from specs.mutant import Faults, Mutant
 from specs.volcano.design import Job, Namespace, Phase, Queue, Quota, Session
 from specs.volcano.machine import volcano
@@ -20,7 +19,7 @@ _JobAction = Callable[[Queue, Namespace, Job], None]
 
 
 def _dropped(m: Machine) -> _JobAction:
-    s = state_of(m)
+    s = Variation(m).state
 
     def discard(q: Queue, n: Namespace, j: Job) -> None:
         require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j), ~s.fits(q, n))
@@ -31,7 +30,7 @@ def _dropped(m: Machine) -> _JobAction:
 
 
 def _one_turn_only(m: Machine) -> _JobAction:
-    s = state_of(m)
+    s = Variation(m).state
 
     def commit(q: Queue, n: Namespace, j: Job) -> None:
         require(s.turn[q, n, j], s.placed(q, n, j) == s.goal(q, n, j))
@@ -45,7 +44,7 @@ def _one_turn_only(m: Machine) -> _JobAction:
 
 
 def _overused_too(m: Machine) -> _JobAction:
-    s = state_of(m)
+    s = Variation(m).state
 
     def pop_job(q: Queue, n: Namespace, j: Job) -> None:
         require(s.session == Session.OPEN, ~s.someone_has_the_turn(), s.wants(q, n, j) & ~s.tried[q, n, j])
@@ -56,7 +55,7 @@ def _overused_too(m: Machine) -> _JobAction:
 
 
 def _queue_first(m: Machine) -> _JobAction:
-    s = state_of(m)
+    s = Variation(m).state
 
     def is_later(p: Queue, q: Queue) -> Expr:
         later = s.in_queue[q] * s.deserved(p) <= s.in_queue[p] * s.deserved(q)
@@ -75,7 +74,7 @@ def _queue_first(m: Machine) -> _JobAction:
 
 
 def _seen_at_once(m: Machine) -> Callable[[Namespace, Quota], None]:
-    s = state_of(m)
+    s = Variation(m).state
 
     def change_quota(n: Namespace, k: Quota) -> None:
         require(s.quota_changes_left > 0)
@@ -349,7 +348,7 @@ _SEEDED = (
 
 
 def _by_present_shares(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def choose_victim(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> None:
         require(s.preemptor[q, n, j], s.needs_more(q, n, j), ~s.has_place(q, n), k != n)

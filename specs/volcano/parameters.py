@@ -8,7 +8,6 @@ from dataclasses import dataclass, fields
 from itertools import islice
 
 from specs._support.parameters import check_size
-from specs.volcano.design import HEAVIEST as HEAVIEST  # released here
 
 MOST = 4
 MAX_UNITS = 32
@@ -17,9 +16,8 @@ MAX_UNITS = 32
 class Edition(enum.Enum):
     """The order of jobs."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """The design of 2019: a queue, a namespace of that queue, a job of that namespace."""
-    DESIGN = SEED
     SHIPPED = "shipped"
     """The released code: a namespace by its share over all queues, then a queue."""
     CURRENT = "current"

@@ -8,32 +8,31 @@ from __future__ import annotations
 
 from functools import partial
 
-from model.language import Machine
+from model.language import Machine, Variation
+from specs._support.bundling import bundled
 from specs._support.editions import EDITION, by_edition, of_edition
-from specs._support.legacy import versioned
 from specs.yunikorn import variations
 from specs.yunikorn.current.machine import yunikorn_current
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.design import Policy, design
-from specs.yunikorn.former import with_former_names
 from specs.yunikorn.parameters import Edition, Gate, Queues, Timers, scope
 from specs.yunikorn.picture import picture
 
 
-@versioned
+@bundled
 def yunikorn(
-    edition: Edition = Edition.SEED,
-    apps: int = by_edition(seed=2, current=1),
-    size: int | tuple[int, ...] = by_edition(seed=3, current=2),
+    edition: Edition = Edition.DESIGN,
+    apps: int = by_edition(design=2, current=1),
+    size: int | tuple[int, ...] = by_edition(design=3, current=2),
     nodes: int = 2,
     capacity: int | tuple[int, ...] = 2,
     queues: Queues = Queues.ONE_LEAF,
     quota: int = 4,
-    leaf_quota: int = by_edition(seed=0, current=4),
+    leaf_quota: int = by_edition(design=0, current=4),
     timers: Timers = Timers.SLOW,
-    policy: Policy = by_edition(seed=Policy.FIFO),
-    reject_fair: bool = by_edition(seed=True),
-    gate: Gate = by_edition(seed=Gate.FITS),
+    policy: Policy = by_edition(design=Policy.FIFO),
+    reject_fair: bool = by_edition(design=True),
+    gate: Gate = by_edition(design=Gate.FITS),
     groups: int = by_edition(current=1),
     reals: int = by_edition(current=1),
     placeholder: int = by_edition(current=1),
@@ -58,21 +57,20 @@ def yunikorn(
     autoscaler: bool = by_edition(current=False),
     recovery: Recovery = by_edition(current=Recovery.KEPT),
     repaired: bool = by_edition(current=False),
-    strict_order: bool = by_edition(seed=False),
-    legacy: bool = False,
+    strict_order: bool = by_edition(design=False),
 ) -> Machine:
     """YuniKorn's gang scheduling: the design document of 2020/21, or the current core and shim.
 
-    The parameters are described in `yunikorn_seed` and `specs.yunikorn.current.machine.yunikorn_current`. Raises
+    The parameters are described in `yunikorn_design` and `specs.yunikorn.current.machine.yunikorn_current`. Raises
     ValueError for invalid sizes, and for a parameter that the edition does not have.
     """
     own = of_edition(yunikorn, locals())
     del own[EDITION]
-    return yunikorn_seed(**own) if edition is Edition.SEED else yunikorn_current(**own)
+    return yunikorn_design(**own) if edition is Edition.DESIGN else yunikorn_current(**own)
 
 
-@versioned
-def yunikorn_seed(
+@bundled
+def yunikorn_design(
     apps: int = 2,
     size: int | tuple[int, ...] = 3,
     nodes: int = 2,
@@ -85,7 +83,6 @@ def yunikorn_seed(
     leaf_quota: int = 0,
     timers: Timers = Timers.SLOW,
     strict_order: bool = False,
-    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's gang scheduling design: placeholders, replacement, timeout, completion, quotas in a hierarchy.
 
@@ -96,17 +93,17 @@ def yunikorn_seed(
     """
     checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
     document = design(apps, size, nodes, capacity, quota, policy)
-    m = with_variations(document, quota, Edition.SEED, reject_fair, gate, queues, leaf_quota, timers, strict_order)
-    released = with_former_names(m, checked, is_strict=strict_order or gate is Gate.NONE)
-    released.base = document
-    released.picture(partial(picture, checked))
-    return released
+    m = with_variations(document, quota, Edition.DESIGN, reject_fair, gate, queues, leaf_quota, timers, strict_order)
+    full = Variation(m)
+    full.base = document
+    full.picture(partial(picture, checked))
+    return full
 
 
 def with_variations(
     document: Machine,
     quota: int,
-    edition: Edition = Edition.SEED,
+    edition: Edition = Edition.DESIGN,
     reject_fair: bool = True,
     gate: Gate = Gate.FITS,
     queues: Queues = Queues.ONE_LEAF,
@@ -115,7 +112,7 @@ def with_variations(
     strict_order: bool = False,
 ) -> Machine:
     """Apply the variations that the parameters select. The defaults select none."""
-    if edition is not Edition.SEED:
+    if edition is not Edition.DESIGN:
         raise ValueError("edition=current is a machine of its own, no variation of design.py; prove it at fixed sizes")
     if leaf_quota and not (queues is Queues.TWO_LEAVES and 0 < leaf_quota <= quota):
         raise ValueError("leaf_quota requires queues=two_leaves, and must be from 0 to quota")

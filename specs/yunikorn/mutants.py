@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language import Machine, first, require
+from model.language import Machine, Variation, first, require
 from model.language.mutation import Body, disabled, drop_guard, rewritten, with_action, with_update, without_update
-from specs._support.names import state_of
 from specs.mutant import Faults
 from specs.yunikorn.current.mutants import MUTANTS as CURRENT
 from specs.yunikorn.design import App, AppState, Node, Policy
@@ -20,11 +19,11 @@ _FAIR: Final = {"policy": Policy.FAIR}
 _ONE_OVERSIZED: Final = {"size": (3, 5)}
 
 
-_mutant: Final = Faults(yunikorn, everywhere={"edition": Edition.SEED})
+_mutant: Final = Faults(yunikorn, everywhere={"edition": Edition.DESIGN})
 
 
 def _runs_at_once(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def allocate_placeholder(a: App, n: Node) -> None:
         require(s.asks[a] > 0, s.has_room(n), s.fits_quota(1))
@@ -36,7 +35,7 @@ def _runs_at_once(m: Machine) -> Body:
 
 
 def _drops_asks(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def confirm_ask_release(a: App) -> None:
         require(s.asks[a] > 0, s.allocated(a) > 0)
@@ -47,7 +46,7 @@ def _drops_asks(m: Machine) -> Body:
 
 
 def _times_out_in_the_queue(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def time_out_in_the_queue(a: App) -> None:
         require(s.asks[a] == s.size[a])
@@ -59,7 +58,7 @@ def _times_out_in_the_queue(m: Machine) -> Body:
 
 
 def _resumes(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def resume(a: App) -> None:
         require(s.asks[a] == s.size[a])
@@ -339,7 +338,7 @@ _LIFE_CYCLE = (
 
 
 def _in_strict_order(m: Machine) -> Body:
-    s = state_of(m)
+    s = Variation(m).state
 
     def allocate_placeholder(a: App, n: Node) -> None:
         require(first(a, s.is_in_line), s.timed_out(a) == 0, s.has_room(n), s.fits_quota(s.asks[a]))

@@ -16,9 +16,8 @@ MAX_NODES = 16
 class Edition(enum.Enum):
     """The version of YuniKorn."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """The design document of 2020/21."""
-    DESIGN = SEED
     CURRENT = "current"
     """The code of 2026."""
 

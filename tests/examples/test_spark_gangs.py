@@ -14,7 +14,7 @@ from reference.manifests import LoadResult, load
 from reference.schedulers import schedule
 from reference.validate import validate
 from solver_placement import Status, solve
-from specs.yunikorn.machine import yunikorn_seed
+from specs.yunikorn.machine import yunikorn_design
 from specs.yunikorn.parameters import Gate, Queues
 from tests.helpers.paths import ROOT
 
@@ -92,5 +92,5 @@ def test_verification_finds_the_cause(cluster: Cluster) -> None:
 @pytest.mark.extended
 def test_reserving_for_started_gangs_starves_none() -> None:
     sizes = {"apps": 3, "size": (3, 4, 2), "capacity": 3, "quota": 5}
-    verdict = explore(yunikorn_seed(**sizes, queues=Queues.TWO_LEAVES, gate=Gate.RESERVES))
+    verdict = explore(yunikorn_design(**sizes, queues=Queues.TWO_LEAVES, gate=Gate.RESERVES))
     assert verdict.outcome is Outcome.HOLDS

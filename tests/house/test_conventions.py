@@ -223,7 +223,6 @@ def test_a_path_that_is_changed_is_caught(tmp_path: Path) -> None:
         ("specs/ray/a.py", "[] if c else xs", True),
         ("model/a.py", "xs if c else (1,)", False),
         ("model/a.py", "xs", False),
-        ("specs/_released/a.py", "xs if c else ()", False),
     ],
 )
 def test_a_loop_that_hides_a_branch_is_caught(tmp_path: Path, path: str, items: str, is_refused: bool) -> None:

@@ -12,7 +12,7 @@ import specs.gang
 from model.export.itf import itf
 from model.language import Variation, all_
 from model.results.errors import FileError
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 
 pytestmark = pytest.mark.extended
 
@@ -35,9 +35,8 @@ def release(monkeypatch):
             change(new := Variation(today(*arguments, **keywords)))
             return new
 
-        monkeypatch.setattr(specs.gang, "gang", versioned(later))
+        monkeypatch.setattr(specs.gang, "gang", bundled(later))
 
-    # Files of this release cannot be opened with a frozen spec.
     change_to(lambda new: new.scalar("spare", bool, init=False))
 
     def publish(change, version="99.0.0"):

@@ -51,9 +51,9 @@ def test_all_sizes_have_the_same_parts(design):
             "yunikorn",
             "size=2 quota=1 gate=none",
             [
-                ("submit", "fits_empty_queues"),
-                ("allocate_placeholder", "fits_leaf"),
-                ("allocate_real", "fits_leaf"),
+                ("submit", "within_quota"),
+                ("allocate_placeholder", "queue_has_room"),
+                ("allocate_real", "queue_has_room"),
                 ("reject_oversized", None),
             ],
             "size=2 gate=none",
@@ -78,7 +78,7 @@ def test_all_sizes_have_the_same_parts(design):
         (
             "kubernetes",
             "groups=1 failures=2 misfits=0",
-            [("bind_fails", "_may_lose_pods")],
+            [("bind_fails", "may_lose_pods")],
             "groups=1 failures=2 misfits=0 late=true",
         ),
     ],
@@ -106,7 +106,7 @@ def test_a_variation_reaches_an_action_that_its_base_does_not():
         return all_(implies(s.state[a] == s.AppState.ACCEPTED, s.real_asks[a] == 0) for a in s.App)
 
     assert explore(new).outcome is Outcome.HOLDS
-    new.drop_guard("allocate_placeholder", "fits_leaf")
+    new.drop_guard("allocate_placeholder", "queue_has_room")
     assert "first_pod_keeps_its_room" in violated(explore(new))
 
 

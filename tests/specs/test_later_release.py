@@ -1,4 +1,4 @@
-"""A later release may change a design in any way that keeps its names, and needs no new frozen copy."""
+"""A later release may change a design in any way that keeps its names, and its stored files still open."""
 
 import json
 import os
@@ -6,17 +6,15 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
-from tests.helpers.house.sources import PACKAGES, imported, modules
+from tests.helpers.house.sources import PACKAGES
 from tests.helpers.paths import ROOT
 from tests.helpers.specs import stored_variations
 
 pytestmark = pytest.mark.extended
 
-DATA = Path(__file__).parent / "data"
 ADDED = """
     pauses = m.variable("pauses", App, range(2), init=0)
 
@@ -57,18 +55,10 @@ def changed_copy(source, target):
 
 
 @pytest.fixture(scope="module")
-def present(tmp_path_factory):
-    """A release whose design no frozen copy has."""
-    root = tmp_path_factory.mktemp("present")
-    rewrite(changed_copy(ROOT, root), r"\n    return m\n", '\n    m.scalar("spare", bool, init=False)\n    return m\n')
-    return root
-
-
-@pytest.fixture(scope="module")
-def later(present, tmp_path_factory):
+def later(tmp_path_factory):
     """It has a new state, variable, action and property, and rewrites a helper and a property that users edit."""
     root = tmp_path_factory.mktemp("later")
-    design = changed_copy(present, root)
+    design = changed_copy(ROOT, root)
     rewrite(design, r"    REJECTED = 6\n", r"\g<0>    PAUSED = 99\n")
     rewrite(design, r"(?=\n    @m.always\n)", ADDED)
     rewrite(design, r"def used\(.*?return ", r"\g<0>sum_(0 * asks[a] for a in App) + ")
@@ -77,25 +67,6 @@ def later(present, tmp_path_factory):
     return root
 
 
-def test_files_of_the_present_release(present, later, tmp_path):
-    stored = answers(present, tmp_path, "store")
+def test_files_of_the_present_release(later, tmp_path):
+    stored = answers(ROOT, tmp_path, "store")
     assert answers(later, tmp_path, "open") == stored
-
-
-@pytest.mark.slow
-def test_files_of_the_third_release(later, tmp_path):
-    folder = shutil.copytree(DATA / "v0.3", tmp_path / "stored")
-    assert answers(later, folder, "open") == json.loads((folder / "answers.json").read_text())
-
-
-@pytest.mark.slow
-def test_a_file_of_the_first_release(later):
-    command = "-m gangproof check yunikorn apps=3 size=2,3,1 --resume yunikorn.checkpoint --json"
-    assert run(later, DATA / "v0.1", *command.split())["distinct_states"] == 18_542
-
-
-def test_the_frozen_specs_import_no_live_spec():
-    frozen = [(path, text) for path, text in modules(ROOT, "specs") if path.parts[1] == "_released"]
-    names = {name for path, text in frozen for _, name in imported(path, text)}
-    assert "model.language" in names
-    assert [name for name in names if re.match(r"specs\.[a-z]", name)] == []

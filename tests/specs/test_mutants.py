@@ -16,7 +16,6 @@ from model.language.mutation import (
     Edit,
     disabled,
     drop_guard,
-    mutated,
     replace_guard,
     rewritten,
     with_action,
@@ -31,6 +30,7 @@ from specs.gang import gang
 from specs.gang.machine import AppState
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants, spec_function
+from tests.helpers.model.mutated import mutated
 from tests.helpers.paths import ROOT
 from tests.helpers.specs.tables import reference
 

@@ -9,13 +9,14 @@ import pytest
 
 from model.language import Machine
 from model.language.machine.machine import Action
-from model.language.mutation import drop_guard, mutated
+from model.language.mutation import drop_guard
 from model.language.terms.definitions import expressions_of, uses_in
 from specs._support.editions import EDITION
 from specs._support.parameters import parameters_of, shown
 from specs.gang import gang
 from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
+from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.

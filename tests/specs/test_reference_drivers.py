@@ -34,7 +34,7 @@ def yunikorn(draw):
     apps, nodes = draw(one_of(3, 4, 2, 1)), draw(one_of(2, 3, 1))
     return draw(
         st.builds(
-            partial(dict, edition="seed", apps=apps, nodes=nodes),
+            partial(dict, edition="design", apps=apps, nodes=nodes),
             size=numbers(apps, 1, 4),
             capacity=numbers(nodes, 1, 4),
             quota=one_of(4, 5, 3, 6, 7, 2, 1),
@@ -50,7 +50,7 @@ def yunikorn(draw):
 
 @st.composite
 def volcano(draw):
-    edition, queues, size = draw(one_of("seed", "shipped", "current")), draw(one_of(2, 1)), draw(one_of(3, 2))
+    edition, queues, size = draw(one_of("design", "shipped", "current")), draw(one_of(2, 1)), draw(one_of(3, 2))
     event = draw(one_of("drains", "bind_failures", "scale_ups", *([] if edition == "current" else ["quota_changes"])))
     has_weights = edition != "current" and event != "quota_changes"
     return draw(
@@ -66,7 +66,7 @@ def volcano(draw):
 
 
 def predicate_cache():
-    common = {"edition": one_of("seed", "current"), "annotation": one_of(*Annotation), "cache": one_of(True, False)}
+    common = {"edition": one_of("design", "current"), "annotation": one_of(*Annotation), "cache": one_of(True, False)}
     training = st.builds(
         dict,
         constraint=one_of(*Constraint),
@@ -85,7 +85,7 @@ def kubernetes(draw):
     return draw(
         st.builds(
             partial(dict, groups=groups, pods=pods),
-            edition=one_of("current", "seed"),
+            edition=one_of("current", "design"),
             min_count=st.integers(1, pods),
             nodes=one_of(2, 3),
             capacity=one_of(2, 1) if pods < 3 else st.just(2),
@@ -101,7 +101,7 @@ def ray(draw):
     is_current = draw(one_of(True, False))
     return draw(
         st.builds(
-            partial(dict, edition="current" if is_current else "seed", errors=True),
+            partial(dict, edition="current" if is_current else "design", errors=True),
             crash=one_of(is_current, False),  # 2.48 ends every loop once the GCS has forgotten a node
             vanish=st.booleans(),
             autoscaler_crashes=one_of(0, 1),
@@ -158,7 +158,7 @@ def test_the_reference_follows_its_spec(spec, examples):
 @pytest.mark.slow
 def test_unequal_sizes_tell_the_two_readings_of_y9_apart():
     """The core lets a small gang pass one that waits for quota. ``strict_order`` is how the spec used to read Y9."""
-    machine = partial(gangproof.machine, "yunikorn", edition="seed", apps=3, nodes=1, capacity=4)
+    machine = partial(gangproof.machine, "yunikorn", edition="design", apps=3, nodes=1, capacity=4)
 
     def failure(size):
         return fuzz(machine(size=size, strict_order=True), partial(YuniKornDriver, strict=False), 300).failure
@@ -182,7 +182,6 @@ def test_kueue_does_not_return_to_a_candidate_that_it_passed_over(strategy):
     workloads = {"queue": (0, 0, 1, 1), "size": (2, 2, 4, 8), "priority": (0, 0, 0, 1)}
     machine = partial(gangproof.machine, "kueue", nominal=(0, 8), strategy=strategy, **workloads)
     assert "give_up" in covered(machine(), KueueDriver, 300)
-    assert "took give_up" in fuzz(machine(legacy=True), KueueDriver, 300).failure.message
 
 
 def test_a_fault_of_kueue_is_found(monkeypatch):

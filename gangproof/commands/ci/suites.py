@@ -39,7 +39,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
     """Return a case for each property, and one for the exploration. ``words`` are SPEC and its parameters."""
     from gangproof.designs.check.answer import headline
 
-    rest = replace(verdict, properties=tuple(verdict[name] for name in verdict.excused_goals))
+    rest = replace(verdict, properties=())
     idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
     idle += [Place(at.file, at.line) for at in verdict.never_entered or ()]
     whole = Case(
@@ -57,8 +57,6 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         case = _property(part.machine if part else machine, result)
         if part is not None and case.status in (Status.FAILED, Status.UNKNOWN):
             case = replace(case, message=f"{case.message}. {_scope_text(words, part)}")
-        if result.name in verdict.excused_goals:  # the report must agree with the exit status
-            case = replace(case, status=Status.PASSED, message=f"{result.name} is not tested: {result.how}")
         cases.append(case)
     # Without these options, the command in the report's title could give another verdict.
     sizes = f"--draws {verdict.draws.asked}" if verdict.draws else "--scopes"

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING
 from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.scopes import explore_scopes, in_scopes, warnings_of_omitted
 from gangproof.designs.selection import inherited_violations
-from gangproof.designs.specs import Instance, Spec, check_properties, instance_for, machine
+from gangproof.designs.specs import Instance, Spec, check_properties, command_words, instance_for, machine
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UsageError
 from model.explore import Saving
@@ -106,8 +106,10 @@ class OneSet(Search):
             raise UsageError(f"{spec.assumption} is false for this set; give other values, ranges or `draws`")
         self._assumption = spec.assumption if isinstance(spec, Instance) else ""
         self._options = options
-        # A checkpoint of an earlier release needs the machine of that release.
-        self.machine, self._notes = machine_to_resume(options.resume, built) if options.resume else (built, ())
+        self.machine = built
+        self._notes: tuple[str, ...] = ()
+        if options.resume:  # a checkpoint of an earlier release needs the machine of that release
+            self.machine, self._notes = machine_to_resume(options.resume, built, command_words(spec))
 
     def run(self, exploration: Exploration) -> Verdict:
         options = self._options

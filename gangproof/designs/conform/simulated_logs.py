@@ -26,7 +26,7 @@ def looks_like(text: str) -> bool:
 
 def read(machine: Machine, lines: Iterable[str], name: str) -> Log:
     """Read the log in ``lines``. Raises FileError, which calls the file ``name``."""
-    if Edition(machine.parameters["edition"]) is not Edition.SEED:
+    if Edition(machine.parameters["edition"]) is not Edition.DESIGN:
         raise FileError(f"{name}: a log of a simulation needs edition=design")
     return Log(tuple(_records(machine, lines, name)), tuple(map(Pattern, UNOBSERVED)))
 

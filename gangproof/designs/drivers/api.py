@@ -38,6 +38,7 @@ from gangproof.runtime.progress import counting, shows_progress
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
 from model.language import Machine
+from model.language.storage.upgrades import present_parameters
 from reference.external.calls import quietly
 from reference.external.drivers import connect, name_of
 from reference.external.errors import PolicyError
@@ -278,7 +279,8 @@ def _with_present_stderr(progress: Callable[[int], None]) -> Callable[[int], Non
 
 def _other_parameters(saved: Saved, built: Machine) -> list[str]:
     ours = json.loads(json.dumps(dict(built.parameters), default=str))
-    return [f"{key}={value_text(value)}" for key, value in saved.parameters.items() if ours.get(key, value) != value]
+    stored = present_parameters(saved.parameters, ours)
+    return [f"{key}={value_text(value)}" for key, value in stored.items() if ours.get(key, value) != value]
 
 
 def _explore(result: FuzzedDriver, search: Search, inputs: int, progress: Callable[[int], None] | None) -> FuzzedDriver:

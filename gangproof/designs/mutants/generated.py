@@ -97,9 +97,7 @@ def try_generated_mutants(
     can_catch = {name for judge in jury.judges for name in judge.catchers}
     have_caught = {name for mutant in judged for name in mutant.caught_by}
     verdicts = [judge.verdict for judge in jury.judges]
-    results = [
-        result for verdict in verdicts for result in verdict.properties if result.name not in verdict.excused_goals
-    ]
+    results = [result for verdict in verdicts for result in verdict.properties]
     failing = [result.name for result in results if result.outcome in (Outcome.VIOLATED, Outcome.VACUOUS)]
     declared = [claim.name for scoped in machines.values() for claim in scoped.properties if not claim.is_generated]
     return MutationReport(

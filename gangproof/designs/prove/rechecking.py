@@ -9,12 +9,13 @@ from pathlib import Path
 from gangproof.designs.specs import (
     Instance,
     Spec,
+    command_words,
     current_machine,
     instance_for,
     machine,
     takes_parameters,
 )
-from gangproof.runtime.arguments import StrPath, check_limits
+from gangproof.runtime.arguments import StrPath, check_limits, value_text
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import Status, shows_progress
 from model.language import Machine
@@ -42,17 +43,21 @@ def verify_certificate(
     certified = read_certificate(Path(file))
     if spec is None and certified.spec not in SHIPPED:
         raise UsageError(f"{file} certifies {certified.spec}, which is not bundled; give its location as `spec`")
-    spec = Instance.parse(certified.spec, certified.parameters) if spec is None else spec
+    if spec is None:
+        spec = Instance.parse(certified.spec, certified.in_present_words({}).parameters)
     tell = progress or tell_nobody
     if certified.is_for_any_size:
         return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
     built = current_machine(spec, **parameters)
-    return _with_subject(check_in_any_release(certified, built, time_limit, tell), built)
+    assignments = [f"{name}={value_text(value)}" for name, value in parameters.items()]
+    words = [spec, *assignments] if isinstance(spec, str) else command_words(spec)
+    checked = check_in_any_release(certified.in_present_words(built.parameters), built, words, time_limit, tell)
+    return _with_subject(checked, built)
 
 
 def _with_subject(checked: Checked, built: Machine) -> Checked:
-    """A certificate of an earlier release has its subject, and one of another spec must not get that of ``built``."""
-    if checked.about or checked.certified.spec != built.name:
+    """A certificate of another spec must not get the subject of ``built``."""
+    if checked.certified.spec != built.name:
         return checked
     return replace(checked, about=subject_of(built))
 
@@ -70,6 +75,7 @@ def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Dea
     if certified.assumption:
         instance = assuming(instance, certified.assumption)
     family = family_of(instance, open_values(certified))
+    certified = certified.in_present_words(family.machine.parameters)
     check_not_sliced(family)
     current_machine(family.machine)
     checked = check_certificate(certified, family.build, family.parameters, deadline, tell)

@@ -20,7 +20,7 @@ from model.results.trace import NamedState, Step, Trace, named_state
 from model.semantics import Fault, Instance, Semantics, State
 
 _TRANSLATIONS: Final[dict[str, type[Translation]]] = {
-    "yunikorn_seed": YuniKorn,
+    "yunikorn_design": YuniKorn,
     "yunikorn_current": YuniKorn,
     "volcano": FairShare,
     "volcano_reclaim": Reclaim,
@@ -78,7 +78,7 @@ class Designs:
         self._translation, self._budget = _TRANSLATIONS[origin.func.__name__], budget
         given = inspect.signature(origin.func).bind(*origin.args, **origin.keywords)
         given.apply_defaults()
-        self._parameters = {**given.arguments, **self._translation.as_shipped(given.arguments), "legacy": False}
+        self._parameters = {**given.arguments, **self._translation.as_shipped(given.arguments)}
         self._checked = _Design(machine)
         self._shipped = _Design(origin.func(**self._parameters), self._translation.bookkeeping)
         changes = [f"{n}={value_text(v)}" for n, v in self._parameters.items() if v != given.arguments[n]]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -13,11 +14,9 @@ from gangproof.designs.sweeps.source import Source
 from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
-from model.language.machine.versions import Release
-from model.language.released.history import earlier_versions
 from model.language.storage.digest import accepted_digests, accepted_texts, digest_of_text
 from model.language.storage.digest import digest as machine_digest
-from model.language.storage.lineage import Stamp, present_release
+from model.language.storage.lineage import FIRST_STAMPED, Stamp, present_release
 from model.language.variations.variation import as_in_release_0_8
 from model.lowering.trivial import follows_from, is_audited
 from model.results.headline import reason_of
@@ -28,7 +27,9 @@ from specs._support.subjects import subject_of
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
 _FIRST_VERSION: Final = "0.1.0"
-_UNSTAMPED_VERSIONS: Final = (Release.THIRD.value, Release.SECOND.value, _FIRST_VERSION)
+_UNSTAMPED_VERSIONS: Final = (FIRST_STAMPED, "0.2.0", _FIRST_VERSION)
+_LAST_WITH_LEGACY: Final = (0, 11, 0)  # up to this release, ``legacy=true`` wrote points without a stamp
+_NOT_OF: Final = "not of "  # `gangproof migrate` writes this, and the names of specs, in place of a wording
 _SAMPLED_STATES: Final = 100_000
 
 
@@ -111,7 +112,7 @@ def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Poi
     is_vacuous = any(is_audited(each) and point.properties.get(each.name) == "vacuous" for each in machine.properties)
     if point.release or not is_vacuous:
         return point
-    prefix = f"{Release.THIRD.value} {_settings(machine, options)}"
+    prefix = f"{FIRST_STAMPED} {_settings(machine, options)}"
     return point if point.digest == machine_digest(machine, prefix) else None
 
 
@@ -139,12 +140,18 @@ def earlier_point(machine: Machine, options: Options, by_digest: Mapping[str, Po
         if stamp.has_changes_of(today):
             if machine.warnings or not stamp.is_earlier_form_of(today):
                 return None
-            return replace(point, earlier_spec=point.release or Release.THIRD.value)
-    if unstamped := {digest: point for digest, point in by_digest.items() if not point.release}:
-        for old, release in earlier_versions(machine):
-            if (found := stored_point(old, options, unstamped)) is not None:
-                return replace(found, earlier_spec=release.value)
+            return replace(point, earlier_spec=point.release or FIRST_STAMPED)
     return None
+
+
+def needs_migration(machine: Machine, point: Point) -> bool:
+    """Return whether ``point`` lacks a whole stamp, and no migration has found that it is of another spec."""
+    if machine.bundled is None:
+        return False
+    if point.wording.startswith(_NOT_OF):
+        return machine.name not in point.wording.removeprefix(_NOT_OF).split()
+    release = tuple(map(int, re.findall(r"\d+", point.release)))
+    return not point.wording and release <= _LAST_WITH_LEGACY
 
 
 def _stamp(machine: Machine, options: Options) -> Stamp | None:

@@ -11,18 +11,26 @@ from typing import Any, Final
 
 from joblib import Parallel, cpu_count, delayed
 
+from gangproof.designs.specs import command_words
 from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.designs.sweeps.journal import open_journal
 from gangproof.designs.sweeps.plot import plot
-from gangproof.designs.sweeps.points import EXIT_STATUS, Options, Point, check_point, earlier_point, stored_point
+from gangproof.designs.sweeps.points import (
+    EXIT_STATUS,
+    Options,
+    Point,
+    check_point,
+    earlier_point,
+    needs_migration,
+    stored_point,
+)
 from gangproof.designs.sweeps.source import Source, source_of
 from gangproof.output.answer import to_json
 from gangproof.output.viewed import Viewed
 from gangproof.runtime.backends import workers_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
-from model.language.machine.versions import EARLIER, earlier_spec_warning
-from specs._support.legacy import LEGACY
+from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from specs._support.loading import Instance, SpecLoadError
 from specs._support.parameters import parameters_of
 from specs._support.subjects import subject_of, subjects_text
@@ -85,10 +93,10 @@ def sweep(
     source, wanted = source_of(instance.spec), grid.points()
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
-        found = list(_reusable(journal.points if journal else [], source, wanted, options))
-        done = {_key(point.parameters): point for point in found}
+        found, unmigrated = _stored(journal.points if journal else [], source, wanted, options)
+        done = {_key(point.parameters): point for point in (*found, *unmigrated)}
         notes = tuple(_warnings(found, grid, results))
-        reused = len(done)
+        reused = len(found)
         progress(reused, len(wanted))
         if left := [each for each in wanted if _key(each) not in done]:
             workers = 1 if source.function else min(workers or cpu_count(), len(left))
@@ -105,6 +113,13 @@ def sweep(
                     journal.add(point)
                 done[_key(point.parameters)] = point
                 progress(len(done), len(wanted))
+    if unmigrated:
+        cause = f"today's spec did not give {len(unmigrated):,} of its results"
+        advice = NeedsMigration(results, cause, command_words(instance)[:1])
+        # A violation that was just found is an answer, whatever the old results say.
+        if not any(done[_key(each)].verdict == "violated" for each in left):
+            raise advice
+        notes += (str(advice),)
     return Sweep(instance.name, grid, tuple(done[_key(each)] for each in wanted), reused, notes, options.only)
 
 
@@ -112,31 +127,30 @@ def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
     return frozenset(parameters.items())
 
 
-def _key_in_any_version(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
-    return _key({name: value for name, value in parameters.items() if name != LEGACY})
-
-
-def _reusable(
+def _stored(
     kept: Sequence[Point], source: Source, wanted: Sequence[Mapping[str, str]], options: Options
-) -> Iterator[Point]:
+) -> tuple[list[Point], list[Point]]:
+    """Return the points that are reused, and an unknown point for each that needs a migration first."""
     known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}
-    for point in kept:
+    # Of two earlier specs the later point wins, so those that asked for the oldest spec come first.
+    for point in sorted(kept, key=lambda point: point.parameters.get("legacy") != "true"):
         if point.complete:
-            known.setdefault(_key_in_any_version(point.parameters), {})[point.digest] = point
+            known.setdefault(_key(present_parameters(point.parameters, wanted[0])), {})[point.digest] = point
+    reused, unmigrated = [], []
     for parameters in wanted:
-        if not (by_digest := known.get(_key_in_any_version(parameters))):
+        if not (by_digest := known.get(_key(present_parameters(parameters, wanted[0])))):
             continue
         try:
             machine = source.machine(assignments_of(parameters))
         except SpecLoadError:
             continue  # a worker will report it as invalid
-        if (stored := stored_point(machine, options, by_digest)) is not None:
-            yield replace(stored, parameters=parameters, about=subject_of(machine))
-            continue
-        # A point that was stored with legacy=true answers only that question.
-        unforced = {digest: each for digest, each in by_digest.items() if each.parameters.get(LEGACY) != "true"}
-        if earlier := earlier_point(machine, options, unforced):
-            yield replace(earlier, parameters=parameters, about=EARLIER)
+        if stored := stored_point(machine, options, by_digest):
+            reused.append(replace(stored, parameters=parameters, about=subject_of(machine)))
+        elif earlier := earlier_point(machine, options, by_digest):
+            reused.append(replace(earlier, parameters=parameters, about=EARLIER))
+        elif any(needs_migration(machine, point) for point in by_digest.values()):
+            unmigrated.append(Point(parameters, "unknown", "its stored result needs a migration"))
+    return reused, unmigrated
 
 
 def _warnings(reused: Sequence[Point], grid: Grid, results: object) -> Iterator[str]:

@@ -185,7 +185,7 @@ class Liveness:
         if is_undecided:
             return PropertyVerdict(p.name, kind, Outcome.UNKNOWN, STOPS_AT_INVALID_STEP)
         if p.trigger is not None and not triggered:
-            if not self._machine._needs_a_case(p):
+            if not p.must_apply:
                 return PropertyVerdict(p.name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
             how = f"premise never true: {premise_text(self._machine, p.premises[0])}"
             return PropertyVerdict(p.name, kind, Outcome.VACUOUS, how)

@@ -22,7 +22,7 @@ import os
 import secrets
 import stat
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, BinaryIO, Final
 
@@ -36,9 +36,9 @@ from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
-from model.language.machine.versions import earlier_spec_warning
-from model.language.released.carried import pack_machine, stored_forms, was_unpacked_from
 from model.language.storage import digest as digests
+from model.language.storage.carried import earlier_form, is_stamped, pack_machine, was_unpacked_from
+from model.language.storage.upgrades import NeedsMigration, earlier_spec_warning, present_parameters
 from model.language.terms.listed import listed
 from model.language.variations.variation import as_in_release_0_8
 from model.results.errors import FileError
@@ -185,14 +185,17 @@ def _header(search: Search) -> dict[str, Any]:
 def identity(program: PackedProgram) -> dict[str, Any]:
     """The header fields that must match to resume: the spec, its parameters, and their compiled form."""
     machine = program.machine
-    parameters = {k: v if isinstance(v, bool | int) else repr(v) for k, v in machine.parameters.items()}
     return {
         "spec": machine.name,
-        "parameters": parameters,
+        "parameters": _parameters(machine),
         "machine": digests.digest(machine),
         "code": hashlib.sha256(f"{program.layout}{program.events}{sys.byteorder}".encode()).hexdigest(),
         "symmetry": program.canonical is not None,
     }
+
+
+def _parameters(machine: Machine) -> dict[str, Any]:
+    return {k: v if isinstance(v, bool | int) else repr(v) for k, v in machine.parameters.items()}
 
 
 def short_digest(program: PackedProgram) -> str:
@@ -242,10 +245,10 @@ def read(path: Path, search: Search) -> None:
         raise CheckpointError(f"the checkpoint {path} cannot be read: {error.strerror}") from None
 
 
-def machine_to_resume(path: Path, machine: Machine) -> tuple[Machine, tuple[str, ...]]:
+def machine_to_resume(path: Path, machine: Machine, words: Sequence[str] = ()) -> tuple[Machine, tuple[str, ...]]:
     """Return the form of ``machine`` that the checkpoint was written for, and a warning if that is an earlier one.
 
-    If there is none, return ``machine``, for which `read` gives the reason.
+    If there is none, return ``machine``, for which `read` gives the reason. ``words`` are for `NeedsMigration`.
     """
     if machine.bundled is None:
         return machine, ()
@@ -257,12 +260,21 @@ def machine_to_resume(path: Path, machine: Machine) -> tuple[Machine, tuple[str,
     if _is_of(header, machine) or _before_renewal(header, machine):
         return machine, ()
     try:
-        for old, release in stored_forms(machine, header.get("carried")):
-            if _is_of(header, old):
-                return old, (earlier_spec_warning(path, release, "check it without the checkpoint"),)
+        earlier = earlier_form(machine, header.get("carried"))
     except ValueError:
         raise CheckpointError(f"{path} has a machine that this version of gangproof cannot read") from None
+    if earlier is not None:
+        old, release = earlier
+        return old, (earlier_spec_warning(path, release, "check it without the checkpoint"),)
+    if not is_stamped(header.get("carried")) and _is_same_call(header, machine):
+        raise NeedsMigration(path, "its states are not those of today's spec", words)
     return machine, ()
+
+
+def _is_same_call(header: dict[str, Any], machine: Machine) -> bool:
+    """A spec may have gained parameters since. The digest shows whether they make a difference."""
+    today = _parameters(machine)
+    return header["spec"] == machine.name and present_parameters(header["parameters"], today).items() <= today.items()
 
 
 def _is_of(header: dict[str, Any], machine: Machine) -> bool:
@@ -306,8 +318,7 @@ def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
 def _mismatch(header: dict[str, Any], search: Search, stored: PackedProgram) -> str | None:
     """Why the checkpoint does not match ``search``, as text to follow the file name; None if it matches."""
     mine = identity(stored)
-    # A spec may have gained parameters since. The digest shows whether they make a difference.
-    if header["spec"] != mine["spec"] or not header["parameters"].items() <= mine["parameters"].items():
+    if not _is_same_call(header, stored.machine):
         return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
     if not _is_of(header, stored.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"

@@ -13,7 +13,6 @@ from types import FrameType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from model.language.data.base import Handle
-from model.language.machine.versions import is_recent
 from model.language.python.errors import Location, SpecError, definition, user_frame, where
 from model.language.terms.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol, lift
 from model.language.terms.listed import argument_values
@@ -247,8 +246,6 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
     function = is_function(body, "a property")
     name, at = function.__name__, definition(function.__code__)
     closed(f"property {name}")
-    if is_recent(machine, "properties", name):
-        machine.properties[:] = [each for each in machine.properties if each.name != name]
     if name in [p.name for p in machine._claims()]:
         raise SpecError(f"two properties are named {name}", at)
     if name in BUILT_IN:

@@ -9,7 +9,7 @@ import contextlib
 import functools
 import itertools
 from collections import ChainMap
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING
@@ -18,7 +18,6 @@ from gangproof.runtime.owners import owner_of
 from model.language.machine.out_of_date import OutOfDate, cause_of_error, out_of_date
 from model.language.machine.provenance import Provenance
 from model.language.machine.traps import check_code
-from model.language.machine.versions import Release
 from model.language.python.errors import SpecError
 from model.language.slips import Audit
 from model.language.terms.environments import Environment, spec_frames
@@ -76,16 +75,11 @@ class SourceRecord:
 
 
 @dataclass(eq=False, repr=False)
-class ReleaseRecord:
-    """The bundled spec behind the machine, for the stored files and the variations of earlier releases."""
+class BundledRecord:
+    """The bundled spec behind the machine, and what the user has done to it."""
 
-    rebuild: Callable[[Release | None], Machine | None] | None = field(default=None, init=False)
-    """Calls the spec's function again, on the bundled specs of a release or on today's. None if the call fails."""
     bundled: Bundled | None = field(default=None, init=False)
     """The bundled spec behind this machine, before the user's changes."""
-    _added: frozenset[str] = field(default=frozenset(), init=False)
-    """Bundled properties that a release lacked. A variation may leave them without a case, and is then told so."""
     _edits: tuple[WordedEdit, ...] = field(default=(), init=False)
     origin: functools.partial[Machine] | None = field(default=None, init=False)
     """The call of a bundled spec that built this machine, or the one that it is a variation of."""
-    _former_states: list[object] = field(default_factory=list, init=False)

@@ -205,16 +205,6 @@ class Relinker:
         return Each(action, tuple(by_name[each.name] for each in old.parameters))
 
 
-class Unlinker(Relinker):
-    """Also forgets the names of missing actions, so that a later action of such a name does not take their place."""
-
-    def _enabled(self, expr: Expr) -> Expr:
-        found = super()._enabled(expr)
-        meaning = found.stands_for
-        is_missing = meaning is not None and meaning.but is None and meaning.actions[0].name not in self._actions
-        return enabling.marked(found, None) if is_missing else found
-
-
 class _Inliner(Relinker):
     def __init__(self, machine: Machine, is_inlined: Callable[[Definition], bool]) -> None:
         super().__init__(machine, {}, frozenset(each.name for each in machine.actions))

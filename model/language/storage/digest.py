@@ -24,12 +24,12 @@ def accepted_digests(machine: Machine, prefix: str = "") -> Iterator[str]:
 def accepted_texts(machine: Machine) -> Iterator[str]:
     """Yield the text that `digest` hashes, and then those of the first release. Each takes long to write.
 
-    That release also hashed the docstrings. ``released/docstrings.json`` has those that the bundled specs had then: for
+    That release also hashed the docstrings. docstrings.json has those that the bundled specs had then: for
     each spec a mapping, followed by the differences for other editions and parameters.
     """
     yield _text(machine, {})
     yield _text(machine, None)
-    variants = json.loads((Path(__file__).parents[1] / "released/docstrings.json").read_bytes()).get(machine.name, ())
+    variants = json.loads(Path(__file__).with_name("docstrings.json").read_bytes()).get(machine.name, ())
     for differences in variants:
         yield _text(machine, variants[0] | differences)
 

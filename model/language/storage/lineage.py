@@ -27,6 +27,8 @@ from model.language.terms.fairness import Fairness
 from model.language.terms.tracing import Guard
 from model.language.terms.variables import Table, VariableBase
 
+FIRST_STAMPED = "0.3.0"
+"""The release of a `Stamp` that names none."""
 _NAMED_PARTS = ("variables", "tables", "terminals", "initial_constraints")
 
 
@@ -36,12 +38,11 @@ class Bundled:
 
     call: str
     machine: Machine
-    is_frozen: bool
 
     @classmethod
-    def of(cls, call: str, machine: Machine, *, is_frozen: bool) -> Bundled:
+    def of(cls, call: str, machine: Machine) -> Bundled:
         """Record ``machine`` as it is now."""
-        return cls(call, snapshot(machine), is_frozen)
+        return cls(call, snapshot(machine))
 
 
 @dataclass(frozen=True)
@@ -63,9 +64,9 @@ class Stamp:
 
     @classmethod
     def of(cls, machine: Machine) -> Stamp | None:
-        """Return None if no bundled spec that can change is behind ``machine``."""
+        """Return None if no bundled spec is behind ``machine``."""
         bundled = machine.bundled
-        if bundled is None or bundled.is_frozen:
+        if bundled is None:
             return None
         call = [machine.name, bundled.call]
         steps: list[object] = []

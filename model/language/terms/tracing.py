@@ -63,8 +63,6 @@ class Guard:
     """Its source, if it is one operand of such an argument."""
     stage: Stage | None = field(default=None, repr=False, compare=False)
     """Where it stands, if that is after a loop or ``then()``. In an `Action`, ``condition`` accounts for this."""
-    former: tuple[str, ...] = field(default=(), repr=False, compare=False)
-    """Texts that selected it in earlier versions of its spec; see `former`."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)

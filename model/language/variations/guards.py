@@ -18,7 +18,7 @@ from model.language.python.source import source_of
 from model.language.terms.definitions import as_written
 from model.language.terms.expressions import Expr, Let, Op, Symbol
 from model.language.terms.tracing import Guard
-from model.language.terms.walking import conjunction, in_text
+from model.language.terms.walking import in_text
 
 if TYPE_CHECKING:
     from model.language.machine.machine import Action, Machine
@@ -115,7 +115,7 @@ def selector(machine: Machine, action: Action, text: str) -> str | Place:
     """Return what selects the guard ``text``, which may also be given as `show` prints it for ``machine``."""
     if not isinstance(text, str):
         raise SpecError(f"a guard is selected by its name or its text, not by {text!r}", where())
-    if _by_former_text(action, text) or len(_by_source(action, text)) == 1:
+    if len(_by_source(action, text)) == 1:
         return text
     wanted = _words(text.strip().removeprefix("require "))
     candidates = _candidates(action)
@@ -137,11 +137,6 @@ def split_at(action: Action, text: str | Place, at: Location) -> tuple[tuple[Gua
         candidates = _candidates(action)
         chosen = candidates[text.index_in(list(map(_fingerprint, candidates)), action, at)]
         return _split(action, chosen.number, chosen.operand)
-    if numbers := _by_former_text(action, text):
-        first = action.guards[numbers[0]]
-        condition = conjunction(tuple(action.guards[number].condition for number in numbers))
-        after = (guard for number, guard in enumerate(action.guards) if number > numbers[0] and number not in numbers)
-        return action.guards[: numbers[0]], replace(first, condition=condition), tuple(after)
     found = _by_source(action, text)
     if len(found) != 1:
         listed = [each.guard for each in found] or action.guards
@@ -194,29 +189,6 @@ def _by_source(action: Action, text: str) -> list[_Candidate]:
         or [each for each, source in parts if wanted in source]
         or [each for each, source in whole if wanted in source]
     )
-
-
-def _by_former_text(action: Action, text: str) -> list[int]:
-    """Return the numbers of the guards that have replaced the one former guard which ``text`` selects."""
-    sources = {former: _tokens(former) for guard in action.guards for former in guard.former}
-    if not sources:
-        return []
-    wanted = _tokens(text)
-    containing = [former for former, source in sources.items() if wanted in source]
-    found = (
-        [former for former, source in sources.items() if wanted == source]
-        or [former for former in containing if not _is_conjunction(former)]
-        or containing
-    )
-    groups = {tuple(i for i, guard in enumerate(action.guards) if former in guard.former) for former in found}
-    return list(groups.pop()) if len(groups) == 1 else []
-
-
-def _is_conjunction(text: str) -> bool:
-    with contextlib.suppress(SyntaxError):
-        node = ast.parse(text, mode="eval").body
-        return isinstance(node, ast.BinOp) and isinstance(node.op, ast.BitAnd)
-    return False
 
 
 def _conjuncts(guard: Guard) -> list[Guard]:

@@ -59,7 +59,7 @@ class State(Namespace, Directory):
     def _find(self, name: str) -> object:
         machine: Machine = vars(self)["_machine"]
         for attached in machine._attached.values():
-            if hasattr(attached, name) and not _gives_way(attached, name, machine):
+            if hasattr(attached, name):
                 return getattr(attached, name)
         names = self._names(name)
         if name not in names:
@@ -81,14 +81,12 @@ class State(Namespace, Directory):
 
 def helper_named(machine: Machine, helper: object) -> FunctionType | MethodType:
     """Return the helper of ``machine`` with the name ``helper``, or ``helper`` itself if it is a function."""
-    owners = [each for each in machine._attached.values() if not any(each is old for old in machine._former_states)]
+    owners = machine._attached.values()
     found = helper
     if isinstance(helper, str):
         names = State(machine)._names(helper)
-        offered = (each for each in owners if hasattr(each, helper) and not _gives_way(each, helper, machine))
+        offered = (each for each in owners if hasattr(each, helper))
         found = next((getattr(each, helper) for each in offered), names.get(helper))
-    if isinstance(found, MethodType) and any(found.__self__ is old for old in machine._former_states):
-        return helper_named(machine, found.__name__)
     if isinstance(found, FunctionType | MethodType) and _is_helper(found):
         return found
     names = State(machine)._names()
@@ -98,11 +96,6 @@ def helper_named(machine: Machine, helper: object) -> FunctionType | MethodType:
     raise SpecError(
         f"{machine.name} has no helper {getattr(helper, '__name__', helper)}; it has {known or 'none'}", where()
     )
-
-
-def _gives_way(attached: object, name: str, machine: Machine) -> bool:
-    """A helper that is kept only for an earlier release must not hide a user's own name."""
-    return getattr(type(attached), "_gives_way", False) and name in State(machine)._names(name)
 
 
 def _is_helper(value: object) -> bool:

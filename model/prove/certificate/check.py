@@ -122,18 +122,6 @@ def check_certificate(
     return answer(solved.answer, solved.problem, lemmas, count, solved.passed, solved.solver)
 
 
-def is_certificate_of(certified: Certified, machine: Machine) -> bool:
-    """Return whether the certificate states the transitions and properties of ``machine``. Nothing is solved."""
-    program = lower(_as_stated(certified, machine))
-    if _of_another(certified, program) is not None:
-        return False
-    try:
-        is_same = first_difference(certified, certificate(program, certified.invariant(machine))) is None
-        return is_same or _has_released_guards(certified, program)
-    except FileError:  # a lemma has a cell that the machine lacks
-        return False
-
-
 @dataclass(frozen=True, slots=True)
 class Solved:
     """The result of cvc5 for a certificate's checks, up to the first failure."""
@@ -172,6 +160,12 @@ def solve_file(certified: Certified, commands: Sequence[Part], deadline: Deadlin
         return solve(commands, deadline, tell)
     except _Rejected as error:
         raise FileError(f"{certified.path}: cvc5 cannot read the certificate: {_short(str(error), 200)}") from None
+
+
+def is_same_call(certified: Certified, machine: Machine) -> bool:
+    """Return whether the certificate has the name and the parameters of ``machine``, which may have gained more."""
+    today = tuple(f"{name}={typed(value)}" for name, value in machine.parameters.items())
+    return certified.spec == machine.name and set(certified.parameters) <= set(today)
 
 
 def _as_stated(certified: Certified, machine: Machine) -> Machine:

@@ -1,17 +1,17 @@
 """Checks a certificate that may be from another release, with another bundled spec or another translation.
 
-A certificate is never trusted to say what the spec was. A frozen release builds it again. Otherwise, the lemmas must
-prove the claims of today's spec, in today's translation.
+A certificate is never trusted to say what the spec was. Its lemmas must prove the claims of today's spec, in today's
+translation.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from model.language import Machine
-from model.language.machine.versions import EARLIER, earlier_spec_warning
-from model.language.released.history import earlier_versions
 from model.language.storage.lineage import present_release
+from model.language.storage.upgrades import NeedsMigration
 from model.lowering.lower import lower
 from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import (
@@ -19,7 +19,7 @@ from model.prove.certificate.check import (
     Checked,
     Tell,
     check_certificate,
-    is_certificate_of,
+    is_same_call,
     solve_file,
     tell_nobody,
 )
@@ -30,19 +30,20 @@ from model.results.errors import FileError
 
 
 def check_in_any_release(
-    certified: Certified, machine: Machine, time_limit: float | None, tell: Tell = tell_nobody
+    certified: Certified, machine: Machine, words: Sequence[str], time_limit: float | None, tell: Tell = tell_nobody
 ) -> Checked:
-    """Check the certificate against ``machine``, or against the form that it had when the certificate was written."""
+    """Check the certificate against ``machine``. ``words`` are for `NeedsMigration`."""
+    is_earlier = _may_be_of_an_earlier_spec(certified, machine)
     try:
         checked = check_certificate(certified, machine, time_limit, tell)
     except FileError:  # a lemma has a cell that today's machine lacks
-        if (earlier := _check_earlier(certified, machine, time_limit, tell)) is None:
+        if not is_earlier:
             raise
-        return earlier
+        return _check_newer_spec(certified, machine, words, Deadline(time_limit), tell)
     if checked.answer is not Answer.REFUSED or checked.solver is not None:
         return checked
-    if (earlier := _check_earlier(certified, machine, time_limit, tell)) is not None:
-        return earlier
+    if is_earlier:
+        return _check_newer_spec(certified, machine, words, Deadline(time_limit), tell)
     # A file with another spec, other parameters or other claims is refused before its checks are counted.
     if not checked.checks or not _may_have_another_translation(certified, machine):
         return checked
@@ -63,23 +64,28 @@ def _may_have_another_translation(certified: Certified, machine: Machine) -> boo
     return certified.release != present_release() and not has_other_edits
 
 
-def _check_earlier(certified: Certified, machine: Machine, time_limit: float | None, tell: Tell) -> Checked | None:
+def _is_stamped(certified: Certified) -> bool:
+    return certified.lineage is not None and bool(certified.lineage.stamp.release)
+
+
+def _may_be_of_an_earlier_spec(certified: Certified, machine: Machine) -> bool:
     stated, today = certified.lineage, lineage_of(machine)
-    is_of_frozen_release = stated is None or not stated.stamp.release
-    if is_of_frozen_release:
-        for old, release in earlier_versions(machine):
-            if is_certificate_of(certified, old):
-                warning = earlier_spec_warning(certified.path, release.value, "prove it again")
-                return replace(check_certificate(certified, old, time_limit, tell), warnings=(warning,), about=EARLIER)
-    if stated and today and stated.stamp.has_changes_of(today.stamp) and stated.bundled != today.bundled:
-        return _check_newer_spec(certified, machine, Deadline(time_limit), tell)
-    return None
+    if today is None:
+        return False
+    if stated is not None and _is_stamped(certified):
+        return stated.stamp.has_changes_of(today.stamp) and stated.bundled != today.bundled
+    return certified.release != present_release() and is_same_call(certified, machine)
 
 
-def _check_newer_spec(certified: Certified, machine: Machine, deadline: Deadline, tell: Tell) -> Checked:
+def _check_newer_spec(
+    certified: Certified, machine: Machine, words: Sequence[str], deadline: Deadline, tell: Tell
+) -> Checked:
     """If the lemmas fail for today's spec, that says nothing about the spec that they were made for."""
     earlier = f"{certified.path} was written for an earlier form of the bundled spec"
     checked = _check_lemmas(certified, machine, deadline, tell)
+    if checked.answer is Answer.REFUSED and not _is_stamped(certified):
+        cause = f"it does not prove today's spec ({checked.problem}). Release 0.11.0 can verify it, and prove it anew"
+        raise NeedsMigration(certified.path, cause, words)
     if checked.answer is Answer.REFUSED:
         problem = f"{earlier}, and does not prove the newer spec; prove it again ({checked.problem})"
         return Checked(
@@ -101,7 +107,7 @@ def _check_lemmas(certified: Certified, machine: Machine, deadline: Deadline, te
     if not certified.claims or not known.issuperset(certified.claims):
         return refused("it claims other properties")
     try:
-        invariant = certified.invariant(machine)
+        invariant = certified.usable_invariant(machine)
     except FileError as error:
         return refused(str(error))
     commands = certificate(program, invariant)

@@ -4,15 +4,26 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from model.language import Machine
 from model.language.storage.lineage import Stamp
+from model.language.storage.upgrades import present_parameters
 from model.language.terms.properties import ONE_WRITE
 from model.prove.certificate.cells import CellNames
-from model.prove.certificate.syntax import Command, NotSMT, SExpr, commands, one_line, symbol, symbols_in, unquoted
+from model.prove.certificate.syntax import (
+    Command,
+    NotSMT,
+    SExpr,
+    commands,
+    one_line,
+    quoted,
+    symbol,
+    symbols_in,
+    unquoted,
+)
 from model.prove.certificate.write import VERSION, Invariant, Lineage, OfAll
 from model.prove.limits import LONGEST_K
 from model.results.errors import FileError
@@ -59,9 +70,32 @@ class Certified:
         """An error with the file and line."""
         return FileError(f"{self.path}:{line}: {problem}")
 
+    def in_present_words(self, today: Mapping[str, Any]) -> Certified:
+        """Return the certificate as if it had named its parameters like the spec that has those of ``today``."""
+
+        def renewed(assignment: str) -> list[str]:
+            name, _, value = assignment.partition("=")
+            present = present_parameters({name: value}, today)
+            return [assignment] if present == {name: value} else list(map("=".join, present.items()))
+
+        renewed_commands: list[Command] = []
+        for command in self.commands:
+            match command.expr:
+                case ("set-info", ":parameter", str(value)):
+                    texts = renewed(str(unquoted(value)))
+                    renewed_commands += (Command(command.line, ("set-info", ":parameter", quoted(t))) for t in texts)
+                case _:
+                    renewed_commands.append(command)
+        parameters = tuple(text for assignment in self.parameters for text in renewed(assignment))
+        return replace(self, parameters=parameters, commands=tuple(renewed_commands))
+
     def invariant(self, machine: Machine) -> Invariant:
         """The claims and lemmas. Raises FileError unless each lemma is a formula over the cells of ``machine``."""
         return Invariant(self.claims, self.k, tuple(_lemmas(self, machine)))
+
+    def usable_invariant(self, machine: Machine) -> Invariant:
+        """The claims, and those lemmas that ``machine`` has the cells for. It may have lost some since."""
+        return Invariant(self.claims, self.k, tuple(_lemmas(self, machine, skips_wrong=True)))
 
 
 def read_certificate(path: Path) -> Certified:
@@ -132,23 +166,26 @@ def check_order(certified: Certified) -> None:
                     first_use.setdefault(used, command.line)
 
 
-def _lemmas(certified: Certified, machine: Machine) -> Sequence[SExpr | OfAll]:
+def _lemmas(certified: Certified, machine: Machine, *, skips_wrong: bool = False) -> Sequence[SExpr | OfAll]:
     cells = CellNames(machine)
     sorts = {cells.cell(i, 0): cells.sort(i) for i in range(len(cells.cells))}
     sorts |= {symbol(name): "Int" for name in cells.constants} | {"true": "Bool", "false": "Bool"}
     found: list[SExpr | OfAll] = []
+    count = 0
     for at, command in enumerate(certified.commands):
         match command.expr:
             case ("define-fun", str(name), parameters, _, body) if (told := _LEMMA.fullmatch(name)) is not None:
-                if int(told[1]) != len(found) + 1 or len(found) == MAX_LEMMAS:
-                    raise certified.wrong(command.line, f"expected lemma {len(found) + 1}, found lemma {told[1]}")
+                count += 1
+                if int(told[1]) != count or count > MAX_LEMMAS:
+                    raise certified.wrong(command.line, f"expected lemma {count}, found lemma {told[1]}")
                 try:
                     own = _parameters(parameters)
                     if _sort(body, {**sorts, **dict(own)}) != "Bool":
                         raise _WrongTerm("is a number, not a condition")
                     found.append(OfAll(own, body, _arguments(certified, at, told[1], own, sorts)) if own else body)
                 except _WrongTerm as error:
-                    raise certified.wrong(command.line, f"lemma {told[1]} {error}") from None
+                    if not skips_wrong:
+                        raise certified.wrong(command.line, f"lemma {told[1]} {error}") from None
     return found
 
 

@@ -16,15 +16,14 @@ from reference.framework.options import check_names, parse_choice, parse_fields
 class Edition(enum.Enum):
     """The source that the scheduler follows where documentation and code differ."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """The documentation page of the PodGroup scheduling cycle."""
-    DESIGN = SEED
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
 
     @classmethod
     def _missing_(cls, value: object) -> Edition | None:
-        return cls.DESIGN if value == "design" else None
+        return cls.DESIGN if value == "seed" else None  # its name in older scenario files
 
 
 class Plugin(enum.Enum):

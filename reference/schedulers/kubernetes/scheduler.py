@@ -295,7 +295,7 @@ class Scheduler:
         self._clear_nominations(cycle.tree)
         for leaf in cycle.tree.leaves():
             self._set_condition(leaf.name, Reason.SCHEDULED if leaf.name in result.feasible else Reason.UNSCHEDULABLE)
-        if self.options.edition is Edition.SEED and not lost:
+        if self.options.edition is Edition.DESIGN and not lost:
             self.queue.activate(cycle.entry, self.registry.shape(root))
         else:
             self.queue.back_off(cycle.entry)

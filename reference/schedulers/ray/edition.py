@@ -11,7 +11,7 @@ class Edition(Enum):
     """A Ray release. 2.48 ignores label selectors, priorities, availabilities and the idle timeout of pending nodes."""
 
     CURRENT = "2.60"
-    SEED = "2.48"
+    DESIGN = "2.48"
 
     @property
     def has_labels(self) -> bool:

@@ -15,13 +15,12 @@ from reference.framework.options import check_names, parse_fields
 class Edition(enum.Enum):
     """The version of Volcano that decides the job order and the error cache."""
 
-    SEED = "seed"
+    DESIGN = "design"
     """The 2019 design: order by queue, namespace, job.
 
     A queue stops once it has its deserved share, and a failed commit is undone whole. Tasks without a role share node
     errors.
     """
-    DESIGN = SEED
     SHIPPED = "shipped"
     """The 2019 release: order by namespace, using its share across all queues, then by queue."""
     CURRENT = "current"
@@ -33,7 +32,7 @@ class Edition(enum.Enum):
 
     @classmethod
     def _missing_(cls, value: object) -> Edition | None:
-        return cls.DESIGN if value == "design" else None
+        return cls.DESIGN if value == "seed" else None  # its name in older scenario files
 
 
 class Point(enum.Enum):

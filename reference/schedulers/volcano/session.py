@@ -344,7 +344,7 @@ class Session:
                     continue
                 # Today's code takes an empty intersection for "no vote yet", so the next plugin starts afresh.
                 victims = [task for task in victims if task in chosen] if victims else chosen
-                if not chosen or (not victims and self.is_seed()):
+                if not chosen or (not victims and self.follows_the_design()):
                     break
             if victims:
                 return victims
@@ -476,7 +476,7 @@ class Session:
         tier = self.hyper_nodes.tier(TOP) if topology.mode is TopologyMode.SOFT else topology.highest_tier_allowed
         return None if tier is None else self.topology.gradients(job, tier, topology.labels)
 
-    def is_seed(self) -> bool:
+    def follows_the_design(self) -> bool:
         """Return whether this is a 2019 edition, in which namespaces take turns."""
         return self.configuration.edition is not Edition.CURRENT
 

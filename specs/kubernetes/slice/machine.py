@@ -6,12 +6,12 @@ A cycle proposes nodes for a group's pods one by one, and charges each node at o
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, require, sum_
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_size
 from specs.kubernetes.design import Node, PodGroup
 
 
-@versioned
+@bundled
 def kubernetes_slice(
     groups: int = 2, pods: int = 3, min_count: int = 2, nodes: int = 2, capacity: int = 2, failures: int = 1
 ) -> Machine:

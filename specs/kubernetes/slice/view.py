@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from model.language import Expr, Machine, ite, sum_
-from specs._support.names import state_of
+from model.language import Expr, Machine, Variation, ite, sum_
 from specs._support.slices import Slice
 from specs.kubernetes.design import Node, PodGroup
 from specs.kubernetes.machine import kubernetes
@@ -28,7 +27,7 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = state_of(full)
+    s = Variation(full).state
 
     def proposed(g: PodGroup, n: Node) -> Expr:
         return ite(s.simulates(), 0, s.proposed[g, n])

@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 from typing import Any, Final
 
-from model.language import Machine
+from model.language import Machine, Variation
 from model.results.trace import Value
 from reference.schedulers.ray import Autoscaler, AutoscalingConfig, NodeTypeConfig, ReconcileConfig, ResourceRequest
 from reference.schedulers.ray import Edition as Release
@@ -29,9 +29,9 @@ from reference.schedulers.ray.instance_manager.subscribers import INSTALL_ATTEMP
 from reference.schedulers.ray.request import InstanceStatus as Ray
 from reference.schedulers.ray.request import NodeKind
 from specs._support.walking import Call, Divergence
-from specs.ray.design import Instance, Node, Order
+from specs.ray.current import terminations_first
+from specs.ray.design import Instance, Loop, Node, Order
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, Status
-from specs.ray.machine import Phases
 from specs.ray.parameters import Edition, Scope, Timers
 
 WORKER: Final = "worker"
@@ -64,7 +64,7 @@ def scope_of(machine: Machine) -> Scope:
 
 def release_of(scope: Scope) -> Release:
     """Return the Ray release of an edition."""
-    return Release.CURRENT if scope.current else Release.SEED
+    return Release.CURRENT if scope.current else Release.DESIGN
 
 
 def subject_for(scope: Scope) -> AutoscalingConfig:
@@ -135,7 +135,8 @@ class World:
         self.config = subject_for(scope)
         self.names = machine.sorts[Instance].names
         self._second = self.names[len(self.names) - len(self.names) // 2 :] if scope.types > 1 else ()
-        self.phases = machine.attached(Phases).order
+        published = Variation(machine).state.phases()
+        self.phases: tuple[Loop, ...] = terminations_first(published) if scope.current else published
         self.cloud, self.gcs = FakeCloud(), FakeGcs()
         self.installs = FakeInstaller()
         self.autoscaler = Autoscaler(self.cloud, self.gcs, self.installs, release_of(scope))

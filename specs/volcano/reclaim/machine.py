@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, require
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_each, check_size
 from specs.volcano.reclaim.picture import picture
 from specs.volcano.reclaim.properties import declare
@@ -19,7 +19,7 @@ from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Q
 from specs.volcano.reclaim.statements import declare_statements
 
 
-@versioned
+@bundled
 def volcano_reclaim(
     queues: int = 2,
     jobs: int = 1,
@@ -33,7 +33,6 @@ def volcano_reclaim(
     needs: Needs = Needs.STARVING,
     preempt: bool = False,
     repaired: bool = False,
-    legacy: bool = False,
 ) -> Machine:
     """Volcano's reclaim action: a queue below its deserved share evicts tasks of other queues.
 

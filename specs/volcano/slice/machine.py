@@ -6,7 +6,7 @@ A statement places a job's tasks one by one, and charges each at once. It is com
 from __future__ import annotations
 
 from model.language import Expr, Machine, Sort, after, all_, any_, implies, require, sum_
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_size
 from specs.volcano.design import Queue
 
@@ -15,7 +15,7 @@ class Job(Sort):
     """The jobs of one queue, whatever their namespace, by number."""
 
 
-@versioned
+@bundled
 def volcano_slice(
     queues: int = 2, jobs: int = 2, size: int = 3, minimum: int = 2, capacity: int = 4, drains: int = 1
 ) -> Machine:

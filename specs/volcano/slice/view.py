@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from model.language import Expr, Machine
-from specs._support.names import state_of
+from model.language import Expr, Machine, Variation
 from specs._support.slices import Slice
 from specs.volcano import design
 from specs.volcano.machine import volcano
@@ -27,7 +26,7 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = state_of(full)
+    s = Variation(full).state
 
     def drained() -> Expr | int:
         left = getattr(s, "drains_left", None)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from model.language import Machine
-from specs._support.legacy import mark_as_later, versioned
+from specs._support.bundling import bundled
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs.yunikorn.current.events import declare_events
@@ -31,7 +31,7 @@ from specs.yunikorn.current.timers import declare_timers
 from specs.yunikorn.parameters import Queues, Timers
 
 
-@versioned
+@bundled
 def yunikorn_current(
     apps: int = 1,
     size: int = 2,
@@ -65,7 +65,6 @@ def yunikorn_current(
     autoscaler: bool = False,
     recovery: Recovery = Recovery.KEPT,
     repaired: bool = False,
-    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's gang scheduling as implemented: core and shim exchange messages, with Soft and Hard timeouts.
 
@@ -133,7 +132,6 @@ def yunikorn_current(
     declare_admission(m, s)
     with reachable_if(m, scope.oversized):
         declare_rejection(m, s)
-    mark_as_later(m, "gangs_start_whole")
     m.main("real_pods_wait_for_the_gang", "quota_on_every_level", "node_capacity")
     m.main("deadlock_free", "no_starving_gangs", "every_application_can_end")
     return m

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, among, any_, implies
-from specs._support.legacy import builds_third_release
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.state import App, Core, State
 
@@ -54,7 +53,6 @@ def declare_progress(m: Machine, s: State) -> None:
         """
         return all_(s.over(a) for a in App)
 
-    progress = () if builds_third_release() else (s.core,)
     with reachable_if(m, s.scope.room_for_a_gang):
 
         @m.always
@@ -69,7 +67,7 @@ def declare_progress(m: Machine, s: State) -> None:
             if s.scope.user_limit:
                 room = room & (s.limit >= s.scope.gang)
             no_help = [action for action in m.actions if action.name in NO_HELP]
-            return implies(waits & room, m.any_enabled(but=no_help, toward=progress))
+            return implies(waits & room, m.any_enabled(but=no_help, toward=(s.core,)))
 
     @m.leads_to(fairness=[m.progress()])
     def every_admitted_gang_is_decided(a: App) -> tuple[Expr, Expr]:

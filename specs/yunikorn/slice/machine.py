@@ -6,14 +6,14 @@ It is the design edition without order, gates, timers and messages. Each action 
 from __future__ import annotations
 
 from model.language import Machine, among, ite, require
-from specs._support.legacy import versioned
+from specs._support.bundling import bundled
 from specs._support.parameters import check_size
 from specs.yunikorn.design import App, Node
 from specs.yunikorn.slice.properties import declare
 from specs.yunikorn.slice.state import Life, Queue, State
 
 
-@versioned
+@bundled
 def yunikorn_slice(
     apps: int = 2,
     size: int = 2,
@@ -22,7 +22,6 @@ def yunikorn_slice(
     queues: int = 1,
     leaf_quota: int = 3,
     quota: int = 3,
-    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's quotas, nodes and gangs, for proofs about any number of applications, nodes and queues.
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from model.language import Expr, Machine, among, ite, sum_
-from specs._support.names import state_of
+from model.language import Expr, Machine, Variation, among, ite, sum_
+from model.language.terms.expressions import lift
 from specs._support.slices import Slice, one_number
 from specs.yunikorn.design import App, AppState
 from specs.yunikorn.machine import yunikorn
@@ -16,7 +16,7 @@ from specs.yunikorn.slice.state import Life
 
 
 def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
-    if full["edition"] is not Edition.SEED:
+    if full["edition"] is not Edition.DESIGN:
         raise ValueError(f"the slice of yunikorn requires edition=design, found {full['edition'].value}")
     leaves = 2 if full["queues"] is Queues.TWO_LEAVES else 1
     return {
@@ -31,13 +31,17 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _view(full: Machine) -> dict[str, Any]:
-    s = state_of(full)
+    s = Variation(full).state
 
     def life(a: App) -> Expr:
         over = among(s.state[a], AppState.COMPLETED, AppState.KILLED, AppState.REJECTED)
         accepted = ite(s.timed_out(a) > 0, Life.TIMED_OUT, Life.ACCEPTED)
         started = ite(s.state[a] == AppState.ACCEPTED, accepted, ite(over, Life.OVER, Life.RUNNING))
         return ite(s.state[a] == AppState.NEW, Life.NEW, started)
+
+    def counted(a: App, q: Expr) -> Expr:
+        has_leaves = any(table.name == "queue" for table in full.tables)
+        return ite(s.queue[a] == q, s.held(a), 0) if has_leaves else lift(s.held(a))
 
     return {
         "life": life,
@@ -46,9 +50,9 @@ def _view(full: Machine) -> dict[str, Any]:
         "placeholders": lambda a, n: s.placeholders[a, n] + s.releasing[a, n],
         "parked": lambda a, n: s.replacing[a, n],
         "reals": lambda a, n: s.reals[a, n],
-        "counted": lambda a, q: ite(s.queue[a] == q, s.held(a), 0),
+        "counted": counted,
         "node_used": s.used,
-        "leaf_used": lambda q: sum_(ite(s.queue[a] == q, s.held(a), 0) for a in App),
+        "leaf_used": lambda q: sum_(counted(a, q) for a in App),
         "parent_used": lambda: sum_(s.held(a) for a in App),
     }
 

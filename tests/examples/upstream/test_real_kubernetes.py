@@ -37,4 +37,3 @@ def test_it_does_not_queue_a_group_with_one_pod_as_documented():
 def test_a_low_priority_takes_freed_room():
     run = EXAMPLE / "runs" / "low_priority_takes_freed_room.json"
     assert replayed("kubernetes", DRIVER, "kubernetes", run)
-    assert replayed("kubernetes", DRIVER, "kubernetes", run, legacy=True).failure.differences

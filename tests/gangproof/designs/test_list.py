@@ -33,7 +33,7 @@ def test_a_meaning_is_shown_with_all_the_parameters_that_it_is_about(name):
     """A part of a row would get the text of the other parameters too."""
     pages = (ROOT / SHIPPED[name].replace(".", "/")).rglob("README.md")
     rows = {row for page in pages for row in re.findall(r"^\| ([\w, ]+) \|", page.read_text("utf-8"), re.MULTILINE)}
-    assert {", ".join(names) for names, _ in meanings(name)} - {"edition", "legacy"} <= rows
+    assert {", ".join(names) for names, _ in meanings(name)} - {"edition"} <= rows
 
 
 def test_the_commands_that_it_names_show_the_other_parts(capsys):

@@ -15,15 +15,13 @@ def test_gangs_that_are_all_rejected_get_a_caution(only, capsys):
 
 
 def test_the_default_sizes_get_none():
-    assert not gangproof.check("yunikorn").little_checked
+    assert not gangproof.check("yunikorn").caution
 
 
-def test_an_added_property_that_a_variation_leaves_without_a_case_is_named():
+def test_a_property_that_a_variation_leaves_without_a_case_needs_an_excuse():
     name = "other_nodes_are_tried"
     new = gangproof.vary("yunikorn").remove("confirm_unschedulable")
     verdict = gangproof.check(new)
-    assert verdict[name].outcome is gangproof.Outcome.HOLDS
-    assert name in verdict.little_checked
-    assert name in verdict.to_json()["not_tested"]
-    assert name not in gangproof.check(new.excuse(name)).not_tested
-    assert gangproof.check(new.expect(name))[name].outcome is gangproof.Outcome.VACUOUS
+    assert (verdict[name].outcome, name in verdict.not_tested) == (gangproof.Outcome.VACUOUS, False)
+    verdict = gangproof.check(new.excuse(name))
+    assert (verdict[name].outcome, name in verdict.to_json()["not_tested"]) == (gangproof.Outcome.HOLDS, True)

@@ -77,7 +77,7 @@ def test_explain_unreachable_and_unknown_states(capsys: pytest.CaptureFixture[st
 @pytest.mark.extended
 def test_explain_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
     asked = ["--property", "no_starving_gangs", "--action", "allocate_placeholder(app1, node1)"]
-    assert run(["explain", "yunikorn", "edition=seed", "queues=two_leaves", *asked]) == 0
+    assert run(["explain", "yunikorn", "edition=design", "queues=two_leaves", *asked]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert "is blocked after step 6" in lines[0]
     assert "= 5 > 4" in " ".join(lines)
@@ -158,7 +158,7 @@ def test_simulate_finds_a_violation(capsys: pytest.CaptureFixture[str], toy: str
 
 @pytest.mark.extended
 def test_simulate_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["simulate", "yunikorn", "edition=seed", "queues=two_leaves"]) == 1
+    assert run(["simulate", "yunikorn", "edition=design", "queues=two_leaves"]) == 1
     text = capsys.readouterr().out
     assert max(map(len, text.splitlines())) <= 80
     assert "there may be a shorter one" in text
@@ -178,7 +178,7 @@ def test_the_property_that_is_asked_for_has_its_trace_in_json(capsys: pytest.Cap
 
 @pytest.mark.extended
 def test_explaining_at_a_property_whose_budget_ran_out_is_unknown(capsys: pytest.CaptureFixture[str]) -> None:
-    asked = ["explain", "yunikorn", "edition=seed", "queues=two_leaves", "--property", "no_starving_gangs"]
+    asked = ["explain", "yunikorn", "edition=design", "queues=two_leaves", "--property", "no_starving_gangs"]
     asked += ["--action", "submit(app1)", "--max-states", "10"]
     assert run(asked) == 3
     assert capsys.readouterr().out.startswith("UNKNOWN: no_starving_gangs: state budget of 10 ran out")

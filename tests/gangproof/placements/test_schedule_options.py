@@ -68,7 +68,7 @@ def test_no_policy_ignores_weights_silently(capsys: Capture, command: str, warns
 def test_running_pods_count_for_their_namespace(capsys: Capture, tmp_path: Path) -> None:
     old = RunningPod("old", "n1", "root.q1", Resources(vcore=2000, pods=1), namespace="ns1")
     cluster = replace(load(CASES / "equal.yaml").cluster, running=(old,))
-    _, said, _ = answer(capsys, "schedule", written(tmp_path, cluster), "--policy=volcano", "--option=edition=seed")
+    _, said, _ = answer(capsys, "schedule", written(tmp_path, cluster), "--policy=volcano", "--option=edition=design")
     assert cpus(said) == [4, 4, 6, 2]
     assert said["usage"][0]["requested"] == {"pods": 6, "vcore": 7000}
 

@@ -10,14 +10,10 @@ from pathlib import Path
 from tests.helpers.house.sources import PACKAGES, modules
 from tests.helpers.paths import ROOT
 
-FROZEN = ("specs/_released/", "model/language/released/")
-
 
 def empty_loops(root: Path) -> Iterator[str]:
     """Yield a message for each loop that branches by running over an empty tuple or list."""
     for path, text in modules(root, *PACKAGES):
-        if path.as_posix().startswith(FROZEN):
-            continue
         for node in ast.walk(ast.parse(text)):
             match node:
                 case ast.For(iter=ast.IfExp(body=first, orelse=second)) if _is_empty(first) or _is_empty(second):

@@ -21,7 +21,7 @@ _SAFETY = ("always", "step", "deadlock", "range", "write")
 # Every shipped spec, at a size of at most some thousand states.
 SIZES = (
     "gang",
-    "yunikorn edition=seed",
+    "yunikorn edition=design",
     "yunikorn edition=current",
     "autoscaled_gang",
     "reservation",

@@ -76,7 +76,7 @@ SCOPES: Final[Mapping[str, tuple[Scope, ...]]] = MappingProxyType(
 
 NAMES: Final[Mapping[tuple[str, str], tuple[str, ...]]] = MappingProxyType(
     {
-        ("yunikorn", "seed"): ("", "policy=fair", "size=3,5", "queues=two_leaves"),
+        ("yunikorn", "design"): ("", "policy=fair", "size=3,5", "queues=two_leaves"),
         ("yunikorn", "current"): (
             "duplicates=1 deletions=1 bind_failures=1 preemptions=1 node_removals=1",
             "app_removals=1 restarts=1 max_apps=1",
@@ -120,7 +120,7 @@ def _answers(scope: Scope, verdicts: Mapping[str, Verdict]) -> str:
         given = {each for each in answers if each}
         if len(given) > 1 or (not all(answers) and not all(t.startswith(("holds", "reached")) for t in given)):
             rows.append([f"`{name}`", *(each or "not stated" for each in answers)])
-    names = ["design" if e == "seed" else e for e in verdicts]
+    names = list(verdicts)
     asked = [f"`{scope.of(e)}`" if scope.of(e) else "the defaults" for e in verdicts]
     how = asked[0] if len(set(asked)) == 1 else "; ".join(f"{a} for {e}" for e, a in zip(names, asked, strict=True))
     return f"## {scope.what}\n\nParameters: {how}.\n\n{_table(['property', *names], rows)}"

@@ -55,7 +55,7 @@ def overfills_nodes(patch: pytest.MonkeyPatch) -> None:
 def gate_is_open(patch: pytest.MonkeyPatch) -> None:
     start = Scheduler.__init__
     patch.setattr(
-        Scheduler, "__init__", lambda self, options: start(self, Options(CodeEdition.SEED, backoff_initial=0))
+        Scheduler, "__init__", lambda self, options: start(self, Options(CodeEdition.DESIGN, backoff_initial=0))
     )
 
 

@@ -111,7 +111,8 @@ def lose_parked_placeholder(new, s):
 def reserve_the_rest_at_once(new, s):
     @new.action
     def reserve(a: s.App, n: s.Node):
-        require(s.reserves(a), s.used(n) + s.asks[a] <= s.capacity[n], s.fits_leaf(a, s.asks[a]))
+        require(s.asks[a] > 0, s.asks[a] < s.size[a], s.timed_out(a) == 0)
+        require(s.used(n) + s.asks[a] <= s.capacity[n], s.fits_quota(s.asks[a]))
         s.placeholders[a, n] += s.asks[a]
         s.asks[a] = 0
 
@@ -121,7 +122,7 @@ def grow_in_one_step(new, s):
 
     @new.action
     def grow(a: s.App, n: s.Node):
-        require(s.running(a) > 0, s.unreleased(a) == 0, s.used(n) < s.capacity[n], s.fits_leaf(a, 1))
+        require(s.running(a) > 0, s.unreleased(a) == 0, s.used(n) < s.capacity[n], s.fits_quota(1))
         happen()
         s.reals[a, n] += 1
 
@@ -219,11 +220,11 @@ def protect_victims(new, s):
         protected.next = True
 
     new.add_guard("post_filter", lambda: ~protected)
-    new.replace_guard("decide_unschedulable", "s.simulates()", lambda old: old | protected)
+    new.replace_guard("decide_unschedulable", "tried_preemption", lambda old: old | protected)
 
 
 def without_preemption(new, s):
-    new.replace_guard("decide_unschedulable", "s.simulates()", lambda: True)
+    new.replace_guard("decide_unschedulable", "tried_preemption", lambda: True)
     new.remove("post_filter", "preempt", "victims_leave", "a_group_is_evicted", "victims_are_less_important")
     new.remove("eviction_makes_the_group_feasible", "no_eviction_while_victims_leave")
 
@@ -319,7 +320,7 @@ def suspend_job(new, s):
 
 def predicate_refuses_extra_task(new, s):
     new.add_guard("allocate", lambda q, n, j: ~s.is_ready(q, n, j))
-    new.replace_guard("discard", "~s.fits(q, n)", lambda old, q, n, j: old | s.is_ready(q, n, j))
+    new.replace_guard("discard", "does_not_fit", lambda old, q, n, j: old | s.is_ready(q, n, j))
 
 
 def protect_pods(new, s):

@@ -67,7 +67,7 @@ def store(function):
     name = function.__name__
     whole = gangproof.check(function)
     gangproof.check(function, max_states=5, checkpoint=f"{name}.checkpoint")
-    gangproof.prove(function, properties=["quota_never_exceeded"], certificate=f"{name}.smt2")
+    gangproof.prove(function, only=["quota_never_exceeded"], certificate=f"{name}.smt2")
     Path(f"{name}.itf.json").write_text(json.dumps(itf(gangproof.machine(function), whole["nothing_runs"].trace)))
     _sweep(function)
     return {"checkpoint": _answer(whole), "certificate": "verified", "trace": None, "reused": 1, "notebook": None}

@@ -27,7 +27,7 @@ def parameters(**values: object) -> Parameters:
 @functools.lru_cache(maxsize=64)
 def machine_for(given: Parameters) -> Machine:
     """One machine per parameter set: building it costs as much as some hundred steps."""
-    return implemented(build_spec("yunikorn", {"edition": Edition.SEED, "strict_order": True, **dict(given)}))
+    return implemented(build_spec("yunikorn", {"edition": Edition.DESIGN, "strict_order": True, **dict(given)}))
 
 
 def implemented(machine: Machine) -> Machine:

@@ -129,7 +129,7 @@ def test_shipped_specs(tmp_path: Path, name: str, given: tuple[str, ...]) -> Non
 
 
 def test_interrupted_during_liveness_checking(tmp_path: Path) -> None:
-    path, machine = tmp_path / "run.checkpoint", load_spec("yunikorn", ("edition=seed",))
+    path, machine = tmp_path / "run.checkpoint", load_spec("yunikorn", ("edition=design",))
     whole = Exploration(machine)
     asked: list[Exploration] = []
     saving = Saving(path)

@@ -20,10 +20,11 @@ from model.language import (
     require,
     when,
 )
-from model.language.mutation import drop_guard, mutated, with_update, without_update
+from model.language.mutation import drop_guard, with_update, without_update
 from model.results.verdict import Outcome
 from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
+from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
 
 # Coverage tracing is slow here, and other tests cover the same lines.

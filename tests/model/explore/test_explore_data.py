@@ -18,11 +18,12 @@ from model.language import (
     weak,
     when,
 )
-from model.language.mutation import drop_guard, mutated
+from model.language.mutation import drop_guard
 from model.language.printing.describe import describe
 from model.results.verdict import Outcome
 from tests.helpers.model.agreement import assert_agrees
 from tests.helpers.model.data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
+from tests.helpers.model.mutated import mutated
 
 # Coverage tracing is slow here, and other tests cover the same lines.
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

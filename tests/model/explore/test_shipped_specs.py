@@ -22,7 +22,7 @@ pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 SMALL: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
-        "yunikorn": ("edition=seed size=2 nodes=1 quota=2 queues=two_leaves gate=none", "edition=current"),
+        "yunikorn": ("edition=design size=2 nodes=1 quota=2 queues=two_leaves gate=none", "edition=current"),
         "kubernetes": ("groups=2 pods=1 min_count=1 nodes=1",),
         "ray": ("jobs=1 retries=0 vanish=false crash=false",),
     }

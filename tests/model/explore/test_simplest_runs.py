@@ -222,7 +222,7 @@ def test_no_shortest_run_of_gang_changes_fewer_cells(parameters: dict[str, int])
 @pytest.mark.parametrize("stop_at_first", [False, True])
 @pytest.mark.parametrize("assignments", [["queues=two_leaves"], ["policy=fair", "reject_fair=false"]])
 def test_the_trace_does_not_depend_on_threads(assignments: list[str], stop_at_first: bool) -> None:
-    machine = load_spec("yunikorn", ["edition=seed", *assignments])
+    machine = load_spec("yunikorn", ["edition=design", *assignments])
     one, two = (Exploration(machine, threads=n, stop_at_first=stop_at_first).verdict for n in (1, 2))
     shown = one["no_starving_gangs"]
     assert shown == two["no_starving_gangs"]
@@ -232,7 +232,7 @@ def test_the_trace_does_not_depend_on_threads(assignments: list[str], stop_at_fi
 
 
 def test_traces_avoid_dropped_states() -> None:
-    machine = load_spec("yunikorn", ["edition=seed", "queues=two_leaves"])
+    machine = load_spec("yunikorn", ["edition=design", "queues=two_leaves"])
     for budget in range(100, 900, 100):
         verdict = Exploration(machine, max_states=budget).verdict
         assert not verdict.coverage.complete
@@ -243,7 +243,7 @@ def test_traces_avoid_dropped_states() -> None:
 
 
 def test_a_trace_that_is_too_costly_to_simplify_has_a_note() -> None:
-    exploration = Exploration(load_spec("yunikorn", ["edition=seed", "queues=two_leaves"]))
+    exploration = Exploration(load_spec("yunikorn", ["edition=design", "queues=two_leaves"]))
     few = Recovery(exploration.search, most_states=10)
     event = Event(EventKind.ALWAYS, "no_starving_gangs")
     first = exploration.search.first[exploration.program.events.index(event)]

@@ -146,7 +146,7 @@ def test_steps_and_starts_are_chosen_uniformly() -> None:
 
 
 def test_properties_of_the_whole_graph_stay_unknown() -> None:
-    answer = simulate(load_spec("yunikorn", ["edition=seed"]), walks=50)
+    answer = simulate(load_spec("yunikorn", ["edition=design"]), walks=50)
     assert answer.outcome is Outcome.UNKNOWN
     kinds = {p.kind: p.how for p in answer.properties if p.kind in ("possible", "leads_to", "eventually")}
     assert set(kinds.values()) == {"random walks cannot check this property"}

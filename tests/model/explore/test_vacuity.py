@@ -14,13 +14,13 @@ import pytest
 from model.explore import explore
 from model.explore.vacuity import vacuity, with_vacuity
 from model.language import Expr, Machine, Sort, all_, choose, implies, require, sum_
-from model.language.mutation import mutated
 from model.language.variations.generic_mutants import generic_mutants, paired_guards
 from model.results.vacuity import Vacuity
 from model.results.verdict import Outcome, Verdict
 from model.semantics import explore as slowly
 from specs._support.loading import spec_builder
 from specs.gang import gang
+from tests.helpers.model.mutated import mutated
 
 pytestmark = pytest.mark.extended
 

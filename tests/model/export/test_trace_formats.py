@@ -20,7 +20,7 @@ from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 
 CHANNELS = str(ROOT / "examples" / "async-interface" / "interface.py")
-TWO_LEAVES = ["edition=seed", "queues=two_leaves"]
+TWO_LEAVES = ["edition=design", "queues=two_leaves"]
 SLOW_TO_DRAW = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.large_base_example]
 
 

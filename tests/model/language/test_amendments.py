@@ -30,7 +30,6 @@ from model.language import (
     weak,
     when,
 )
-from model.language.released.former import keep_former
 from model.language.storage.digest import digest
 from model.results.verdict import Outcome
 
@@ -358,24 +357,6 @@ def test_a_variable_is_removed_only_if_nothing_uses_it():
     assert [variable.name for variable in new.remove("free", "drain").variables] == ["phase", "held"]
     with pytest.raises(SpecError, match="free belongs to another machine"):
         new.add_guard("stop", lambda: new.base.variables[2] > 0)
-
-
-def test_former_texts_select_the_guards_that_took_their_place():
-    class Former:
-        def has_room(self):
-            return "former"
-
-    base = pool()
-    table = {"s.waits(j) & s.room()": ("is_waiting", "fits"), "s.waits(j)": "is_waiting", "s.room()": "fits"}
-    keep_former(base, state=Former(), guards={"start": table, "missing": table})
-
-    def remaining(text):
-        return [guard.name for guard in counts_one_more(base).drop_guard("start", text).actions[0].guards]
-
-    assert remaining("room") == remaining("s.room()") == remaining("fits") == ["is_waiting"]
-    assert remaining("s.waits(j) & s.room()") == []
-    assert Variation(base).state.has_room() == "former"
-    assert digest(Variation(base).replace_helper("has_room", lambda old, units: old(units))) == digest(pool())
 
 
 def test_diff_shows_a_changed_helper_once_and_by_its_name():

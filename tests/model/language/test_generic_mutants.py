@@ -9,7 +9,7 @@ from collections import Counter
 import pytest
 
 from model.language import Expr, Machine, Sort, SpecError, all_, ite, require, sum_, when
-from model.language.mutation import disabled, mutated
+from model.language.mutation import disabled
 from model.language.variations.generic_mutants import (
     Fault,
     GenericMutant,
@@ -20,6 +20,7 @@ from model.language.variations.generic_mutants import (
 )
 from model.semantics import explore
 from specs.registry import SHIPPED, spec_function
+from tests.helpers.model.mutated import mutated
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover

@@ -22,11 +22,12 @@ from model.language import (
     strong,
     weak,
 )
-from model.language.mutation import drop_guard, mutated
+from model.language.mutation import drop_guard
 from model.semantics import Semantics, explore
 from model.semantics.liveness import demands
 from model.strategies import live_machines
 from tests.helpers.model.mistakes import App, Ghost, Mistakes, Node, State, check_mistake, small
+from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
 from tests.model.language.test_describe import rebuilt
 

@@ -11,8 +11,7 @@ from gangproof.cli import run
 from model.difference.comparing import difference
 from model.explore import Exploration
 from model.lowering.lower import lowering_like
-from model.mutants.generation import Mutant, generate, generate_in_scopes
-from model.mutants.judging import Judge
+from model.mutants.generation import generate, generate_in_scopes
 from model.mutants.result import MutantFate
 from model.results.verdict import Outcome
 from model.semantics import Semantics
@@ -261,12 +260,3 @@ def test_a_shared_lowering_gives_the_verdicts_of_a_new_one():
     for mutant in generate(machine)[::8]:
         mutated = mutant.applied_to(machine)
         assert summary(Exploration(mutated, lowering=shared)) == summary(Exploration(mutated)), mutant.mutation.name
-
-
-def test_a_property_that_a_variation_leaves_untested_catches_no_mutant():
-    new = gangproof.vary("ray", instances=2, jobs=2, kuberay=True, vanish=False, crash=False, retries=0)
-    new.add_guard("terminate_idle", lambda: new.state.busy() == 0)
-    judge = Judge(new, threads=1)
-    assert "a_busy_cluster_shrinks" in judge.verdict.not_tested
-    no_change = Mutant(judge.mutants[0].mutation)
-    assert judge.fate_of(no_change).fate is MutantFate.UNCHANGED

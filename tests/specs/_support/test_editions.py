@@ -17,7 +17,7 @@ from specs.gang import gang
 from specs.yunikorn import Edition, yunikorn
 from specs.yunikorn.current import yunikorn_current
 from specs.yunikorn.current.parameters import Style
-from specs.yunikorn.machine import yunikorn_seed
+from specs.yunikorn.machine import yunikorn_design
 
 
 class Kind(enum.Enum):
@@ -65,16 +65,17 @@ def test_a_spec_without_editions() -> None:
     [
         (
             ["style=hard"],
-            "yunikorn: style is for edition=current; edition=seed has policy, reject_fair, gate, strict_order instead",
+            "yunikorn: style is for edition=current; edition=design has "
+            "policy, reject_fair, gate, strict_order instead",
         ),
         (
             ["edition=current", "policy=fair"],
-            "yunikorn: policy is for edition=seed; edition=current has groups, reals, ",
+            "yunikorn: policy is for edition=design; edition=current has groups, reals, ",
         ),
         (
             ["deletions=0"],
             "yunikorn: deletions is for edition=current; "
-            "edition=seed has policy, reject_fair, gate, strict_order instead",
+            "edition=design has policy, reject_fair, gate, strict_order instead",
         ),
         (["edition=current", "size=2,2"], "yunikorn: size must be an integer, not (2, 2)"),
         (["edition=old"], "yunikorn: edition must be one of design, current, not 'old'"),
@@ -95,7 +96,7 @@ def test_a_parameter_that_the_edition_lacks_is_reported(
 def test_both_editions_of_yunikorn_are_those_of_their_folders() -> None:
     """Each default of the common function is that of the edition's own, and each parameter is one."""
     common = {p.name: p for p in parameters_of(yunikorn)}
-    for edition, function in ((Edition.SEED, yunikorn_seed), (Edition.CURRENT, yunikorn_current)):
+    for edition, function in ((Edition.DESIGN, yunikorn_design), (Edition.CURRENT, yunikorn_current)):
         own = {p.name: p.default for p in parameters_of(function)}
         given = of_edition(yunikorn, {"edition": edition})
         assert given == {"edition": edition, **own}
@@ -116,7 +117,7 @@ def test_the_list_tells_the_defaults_of_each_edition(capsys: pytest.CaptureFixtu
     assert {"no_partial_gang_runs", "running_application_has_its_gang"} <= set(entry.properties)
     (listed,) = [each for each in to_json(catalogue)["specs"] if each["name"] == "yunikorn"]
     (policy,) = [p for p in listed["parameters"] if p["name"] == "policy"]
-    assert (policy["default"], policy["by_edition"]) == ("fifo", {"seed": "fifo"})
+    assert (policy["default"], policy["by_edition"]) == ("fifo", {"design": "fifo"})
 
 
 @pytest.mark.extended

@@ -111,7 +111,7 @@ def test_a_shipped_spec_loads_by_name_with_its_parameters(name: str) -> None:
         machine = load_spec(name, [f"edition={edition}"] if edition else [])
         own = {p.name for p in parameters_of(function) if not p.by_edition or edition in p.by_edition}
         assert machine.name == name
-        assert machine.parameters.keys() == own - {"legacy"}
+        assert machine.parameters.keys() == own
 
 
 def test_parameters_are_read_from_text(user: str) -> None:

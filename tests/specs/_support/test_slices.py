@@ -16,7 +16,7 @@ import pytest
 from model.explore import explore
 from model.explore.vacuity import vacuity
 from model.language import Machine, PropertyKind
-from model.language.mutation import drop_guard, mutated
+from model.language.mutation import drop_guard
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove import prove
 from model.results.verdict import Outcome
@@ -28,6 +28,7 @@ from specs.mutant import Mutant
 from specs.registry import SHIPPED, SLICED, mutants, slice_of
 from specs.volcano import Edition
 from specs.yunikorn import Queues, yunikorn
+from tests.helpers.model.mutated import mutated
 from tests.helpers.specs.derived import REFINEMENT
 from tests.helpers.specs.edition_pages import CITED
 from tests.helpers.specs.tables import assert_same_counts, vacuous
@@ -45,7 +46,7 @@ ROWS = [pytest.param(spec, *row, id=f"{spec}-{row[0]}") for spec in SLICED for r
 # Together they have every variable and every action of which the slices speak.
 NAMED = {
     "yunikorn": ("", "policy=fair", "size=5"),
-    "kubernetes": ("", "edition=seed", "failures=2 pods=2 nodes=2"),
+    "kubernetes": ("", "edition=design", "failures=2 pods=2 nodes=2"),
     "volcano": ("drains=1 bind_failures=1 quota_changes=1", "edition=current bind_failures=1"),
 }
 
@@ -205,7 +206,7 @@ def breaking(spec: str) -> list[Mutant]:
 
 def test_the_slice_rejects_a_mutant_of_a_proved_property() -> None:
     build = partial(yunikorn, size=2, quota=3)
-    faulty = mutated(build, drop_guard("allocate_placeholder", "< s.capacity[n]"))
+    faulty = mutated(build, drop_guard("allocate_placeholder", "node_has_room"))
     _, small = slice_of("yunikorn").machines({"size": 2, "quota": 3})
     bad = compare(slice_of("yunikorn"), faulty, small).first_bad
     assert bad is not None

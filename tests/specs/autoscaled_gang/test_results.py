@@ -30,7 +30,7 @@ pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 
 # What may follow each state in Ray 2.48.
 with (ROOT / "tests/specs/data/ray-transitions.csv").open(encoding="utf-8") as file:
-    RAY_2_48 = {(e["from"], e["to"]) for e in csv.DictReader(file) if Edition.SEED.value in e["editions"].split()}
+    RAY_2_48 = {(e["from"], e["to"]) for e in csv.DictReader(file) if Edition.DESIGN.value in e["editions"].split()}
 
 ORDER = {"no_later_application_overtakes", "one_gang_is_reserved_at_a_time"}
 STUCK = {"waiting_applications_are_not_stuck", "every_gang_can_finish"}

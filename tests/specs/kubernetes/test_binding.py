@@ -20,12 +20,12 @@ TWO = given(pods=2, nodes=2, misfits=0)
 SCOPES = [
     TWO,
     given(),
-    given(edition=Edition.SEED),
+    given(edition=Edition.DESIGN),
     given(pods=2, nodes=2, failures=2, ranked=False),
-    given(pods=2, nodes=2, misfits=0, edition=Edition.SEED),
+    given(pods=2, nodes=2, misfits=0, edition=Edition.DESIGN),
     given(capacity=2, nodes=2, misfits=0),
     given(pods=2, nodes=2, capacity=2, memory=3, needs=(1, 2), misfits=0),
-    given(groups=3, pods=2, nodes=2, misfits=0, ranked=False, edition=Edition.SEED),
+    given(groups=3, pods=2, nodes=2, misfits=0, ranked=False, edition=Edition.DESIGN),
 ]
 TINY = given(pods=1, min_count=1, nodes=1, misfits=0, failures=0)
 

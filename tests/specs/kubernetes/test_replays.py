@@ -53,7 +53,7 @@ TWO = {"pods": 2, "nodes": 2, "misfits": 0}
 GIVEN_UP = {"pods": 2, "min_count": 1, "nodes": 1, "capacity": 2, "misfits": 0, "failures": 0}
 THREE = {"groups": 3, "pods": 1, "min_count": 1, "nodes": 2, "misfits": 0, "failures": 0}
 MEMORY = {**TWO, "capacity": 2, "memory": 3, "needs": (1, 2)}
-SEED = {"edition": Edition.SEED}
+SEED = {"edition": Edition.DESIGN}
 FAST = [
     (ALL, {**ONE, "misfits": 0, "failures": 0}, 167, {"gate_at_once": 1, "one_instant": 1}),
     (8, TWO, 79, {"another_node": 10, "gate_at_once": 1}),

@@ -69,9 +69,9 @@ BASE = "pods=2 nodes=2"
 # Fixed, not read from the table: a row that is taken out of it is then missed.
 SCOPES_SHOWN = (
     BASE,
-    "pods=2 nodes=2 edition=seed",
+    "pods=2 nodes=2 edition=design",
     "pods=3 nodes=2 misfits=0",
-    "edition=seed pods=3 nodes=2 misfits=0",
+    "edition=design pods=3 nodes=2 misfits=0",
 )
 
 

@@ -71,8 +71,8 @@ def test_every_scope(given_scope: Parameters) -> None:
 @pytest.mark.parametrize(
     ("edition", "annotation", "starts"),
     [
-        (Edition.SEED, Annotation.NONE, False),
-        (Edition.SEED, Annotation.REPLICA_TYPE, True),
+        (Edition.DESIGN, Annotation.NONE, False),
+        (Edition.DESIGN, Annotation.REPLICA_TYPE, True),
         (Edition.CURRENT, Annotation.NONE, True),
         (Edition.CURRENT, Annotation.ONE_ROLE, False),
     ],
@@ -87,5 +87,5 @@ def test_whether_the_job_of_the_report_starts(edition: Edition, annotation: Anno
 def test_a_fault_of_the_reference_diverges(monkeypatch: pytest.MonkeyPatch) -> None:
     """A cache that forgets lets the master's nodes be tried for the worker, where the spec refuses them."""
     monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.best(task))
-    machine = machine_for(scope(edition=Edition.SEED, annotation=Annotation.NONE, first=First.MASTER))
+    machine = machine_for(scope(edition=Edition.DESIGN, annotation=Annotation.NONE, first=First.MASTER))
     assert fuzz(machine, PredicateCacheDriver, 100).failure.kind.name == "STEP"

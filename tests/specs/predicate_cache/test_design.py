@@ -11,7 +11,7 @@ from model.results.verdict import Outcome
 from specs._support.loading import load_spec
 from specs.predicate_cache import predicate_cache
 from specs.predicate_cache.design import Annotation, Constraint, First, design
-from tests.helpers.specs.released import graph_differences
+from tests.helpers.specs.graphs import graph_differences
 from tests.helpers.specs.tables import violated
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
@@ -62,7 +62,6 @@ def test_a_copy_outside_the_project_holds(tmp_path):
 
 @pytest.mark.parametrize("annotation", Annotation)
 def test_a_cache_that_is_off_is_the_full_machine_in_which_no_error_is_stored(annotation):
-    """The spec has no faults. The oracle is the released spec, which has another check_node for cache=false."""
     full = Variation(predicate_cache(annotation=annotation)).replace_write("check_node", "error", lambda: False)
-    off = predicate_cache(annotation=annotation, cache=False, legacy=True)
+    off = predicate_cache(annotation=annotation, cache=False)
     assert dict(graph_differences(*(Exploration(machine, any_traces=True) for machine in (off, full)))) == {}

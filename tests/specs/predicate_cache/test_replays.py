@@ -45,18 +45,18 @@ def test_every_run_of_a_whole_statement_is_one_of_the_reference(given: Parameter
 @pytest.mark.parametrize("annotation", [Annotation.REPLICA_TYPE, Annotation.NONE])
 def test_a_job_that_never_starts_is_discarded_in_every_run(annotation: Annotation) -> None:
     """As in the account: with one key for master and worker no run commits, in the spec or in the reference."""
-    done = replayed(scope(annotation=annotation, edition=Edition.SEED, first=First.MASTER, jobs=1), 40)
+    done = replayed(scope(annotation=annotation, edition=Edition.DESIGN, first=First.MASTER, jobs=1), 40)
     starts = annotation is Annotation.REPLICA_TYPE
     assert (done.made["commit"] > 0, done.made["discard"] > 0) == (starts, not starts)
 
 
 @pytest.mark.parametrize("fault", ["forgets", "remembers", "ready"])
 def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    given = scope(annotation=Annotation.NONE, edition=Edition.SEED, first=First.MASTER, jobs=1)
+    given = scope(annotation=Annotation.NONE, edition=Edition.DESIGN, first=First.MASTER, jobs=1)
     if fault == "forgets":
         monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.best(task))
     elif fault == "remembers":
-        given = scope(annotation=Annotation.NONE, edition=Edition.SEED, cache=False, first=First.MASTER, jobs=1)
+        given = scope(annotation=Annotation.NONE, edition=Edition.DESIGN, cache=False, first=First.MASTER, jobs=1)
         monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: None)
     else:
         monkeypatch.setattr(Gang, "job_ready", lambda self, job: True)

@@ -81,11 +81,11 @@ def test_editions_differ_for_pods_without_a_role_only() -> None:
         for e in Edition
     }
     assert answers == {
-        (Annotation.REPLICA_TYPE, Edition.SEED): True,
+        (Annotation.REPLICA_TYPE, Edition.DESIGN): True,
         (Annotation.REPLICA_TYPE, Edition.CURRENT): True,
-        (Annotation.NONE, Edition.SEED): False,
+        (Annotation.NONE, Edition.DESIGN): False,
         (Annotation.NONE, Edition.CURRENT): True,
-        (Annotation.ONE_ROLE, Edition.SEED): False,
+        (Annotation.ONE_ROLE, Edition.DESIGN): False,
         (Annotation.ONE_ROLE, Edition.CURRENT): False,
     }
 

@@ -23,12 +23,12 @@ from tests.helpers.specs.driving import covered, fuzz
 
 pytestmark = pytest.mark.extended
 
-SEED = {"edition": Edition.SEED, "crash": False, "forget": False}  # 2.48 fails once the GCS has forgotten a node
+SEED = {"edition": Edition.DESIGN, "crash": False, "forget": False}  # 2.48 fails once the GCS has forgotten a node
 SCOPES: dict[str, dict[str, Any]] = {
     "current": {"instances": 4},
     "kuberay": {"kuberay": True, "instances": 4, "min_workers": 1},
     "restarts": {"kuberay": True, "instances": 4, "autoscaler_crashes": 2},
-    "seed": SEED | {"instances": 4, "upscaling_speed": 2},
+    "design": SEED | {"instances": 4, "upscaling_speed": 2},
     "fast": {"upscaling_speed": 2, "instances": 6, "max_workers": 3, "jobs": 4},
     "any timers": {"timers": Timers.FREE, "vanish": False, "crash": False, "instances": 5},
     "request_resources": {"request_resources": 2, "instances": 5},
@@ -55,9 +55,8 @@ def started(name: str = "current") -> Follower:
     return follower
 
 
-@pytest.mark.parametrize("legacy", [False, True])
-def test_a_variation_of_a_direct_call_has_its_scope(legacy: bool) -> None:
-    scope = scope_of(Variation(ray(Edition.SEED, jobs=1, timers=Timers.OFF, legacy=legacy)))
+def test_a_variation_of_a_direct_call_has_its_scope() -> None:
+    scope = scope_of(Variation(ray(Edition.DESIGN, jobs=1, timers=Timers.OFF)))
     assert (scope.current, scope.jobs, scope.timeouts) == (False, 1, False)
 
 
@@ -90,7 +89,7 @@ def test_nothing_is_stuck_unless_time_jumps(name: str) -> None:
     assert follower.world.observed()["status[instance1]"] == "REQUESTED"
 
 
-@pytest.mark.parametrize("name", ["seed", "fast"])
+@pytest.mark.parametrize("name", ["design", "fast"])
 def test_an_error_that_names_the_request_of_another_row_is_a_lost_order(name: str) -> None:
     """Two requests; the second is granted and Ray gives the instance to the first row, whose request then fails."""
     follower = started(name)
@@ -127,7 +126,7 @@ def test_an_instance_that_is_gone_and_stays_is_caught(monkeypatch: pytest.Monkey
     assert fuzz(follower.machine, RayDriver, 3000).failure.kind.name in ("STEP", "STATE")
 
 
-@pytest.mark.parametrize(("edition", "release"), [(Edition.CURRENT, Release.CURRENT), (Edition.SEED, Release.SEED)])
+@pytest.mark.parametrize(("edition", "release"), [(Edition.CURRENT, Release.CURRENT), (Edition.DESIGN, Release.DESIGN)])
 def test_the_tables_are_one(edition: Edition, release: Release) -> None:
     ours = {s.value: {t.value for t in targets} for s, targets in life_cycle.transitions(release).items()}
     assert ours == {s.name: {t.name for t in targets} for s, targets in published(edition).items()}

@@ -43,18 +43,6 @@ def test_a_snapshot_reaches_the_actions_of_other_variations():
     assert dict(first.actions) == dict(second.actions)
 
 
-def test_a_released_helper_follows_a_repair_also_outside_a_body():
-    new = gangproof.vary("ray", repaired=True, **ONE)
-    s = new.state
-    counted = s.counted() + count_(s.counts(i) & s.counts(j) for i in Instance for j in Instance)
-
-    @new.always
-    def leaving_workers_do_not_count():
-        return counted == 2 * s.staying()  # intended
-
-    assert explore(new).outcome is Outcome.HOLDS
-
-
 def without(action, guard):
     return lambda new: new.drop_guard(action, guard)
 

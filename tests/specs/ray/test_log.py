@@ -26,7 +26,7 @@ pytestmark = pytest.mark.extended
 
 SCOPES: dict[str, dict[str, Any]] = {
     "current": {"instances": 2, "jobs": 1},
-    "seed": {"edition": Edition.SEED, "crash": False, "forget": False, "instances": 2, "jobs": 1},
+    "design": {"edition": Edition.DESIGN, "crash": False, "forget": False, "instances": 2, "jobs": 1},
     "kuberay": {"kuberay": True, "instances": 3, "min_workers": 1},
 }
 STATUSES = "QUEUED REQUESTED ALLOCATED RAY_INSTALLING RAY_RUNNING RAY_STOP_REQUESTED RAY_STOPPED TERMINATING TERMINATED"
@@ -58,7 +58,7 @@ def run(name: str, lines: list[str]) -> Conformance:
 
 
 @pytest.mark.extended(cases=1)
-@pytest.mark.parametrize(("name", "seeds"), [("current", 3), ("seed", 1), ("kuberay", 1)])
+@pytest.mark.parametrize(("name", "seeds"), [("current", 3), ("design", 1), ("kuberay", 1)])
 @pytest.mark.no_cover
 def test_runs_of_the_reference_conform(name: str, seeds: int) -> None:
     for seed in range(seeds):

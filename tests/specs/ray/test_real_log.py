@@ -26,7 +26,7 @@ pytestmark = pytest.mark.slow
 
 SCOPES: dict[Edition, dict[str, Any]] = {
     Edition.CURRENT: {"instances": 3},
-    Edition.SEED: {"edition": Edition.SEED, "crash": False, "forget": False, "instances": 3},
+    Edition.DESIGN: {"edition": Edition.DESIGN, "crash": False, "forget": False, "instances": 3},
 }
 Json = dict[str, Any]
 

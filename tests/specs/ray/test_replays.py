@@ -17,7 +17,7 @@ from specs.ray.mutants import MUTANTS
 
 pytestmark = pytest.mark.extended
 
-BOTH = [Edition.CURRENT, Edition.SEED]
+BOTH = [Edition.CURRENT, Edition.DESIGN]
 
 
 def replayed(machine: Machine, depth: int) -> Replayed:
@@ -75,11 +75,11 @@ SEED_ONLY = {
 }
 """What 2.48 needs beside that."""
 NEVER = {
-    ("free", Edition.SEED): {"termination_timed_out"},
+    ("free", Edition.DESIGN): {"termination_timed_out"},
     ("drains", Edition.CURRENT): {"ray_stopping"},
-    ("drains", Edition.SEED): {"ray_stopping"},
+    ("drains", Edition.DESIGN): {"ray_stopping"},
     ("reconfigure", Edition.CURRENT): {"drain_unstarted"},
-    ("reconfigure", Edition.SEED): {"drain_unstarted", "cancel_queued"},
+    ("reconfigure", Edition.DESIGN): {"drain_unstarted", "cancel_queued"},
 }
 """In free, of a row that has only now come to that state. Else steps that the table does not have: the program ends its
 loop where they would come; findings/ has those of today."""
@@ -102,7 +102,7 @@ def test_requests_for_several_instances_are_replayed() -> None:
 def test_all_runs_through_several_loops_are_replayed(name: str, edition: Edition) -> None:
     scope, depth, excused = SCOPES[name]
     done = replayed(build_spec("ray", {"edition": edition, **scope}), depth)
-    assert set(done.excused) == excused | (SEED_ONLY.get(name, set()) if edition is Edition.SEED else set())
+    assert set(done.excused) == excused | (SEED_ONLY.get(name, set()) if edition is Edition.DESIGN else set())
     assert done.never_made == NEVER.get((name, edition), set())
     assert done.pairs > 1_000
 

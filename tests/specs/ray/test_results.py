@@ -30,7 +30,7 @@ SMALL = [name for name, row in ROWS.items() if int(row["states"].replace(",", ""
 
 
 def test_the_table_is_read() -> None:
-    assert {"(default)", "edition=seed", "reconfigure=true"} < set(SMALL)
+    assert {"(default)", "edition=design", "reconfigure=true"} < set(SMALL)
     assert len(SMALL) >= 18
 
 
@@ -66,10 +66,10 @@ SCOPES = {
         "drains=true repaired=true kuberay=true",
         "reconfigure=true repaired=true",
     ),
-    Edition.SEED: (
-        "edition=seed timers=free late_launches=1 max_workers=1",
-        "edition=seed drains=true repaired=true kuberay=true",
-        "edition=seed",
+    Edition.DESIGN: (
+        "edition=design timers=free late_launches=1 max_workers=1",
+        "edition=design drains=true repaired=true kuberay=true",
+        "edition=design",
     ),
 }
 
@@ -86,7 +86,7 @@ def shown(parameters: str) -> set[tuple[str, str]]:
 def test_the_table_is_the_published_one(edition: Edition) -> None:
     ours = {(source.name, target.name) for source, targets in published(edition).items() for target in targets}
     assert ours == {(e["from"], e["to"]) for e in EDGES if edition.value in e["editions"].split()}
-    assert len(ours) == {Edition.CURRENT: 39, Edition.SEED: 34}[edition]
+    assert len(ours) == {Edition.CURRENT: 39, Edition.DESIGN: 34}[edition]
 
 
 @pytest.mark.extended(cases=1)
@@ -102,7 +102,7 @@ def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edi
     }
     table = {(e["from"], e["to"]): e for e in EDGES if edition.value in e["editions"].split()}
     # ray#60412: once a late launch exceeds the maximum, 2.48 drains an instance that does not run Ray.
-    invalid = {("RAY_INSTALLING", "RAY_STOP_REQUESTED")} if edition is Edition.SEED else set()
+    invalid = {("RAY_INSTALLING", "RAY_STOP_REQUESTED")} if edition is Edition.DESIGN else set()
     assert found - places - table.keys() == invalid
     missing = table.keys() - found
     assert missing == {pair for pair, e in table.items() if edition.value in e["not_shown_in"].split()}
@@ -169,4 +169,4 @@ def test_the_page_of_life_cycles_shows_every_state(edition: Edition, capsys: pyt
     page = capsys.readouterr().out
     missing = {status for status in Status if f"status[instance1] = {status.name}" not in page}
     # 2.48 knows no instance on which Ray does not start in time.
-    assert missing == ({Status.ALLOCATION_TIMEOUT} if edition is Edition.SEED else set())
+    assert missing == ({Status.ALLOCATION_TIMEOUT} if edition is Edition.DESIGN else set())

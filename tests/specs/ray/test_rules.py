@@ -20,7 +20,7 @@ RULES = Rules(
     REFERENCE,
     lambda: (
         ray(),
-        ray(edition=Edition.SEED),
+        ray(edition=Edition.DESIGN),
         ray(timers=Timers.FREE, late_launches=1, late_start=True, errors=True),
         ray(reconfigure=True, drains=True, request_resources=1, min_workers=1),
         ray(split=True, kuberay=True, autoscaler_crashes=1),

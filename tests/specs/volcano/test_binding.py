@@ -14,7 +14,7 @@ from tests.helpers.specs.volcano_walk import Parameters, Walk, machine_for
 
 pytestmark = pytest.mark.extended
 
-EDITIONS = ("seed", "shipped", "current")
+EDITIONS = ("design", "shipped", "current")
 
 
 def scope(**values: object) -> Parameters:
@@ -26,8 +26,8 @@ SCOPES = [
     *(scope(edition=e, capacity=3, jobs=2) for e in EDITIONS),
     *(scope(edition=e, queues=1, jobs=2, size=2, capacity=3, drains=1) for e in EDITIONS),
     *(scope(edition=e, queue_weight=(1, 3), capacity=5) for e in EDITIONS),
-    *(scope(edition=e, namespace_weight=(2, 1), jobs=2, queues=1) for e in ("seed", "shipped")),
-    *(scope(edition=e, quota_changes=2) for e in ("seed", "shipped")),
+    *(scope(edition=e, namespace_weight=(2, 1), jobs=2, queues=1) for e in ("design", "shipped")),
+    *(scope(edition=e, quota_changes=2) for e in ("design", "shipped")),
     *(scope(edition=e, scale_ups=1, capacity=5) for e in EDITIONS),
     *(scope(edition=e, scale_ups=1, size=2) for e in EDITIONS),
     scope(quota_changes=1, namespace_weight=(3, 1), queues=1, minimum=1),
@@ -49,10 +49,10 @@ def test_a_run_is_a_run_of_the_spec(every, inputs):
 @pytest.mark.parametrize(
     ("layout", "edition"),
     [
-        *(pytest.param(layout, "seed") for layout in ("case2", "case3_blank", "example")),
+        *(pytest.param(layout, "design") for layout in ("case2", "case3_blank", "example")),
         pytest.param("case3", "shipped"),
         pytest.param("motivation", "current"),
-        *(pytest.param(layout, "seed", marks=pytest.mark.slow) for layout in ("case1", "case3", "motivation")),
+        *(pytest.param(layout, "design", marks=pytest.mark.slow) for layout in ("case1", "case3", "motivation")),
         *(pytest.param(layout, "shipped", marks=pytest.mark.slow) for layout in ("case1", "case2", "motivation")),
         *(pytest.param(layout, "current", marks=pytest.mark.slow) for layout in ("case1", "example")),
     ],
@@ -102,8 +102,8 @@ def _replayed(given_scope: Parameters, run: list[int]) -> Walk:
 @pytest.mark.parametrize(
     ("fault", "given_scope"),
     [
-        ("overused", scope(edition="seed", layout="case2")),
-        ("namespaces", scope(edition="seed", layout="case2")),
+        ("overused", scope(edition="design", layout="case2")),
+        ("namespaces", scope(edition="design", layout="case2")),
         ("ready", scope(edition="current", layout="example")),
         ("shares", scope(edition="current", layout="motivation")),
         ("allocatable", scope(edition="current", capacity=3)),
@@ -129,7 +129,7 @@ def test_unbound_parameters_are_rejected() -> None:
 
 @pytest.mark.parametrize(
     ("edition", "size", "running"),
-    [("seed", 2, 2), ("shipped", 2, 2), ("current", 2, 1), ("seed", 3, 3), ("current", 3, 2)],
+    [("design", 2, 2), ("shipped", 2, 2), ("current", 2, 1), ("design", 3, 3), ("current", 3, 2)],
 )
 def test_a_failed_bind_in_a_session(edition: str, size: int, running: int) -> None:
     """minAvailable is 2. The current code loses the task until the next session. The design retries the gang."""

@@ -8,7 +8,7 @@ from model.language.mutation import disabled
 from model.results.verdict import Outcome
 from specs.volcano.reclaim import victims
 from specs.volcano.reclaim.state import Stage, State
-from tests.helpers.specs.released import graph_differences
+from tests.helpers.specs.graphs import graph_differences
 from tests.helpers.specs.tables import load
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

@@ -13,7 +13,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from model.language import Machine
-from model.language.mutation import mutated
 from reference.schedulers.volcano import Job, Record, Task, TaskStatus, Ties
 from reference.schedulers.volcano.plugins.plugin import Key
 from specs._support.loading import load_spec
@@ -21,6 +20,7 @@ from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.volcano.reclaim.binding import Follower, SpecReplayer, subject_for
 from specs.volcano.reclaim.mutants import MUTANTS
+from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
 from tests.helpers.specs.volcano_faults import FAULTS
 

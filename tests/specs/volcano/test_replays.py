@@ -17,7 +17,7 @@ from tests.helpers.specs.volcano_walk import Parameters, machine_for
 
 pytestmark = pytest.mark.extended
 
-EDITIONS = ("seed", "shipped", "current")
+EDITIONS = ("design", "shipped", "current")
 DEPTH = 8
 
 
@@ -38,9 +38,9 @@ SMALL = [
 ]
 LARGER = [
     *((*sizes, ("edition", e)) for e in EDITIONS for sizes in (scope(), scope(jobs=2, capacity=3, namespaces=1))),
-    *(scope(edition=e, queues=1, size=1, minimum=1, quota_changes=1) for e in ("seed", "shipped")),
+    *(scope(edition=e, queues=1, size=1, minimum=1, quota_changes=1) for e in ("design", "shipped")),
     *(scope(edition=e, layout=layout) for e in EDITIONS for layout in ("case2", "case3", "example", "motivation")),
-    *(scope(edition=e, namespace_weight=(2, 1), queue_weight=(1, 3), capacity=5) for e in ("seed", "shipped")),
+    *(scope(edition=e, namespace_weight=(2, 1), queue_weight=(1, 3), capacity=5) for e in ("design", "shipped")),
 ]
 
 
@@ -120,8 +120,8 @@ def test_a_step_that_the_reference_does_not_make_is_named_with_the_run_into_it()
 @pytest.mark.parametrize(
     ("fault", "given"),
     [
-        ("overused", scope(edition="seed", namespaces=1, minimum=1, capacity=3)),
-        ("namespaces", scope(edition="seed", queues=1, namespace_weight=(2, 1), size=2, minimum=1)),
+        ("overused", scope(edition="design", namespaces=1, minimum=1, capacity=3)),
+        ("namespaces", scope(edition="design", queues=1, namespace_weight=(2, 1), size=2, minimum=1)),
         ("ready", scope(edition="current", layout="example")),
         ("shares", scope(edition="current", layout="motivation")),
         ("allocatable", scope(edition="current", queues=2, namespaces=1, size=3, capacity=3)),
@@ -138,7 +138,7 @@ def test_a_fault_of_the_reference_is_found_by_runs_of_the_spec(
 
 def test_a_failed_bind_depends_on_the_edition(monkeypatch: pytest.MonkeyPatch) -> None:
     """The design's commit, which undoes all of it, is no run of today's code."""
-    monkeypatch.setattr(Session, "is_seed", lambda self: True)
+    monkeypatch.setattr(Session, "follows_the_design", lambda self: True)
     given = scope(edition="current", queues=1, namespaces=1, size=2, capacity=3, bind_failures=1)
     with pytest.raises(Divergence):
         replayed(given, DEPTH + 2)

@@ -15,15 +15,14 @@ import pytest
 
 import specs.volcano
 from model.explore import explore
-from model.language import Expr, Machine, Table, all_, implies
-from model.language.mutation import mutated
+from model.language import Expr, Machine, Table, Variation, all_, implies
 from model.results.verdict import Outcome
 from specs._support.loading import SpecLoadError, load_spec
 from specs.volcano import Edition, Layout, Namespace, Queue, Session, volcano
-from specs.volcano.former import State
 from specs.volcano.parameters import STATIC
 from specs.volcano.reclaim.mutants import MUTANTS
 from specs.volcano.shares import deserved
+from tests.helpers.model.mutated import mutated
 from tests.helpers.specs.samples import one_in
 from tests.helpers.specs.tables import (
     assert_holds_with,
@@ -100,13 +99,13 @@ def test_a_second_victim_is_needed_only_by_a_task_wider_than_the_first() -> None
 # ---- the design's cases
 
 
-def is_end(s: State, end: Table[Any]) -> Expr:
+def is_end(s: Any, end: Table[Any]) -> Expr:
     """Whether the session is over and each namespace has what the table says."""
     shared = all_(s.in_namespace[q, n] == end[q, n] for q in Queue for n in Namespace)
     return (s.session == Session.OVER) & shared
 
 
-def declare_reached(machine: Machine, name: str, s: State, end: Table[Any]) -> None:
+def declare_reached(machine: Machine, name: str, s: Any, end: Table[Any]) -> None:
     def reached() -> Expr:
         """This end is reached."""
         return is_end(s, end)
@@ -119,8 +118,8 @@ def ends_are(layout: Layout, edition: Edition, *assigned: tuple[int, ...]) -> bo
     """Whether what namespaces hold at the end (by queue, then by namespace) is always one of ``assigned``, and each
     of these somewhere."""
     machine = volcano(layout=layout, edition=edition)
-    s = machine.attached(State)
-    queues, namespaces = len(s.scope.sizes), len(s.scope.sizes[0])
+    s = Variation(machine).state
+    queues, namespaces = len(machine.sorts[Queue].names), len(machine.sorts[Namespace].names)
     ends: list[Table[Any]] = []
     for number, end in enumerate(assigned):
         rows = [end[q * namespaces : (q + 1) * namespaces] for q in range(queues)]
@@ -141,11 +140,11 @@ def ends_are(layout: Layout, edition: Edition, *assigned: tuple[int, ...]) -> bo
 
 
 def test_every_run_of_a_case_ends_with_the_designs_numbers() -> None:
-    assert ends_are(Layout.CASE1, Edition.SEED, (4, 4, 0, 0, 0, 0, 6, 2))
-    assert ends_are(Layout.CASE2, Edition.SEED, (3, 1, 0, 0, 0, 0, 10, 2))
-    assert ends_are(Layout.CASE3, Edition.SEED, (4, 0, 3, 9))
-    assert ends_are(Layout.CASE3_BLANK, Edition.SEED, (0, 0, 4, 12))
-    assert not ends_are(Layout.CASE3_BLANK, Edition.SEED, (0, 0, 3, 9))
+    assert ends_are(Layout.CASE1, Edition.DESIGN, (4, 4, 0, 0, 0, 0, 6, 2))
+    assert ends_are(Layout.CASE2, Edition.DESIGN, (3, 1, 0, 0, 0, 0, 10, 2))
+    assert ends_are(Layout.CASE3, Edition.DESIGN, (4, 0, 3, 9))
+    assert ends_are(Layout.CASE3_BLANK, Edition.DESIGN, (0, 0, 4, 12))
+    assert not ends_are(Layout.CASE3_BLANK, Edition.DESIGN, (0, 0, 3, 9))
 
 
 def test_case_3_with_one_share_for_all_queues() -> None:
@@ -163,7 +162,7 @@ def test_the_readme_has_the_same_numbers(layout: str, edition: str) -> None:
     for q1, q2 in itertools.product(said[1], said[2]):
         numbers = [dict(re.findall(r"ns(\d) (\d+)", text)) for text in (q1, q2)]
         ends.append(tuple(int(told.get(str(n + 1), 0)) for told in numbers for n in range(namespaces)))
-    assert ends_are(Layout(layout), Edition.SEED if edition == "design" else Edition(edition), *ends)
+    assert ends_are(Layout(layout), Edition.DESIGN if edition == "design" else Edition(edition), *ends)
     weights = tuple(int(weight) for _, _, _, weight, *_ in rows)
     asked = [sum(map(int, re.findall(r"\) (\d+)", text))) for *_, text, _, _ in rows]
     assert deserved(16, weights, asked) == [int(number) for *_, number, _ in rows]
@@ -186,7 +185,7 @@ def test_queues_are_assigned_what_proportion_deserves() -> None:
 @pytest.mark.parametrize("weights", [(1, 1), (1, 3), (5, 2)])
 def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
     machine = volcano(queue_weight=weights, namespaces=2, jobs=1, size=2, capacity=3)
-    s, everyone = machine.attached(State), sum(weights)
+    s, everyone = Variation(machine).state, sum(weights)
 
     @machine.always
     def closed_form() -> Expr:  # intended: an identity
@@ -210,10 +209,10 @@ def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
 # ---- the example: the order is made anew after each job
 
 
-@pytest.mark.parametrize(("edition", "holds"), [(Edition.SEED, True), (Edition.CURRENT, False)])
+@pytest.mark.parametrize(("edition", "holds"), [(Edition.DESIGN, True), (Edition.CURRENT, False)])
 def test_after_the_first_job_the_other_namespace_comes(edition: Edition, holds: bool) -> None:
     machine = volcano(layout=Layout.EXAMPLE, edition=edition)
-    s = machine.attached(State)
+    s = Variation(machine).state
 
     @machine.always
     def taking_turns() -> Expr:
@@ -229,7 +228,7 @@ def test_after_the_first_job_the_other_namespace_comes(edition: Edition, holds: 
 
 
 def test_one_pod_beside_many_gets_its_place() -> None:
-    assert ends_are(Layout.MOTIVATION, Edition.SEED, (1, 2))
+    assert ends_are(Layout.MOTIVATION, Edition.DESIGN, (1, 2))
     assert ends_are(Layout.MOTIVATION, Edition.CURRENT, (1, 2), (0, 3))
 
 

@@ -134,7 +134,7 @@ DEEP = {"no_quota_for_real_pods": 16, "starts_over": 12}
 
 
 def of_the_seed() -> list[Mutant]:
-    of_design = (m for m in mutants("yunikorn") if m.parameters["edition"] is Edition.SEED)
+    of_design = (m for m in mutants("yunikorn") if m.parameters["edition"] is Edition.DESIGN)
     return [m for m in of_design if not any(edit.action in NOT_IN_THE_REFERENCE for edit in m.edits)]
 
 

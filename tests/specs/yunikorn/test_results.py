@@ -21,7 +21,7 @@ from model.semantics import Semantics, State
 from reference import cluster
 from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.design import Policy
-from specs.yunikorn.machine import yunikorn_seed
+from specs.yunikorn.machine import yunikorn_design
 from specs.yunikorn.parameters import Gate, Queues, Timers, scope
 from tests.helpers.samples import example_count
 from tests.helpers.specs.samples import one_in
@@ -42,7 +42,7 @@ def test_the_table_is_read() -> None:
 
 @pytest.mark.parametrize("parameters", one_in(6, ROWS))
 def test_the_documented_results_are_correct(parameters: str) -> None:
-    verdict = explore(load("yunikorn", parameters, "edition=seed"))
+    verdict = explore(load("yunikorn", parameters, "edition=design"))
     assert found(verdict) == told(ROWS[parameters])
     if parameters != "capacity=1":  # where no gang fits the cluster, none runs
         assert verdict.never_fired == ()
@@ -61,7 +61,7 @@ def test_the_documented_results_are_correct(parameters: str) -> None:
     ],
 )
 def test_the_interpreter_agrees(parameters: str) -> None:
-    machine = load("yunikorn", parameters, "edition=seed")
+    machine = load("yunikorn", parameters, "edition=design")
     slow, fast = assert_same_counts(machine)
     assert slow.violated == violated(fast)
     assert not slow.unreached_premises & {p.name for p in machine.properties if p.must_apply}
@@ -93,7 +93,7 @@ def last_state(machine: Machine, trace: Trace) -> State:
     ],
 )
 def test_two_gangs_hold_part_and_only_a_timeout_is_left(parameters: str) -> None:
-    machine = load("yunikorn", parameters, "edition=seed")
+    machine = load("yunikorn", parameters, "edition=design")
     verdict = explore(machine)
     trace = verdict[STUCK].trace
     assert trace is not None
@@ -107,12 +107,12 @@ def test_two_gangs_hold_part_and_only_a_timeout_is_left(parameters: str) -> None
 
 
 def test_without_timers_that_state_is_a_deadlock() -> None:
-    found = violated(explore(yunikorn_seed(policy=Policy.FAIR, reject_fair=False, timers=Timers.OFF)))
+    found = violated(explore(yunikorn_design(policy=Policy.FAIR, reject_fair=False, timers=Timers.OFF)))
     assert found[STUCK] == found["deadlock_free"] == 6
 
 
 def test_the_default_kills_completes_and_cleans_up() -> None:
-    verdict = explore(yunikorn_seed())
+    verdict = explore(yunikorn_design())
     assert verdict.outcome is Outcome.HOLDS
     reached = {p.name: len(p.trace or ()) for p in verdict.properties if p.kind == "sometimes"}
     # submit, one placeholder, timeout, two asks and the placeholder released
@@ -130,7 +130,7 @@ def test_the_default_kills_completes_and_cleans_up() -> None:
 @pytest.mark.parametrize("sizes", list(itertools.permutations((1, 2, 3))))
 def test_the_spec_admits_the_gangs_that_the_reference_scheduler_does(sizes: tuple[int, ...], strict: bool) -> None:
     names, pod, whole = ("app1", "app2", "app3"), cluster.Resources(vcore=1), cluster.Resources(vcore=4)
-    run = gangproof.run(yunikorn_seed(apps=3, size=sizes, nodes=1, capacity=9, strict_order=strict))
+    run = gangproof.run(yunikorn_design(apps=3, size=sizes, nodes=1, capacity=9, strict_order=strict))
     while steps := [each for each in run.enabled() if each.startswith(("submit", "allocate_placeholder"))]:
         run = run.do(steps[0])
     given = cluster.Cluster(
@@ -179,7 +179,7 @@ def test_no_scope_is_vacuous_and_only_progress_can_be_violated(p: dict[str, Any]
     checked = scope(*(p[n] for n in ("apps", "size", "nodes", "capacity", "quota", "leaf_quota", "queues")))
     room = sum(checked.capacities)
     every_gang_fits = all(size <= room for size in checked.accepted_sizes)
-    verdict = explore(yunikorn_seed(**p))
+    verdict = explore(yunikorn_design(**p))
     event(verdict.outcome.value)
     assert violated(verdict).keys() <= {
         STUCK,
@@ -205,7 +205,7 @@ LARGER = dict(re.findall(r"^\| (apps=\d capacity=4 quota=7) \| ([\d,]+ \| [\d,]+
 
 
 def larger(parameters: str, *, every_property: bool) -> None:
-    machine = load("yunikorn", parameters, "edition=seed")
+    machine = load("yunikorn", parameters, "edition=design")
     if not every_property:
         costly = [p for p in machine.properties if p.kind is PropertyKind.POSSIBLE or p.kind.is_liveness]
         machine.properties = [p for p in machine.properties if p not in costly]
@@ -255,13 +255,13 @@ def test_a_larger_quota_for_four_gangs() -> None:
 )
 def test_a_bad_parameter_is_reported(assignments: list[str], message: str) -> None:
     with pytest.raises(SpecLoadError, match=re.escape(message)):
-        load_spec("yunikorn", ["edition=seed", *assignments])
+        load_spec("yunikorn", ["edition=design", *assignments])
 
 
 def test_the_machine_has_its_parameters() -> None:
-    machine = load_spec("yunikorn", ["edition=seed", "size=3,2", "policy=FIFO", "reject_fair=false"])
+    machine = load_spec("yunikorn", ["edition=design", "size=3,2", "policy=FIFO", "reject_fair=false"])
     assert machine.parameters == {
-        "edition": "seed",
+        "edition": "design",
         "apps": 2,
         "size": [3, 2],
         "nodes": 2,

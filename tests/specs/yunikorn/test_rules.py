@@ -17,7 +17,7 @@ from model.results.verdict import Outcome
 from specs._support.trials import Fate
 from specs.yunikorn import extensions, variations
 from specs.yunikorn.design import Policy, design
-from specs.yunikorn.machine import yunikorn_seed
+from specs.yunikorn.machine import yunikorn_design
 from specs.yunikorn.mutants import DESIGN
 from specs.yunikorn.parameters import Queues
 from tests.helpers.specs.rules import Rules
@@ -30,10 +30,10 @@ RULES = Rules(
     "Y",
     REFERENCE,
     lambda: (
-        yunikorn_seed(),
-        yunikorn_seed(policy=Policy.FAIR),
-        yunikorn_seed(size=(3, 5)),
-        yunikorn_seed(queues=Queues.TWO_LEAVES),
+        yunikorn_design(),
+        yunikorn_design(policy=Policy.FAIR),
+        yunikorn_design(size=(3, 5)),
+        yunikorn_design(queues=Queues.TWO_LEAVES),
         *(mutant.base() for mutant in extensions.MUTANTS),
     ),
 )

@@ -33,7 +33,7 @@ _CURRENT: Final = {
     S.ALLOCATION_FAILED: set[S](),
 }
 
-_NOT_IN_SEED: Final = {
+_NOT_IN_THE_DESIGN: Final = {
     (S.QUEUED, S.TERMINATED),
     (S.ALLOCATED, S.ALLOCATION_TIMEOUT),
     (S.ALLOCATION_TIMEOUT, S.TERMINATING),
@@ -51,7 +51,7 @@ OVER: Final = frozenset({S.TERMINATED, S.ALLOCATION_FAILED})
 @functools.cache
 def transitions(edition: Edition) -> Mapping[S, frozenset[S]]:
     """Return the successors of each status. 2.48 has no ALLOCATION_TIMEOUT."""
-    out = _NOT_IN_SEED if edition is Edition.SEED else set()
+    out = _NOT_IN_THE_DESIGN if edition is Edition.DESIGN else set()
     return MappingProxyType(
         {
             source: frozenset(target for target in targets if (source, target) not in out)

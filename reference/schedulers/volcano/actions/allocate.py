@@ -70,7 +70,7 @@ def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:
         return False
     placed = bool(statement.operations)
     undone = statement.commit()
-    if session.is_seed():  # currently, a task whose bind failed waits for the next session
+    if session.follows_the_design():  # currently, a task whose bind failed waits for the next session
         tasks += reversed(undone)
     session.note(StepKind.COMMIT, job, reason="" if placed else "nothing to bind")
     return bool(tasks)
@@ -290,7 +290,7 @@ class ErrorCache:
         self._mixed: set[str] = set()
         if session.configuration.predicate_error_cache:
             for task in tasks:
-                if task.role or session.is_seed():
+                if task.role or session.follows_the_design():
                     own = task.shape, task.spec.neighbours
                     if first.setdefault(task.role, own) != own:
                         self._mixed.add(task.role)

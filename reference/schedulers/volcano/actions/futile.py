@@ -18,7 +18,7 @@ class FutileTurns:
     def __init__(self, session: Session) -> None:
         self._session = session
         needs_minimum = session.at(Point.JOB_READY) and session.at(Point.JOB_PIPELINED)
-        self._may_skip = bool(needs_minimum) and not session.configuration.explains and not session.is_seed()
+        self._may_skip = bool(needs_minimum) and not session.configuration.explains and not session.follows_the_design()
         self._known: dict[tuple[str, Minimum], bool] = {}
 
     def __contains__(self, job: Job) -> bool:

@@ -46,7 +46,7 @@ class Turns:
 
     def push(self, job: Job) -> None:
         line = self._lines.setdefault(job.queue, {})
-        namespace = job.namespace if self._session.is_seed() else ""
+        namespace = job.namespace if self._session.follows_the_design() else ""
         line.setdefault(namespace, Jobs(self._session)).push(job)
 
     def pop(self) -> Job | None:

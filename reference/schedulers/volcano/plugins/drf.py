@@ -97,7 +97,7 @@ class Drf(Plugin):
         return victims
 
     def _namespace_gives_way(self, preemptor: Task, task: Task) -> bool:
-        queue = preemptor.job.queue if self.session.configuration.edition is Edition.SEED else None
+        queue = preemptor.job.queue if self.session.configuration.edition is Edition.DESIGN else None
         mine = self.namespace_share(preemptor.job.namespace, queue)
         theirs = self.namespace_share(task.job.namespace, queue)
         if mine != theirs:

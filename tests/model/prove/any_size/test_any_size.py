@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, ite, require, sum_
-from model.language.mutation import Edit, drop_guard, mutated, without_update
+from model.language.mutation import Edit, drop_guard, without_update
 from model.parameters.draws.counterexamples import Finder
 from model.parameters.family.sizes import family_of
 from model.parameters.smt.terms import Unreadable
@@ -26,6 +26,7 @@ from specs.volcano.slice import volcano_slice
 from specs.yunikorn.slice import yunikorn_slice
 from tests.helpers.model.families import at_size, families
 from tests.helpers.model.few_examples import a_few
+from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

@@ -32,7 +32,7 @@ def test_the_backoff_doubles_up_to_ten_seconds_times_the_root_of_the_pods(pods, 
     assert first_start(scheduler) == ("gang", start)
 
 
-@pytest.mark.parametrize(("edition", "first"), [(Edition.CURRENT, "low"), (Edition.SEED, "high")])
+@pytest.mark.parametrize(("edition", "first"), [(Edition.CURRENT, "low"), (Edition.DESIGN, "high")])
 def test_a_lower_priority_can_take_freed_room_first(edition, first):
     scheduler = Scheduler(Options(edition=edition))
     reject(scheduler, "high", 9, priority=2)

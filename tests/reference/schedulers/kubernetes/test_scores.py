@@ -166,7 +166,7 @@ def test_placement_feasible(least: int, remaining: int, scheduled: int, code: Co
 @pytest.mark.parametrize(
     ("option", "message"),
     [
-        ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, current"),
+        ({"edition": "next"}, "option edition: found 'next', expected one of design, current"),
         ({"weights": {"NodeAffinity": -1}}, "option weights.NodeAffinity: found -1, expected a weight of 0 to 100"),
         ({"weights": {"Luck": 1}}, "option weights: found 'Luck', expected one of TaintToleration"),
         ({"weights": 3}, "option weights: found 3, expected weights by plugin"),
@@ -181,7 +181,7 @@ def test_bad_options_are_refused(option: dict[str, object], message: str) -> Non
 
 
 def test_options_by_name() -> None:
-    options = Options.parse(edition="seed", scoring_strategy="MostAllocated", weights={"NodeAffinity": 0}, seed=3)
+    options = Options.parse(edition="design", scoring_strategy="MostAllocated", weights={"NodeAffinity": 0}, seed=3)
     assert options.weights[Plugin.NODE_AFFINITY] == 0
     assert options.weights[Plugin.TAINT_TOLERATION] == 3
     assert Options.parse(seed=None) == Options()

@@ -49,7 +49,7 @@ def drawn(count: int, edition: Edition, decimals: bool) -> list[Json]:
         made.append(problem)
 
     collect()
-    if edition is Edition.SEED:
+    if edition is Edition.DESIGN:
         for problem in made:
             for each in problem["instances"]:
                 if each.get("status") == "ALLOCATION_TIMEOUT":
@@ -147,7 +147,7 @@ def test_many_problems_of_which_each_feature_decides_one_in_twenty(ask_ray: Ask)
 @pytest.mark.extended(cases=1)
 @pytest.mark.parametrize("decimals", [False, True])
 def test_many_random_problems_of_the_older_release(ask_ray: Ask, decimals: bool) -> None:
-    compare(ask_ray, Edition.SEED, drawn(example_count(150, full=2500), Edition.SEED, decimals))
+    compare(ask_ray, Edition.DESIGN, drawn(example_count(150, full=2500), Edition.DESIGN, decimals))
 
 
 def test_a_snapshot_that_ray_has_written_is_read_as_the_problem(ask_ray: Ask) -> None:

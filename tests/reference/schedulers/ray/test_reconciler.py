@@ -30,7 +30,7 @@ S = InstanceStatus
 Json = dict[str, Any]
 
 
-@pytest.mark.parametrize(("edition", "states", "edges"), [(Edition.CURRENT, 14, 39), (Edition.SEED, 13, 34)])
+@pytest.mark.parametrize(("edition", "states", "edges"), [(Edition.CURRENT, 14, 39), (Edition.DESIGN, 13, 34)])
 def test_the_table(edition: Edition, states: int, edges: int) -> None:
     table = transitions(edition)
     assert len(table) == states

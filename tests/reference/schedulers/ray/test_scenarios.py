@@ -113,7 +113,7 @@ def test_in_release_2_48_twins_take_each_others_requests() -> None:
     }
     twice = [[{"CPU": 1.0}, {"CPU": 1.0}], []]
     once = [[{"CPU": 1.0}], []]
-    for edition, demand in ((Edition.SEED, twice), (Edition.CURRENT, once)):
+    for edition, demand in ((Edition.DESIGN, twice), (Edition.CURRENT, once)):
         assert [node["demand"] for node in answer(problem, edition)["placement"]] == demand
 
 

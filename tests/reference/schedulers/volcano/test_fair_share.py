@@ -29,7 +29,7 @@ from reference.schedulers.volcano import (
 from tests.helpers.reference.volcano_cases import picture
 
 EMPTY = Cluster((Node("n", Resources(vcore=1)),), QueueTree(ClusterQueue("root")), ())
-SEED = Configuration(("allocate",), edition=Edition.SEED)
+SEED = Configuration(("allocate",), edition=Edition.DESIGN)
 
 
 def job(name: str, tasks: int, least: int = 1, namespace: str = "ns1", vcore: int = 1, queue: str = "q") -> JobSpec:
@@ -104,9 +104,9 @@ def test_a_namespace_comes_first_by_use_and_weight(uses: tuple[int, int], first:
 @pytest.mark.parametrize(
     ("edition", "running", "evicted"),
     [
-        (Edition.SEED, {"a": ("ns1", 4)}, True),  # ns2 has nothing
-        (Edition.SEED, {"a": ("ns1", 2), "b": ("ns2", 2)}, True),  # equal: the jobs' shares decide, and c has none
-        (Edition.SEED, {"a": ("ns1", 2), **dict.fromkeys("bde", ("ns2", 1))}, False),  # ns1 has less
+        (Edition.DESIGN, {"a": ("ns1", 4)}, True),  # ns2 has nothing
+        (Edition.DESIGN, {"a": ("ns1", 2), "b": ("ns2", 2)}, True),  # equal: the jobs' shares decide, and c has none
+        (Edition.DESIGN, {"a": ("ns1", 2), **dict.fromkeys("bde", ("ns2", 1))}, False),  # ns1 has less
         (Edition.CURRENT, {"a": ("ns1", 2), **dict.fromkeys("bde", ("ns2", 1))}, True),  # a keeps as much as c gets
     ],
 )
@@ -121,7 +121,7 @@ def test_the_smaller_share_may_preempt(edition: Edition, running: dict[str, tupl
     assert bool(made.run_session().evicted) is evicted
 
 
-@pytest.mark.parametrize(("edition", "evicted"), [(Edition.SEED, ()), (Edition.CURRENT, ("b-0",))])
+@pytest.mark.parametrize(("edition", "evicted"), [(Edition.DESIGN, ()), (Edition.CURRENT, ("b-0",))])
 def test_victims_are_what_all_plugins_choose(edition: Edition, evicted: tuple[str, ...]) -> None:
     """V9: gang offers a pod of a, and priority only b. The real scheduler then takes conformance's choice alone."""
     chosen = Configuration(("preempt",), tiers(("priority", "gang", "conformance")), edition)
@@ -182,7 +182,7 @@ def test_a_pod_cannot_have_the_name_of_another() -> None:
 
 def test_bad_options_are_refused() -> None:
     for options, told in (
-        ({"edition": "next"}, "option edition: found 'next', expected one of seed, design, shipped, current"),
+        ({"edition": "next"}, "option edition: found 'next', expected one of design, shipped, current"),
         ({"colour": 1}, "volcano has no option 'colour'"),
         ({"index": 3}, "option index: found 3, expected true or false"),
     ):

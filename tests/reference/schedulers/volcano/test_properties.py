@@ -123,7 +123,7 @@ def _where(scheduler: Scheduler) -> dict[str, tuple[TaskStatus, str]]:
 
 
 @settings(max_examples=example_count(25))
-@given(clusters(), st.sampled_from(["seed", "shipped", "current"]), st.randoms(use_true_random=False))
+@given(clusters(), st.sampled_from(["design", "shipped", "current"]), st.randoms(use_true_random=False))
 def test_a_placement_of_a_cluster_is_valid(cluster, edition: str, rng: random.Random) -> None:  # type: ignore[no-untyped-def]
     """Whole gangs, within nodes and queues; and neither index nor file order changes it."""
     placement = schedule(cluster, "volcano", edition=edition).placement

@@ -76,7 +76,7 @@ def test_an_event_that_is_refused_is_a_difference_and_no_crash() -> None:
         (lambda s: s["steps"].append({"op": "fail_bind", "task": "p9"}), "steps[2].task: found 'p9'"),
         (lambda s: s["steps"].append({"op": "run_session", "task": "p1"}), "steps[2].task"),
         (lambda s: s["nodes"]["n1"]["resources"].update(cpu="2x"), "nodes.n1.resources.cpu"),
-        (lambda s: s.update(edition="next"), "edition: found 'next', expected one of seed, shipped, current"),
+        (lambda s: s.update(edition="next"), "edition: found 'next', expected one of design, shipped, current"),
     ],
 )
 def test_a_malformed_scenario_is_refused_with_its_path(change: Any, told: str) -> None:

@@ -15,12 +15,13 @@ import specs.yunikorn.current
 from model.explain.query import read_query
 from model.explore import explore
 from model.export.graph import merged_graphs
-from model.language.mutation import drop_guard, mutated
+from model.language.mutation import drop_guard
 from model.results.trace import named_state
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics
 from specs._support.loading import SpecLoadError, load_spec
 from specs.registry import mutants
+from tests.helpers.model.mutated import mutated
 from tests.helpers.paths import ROOT
 from tests.helpers.specs.samples import one_in
 from tests.helpers.specs.tables import assert_same_counts, found, load, reference, rows, told

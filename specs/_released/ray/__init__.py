@@ -1,1 +1,0 @@
-"""The frozen machine of specs/ray."""

@@ -1,1 +1,0 @@
-"""The spec `kubernetes` of version 0.3.0."""

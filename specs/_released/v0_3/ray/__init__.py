@@ -1,1 +1,0 @@
-"""The spec `ray` of version 0.3.0."""

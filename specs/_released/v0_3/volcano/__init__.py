@@ -1,1 +1,0 @@
-"""The spec `volcano` of version 0.3.0."""

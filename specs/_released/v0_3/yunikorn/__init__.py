@@ -1,1 +1,0 @@
-"""The spec `yunikorn` of version 0.3.0."""
