@@ -98,7 +98,7 @@ class _Reader:
             self._notices.add_general(f"skipping {path.name}, which has no objects that are read", file)
             return False
         if format_of_bytes(path, data) == "csv":
-            is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may have any encoding
+            is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may be in no known encoding
             return self._read_table(file, decode(data, file) if is_ours else "", is_named)
         try:
             roots = read_documents(path, data, self._progress)

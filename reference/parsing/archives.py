@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
 import stat
+import zlib
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import partial
 from pathlib import Path, PurePosixPath
-from typing import IO, TYPE_CHECKING, Final
+from typing import IO, TYPE_CHECKING, Final, NamedTuple
 
-from reference.parsing.compression import ERRORS, Expanding, check_expansion, expanded_size, is_compressed
+from reference.parsing.compression import blocks, check_expansion, decompressing, expanded_size
 from reference.parsing.document import ManifestError
 
 MAX_ENTRIES: Final = 200_000
@@ -31,9 +34,6 @@ _MAX_LINKS: Final = 40  # as in Linux
 _MAX_DEPTH: Final = 200
 _MAX_PATH: Final = 4096
 _Parts = tuple[str, ...]
-_Wanted = Callable[[str], bool]
-_Entries = Iterator[tuple[str, bytes | str]]
-"""Each wanted file with its content, and each link with its target."""
 
 if TYPE_CHECKING:
     _ConcretePath = Path
@@ -49,6 +49,15 @@ class Member(_ConcretePath):
     """The archives inside the same archive, which are not opened."""
 
 
+class _File(NamedTuple):
+    size: int
+    read: Callable[[], bytes]
+
+
+_Entries = Iterator[tuple[str, _File | str]]
+"""Each file, and each link with its target."""
+
+
 def starts_archive(head: bytes) -> bool:
     """Return whether uncompressed data starts like a zip or tar archive."""
     return head.startswith(_ZIP) or head[257:263] in (b"ustar\0", b"ustar ")
@@ -56,75 +65,84 @@ def starts_archive(head: bytes) -> bool:
 
 def is_archive(path: Path) -> bool:
     """Return whether a regular file is an archive, whatever its name."""
-    with contextlib.suppress(*ERRORS), path.open("rb") as file:
-        return starts_archive(Expanding(file, str(path)).read(512))
+    with contextlib.suppress(OSError, ManifestError), _open(path) as file:
+        return starts_archive(next(blocks(file, str(path)), b""))
     return False
 
 
-def members(archive: Path, is_wanted: _Wanted) -> list[Member]:
+def members(archive: Path, is_wanted: Callable[[str], bool]) -> list[Member]:
     """Return the files whose names are wanted, sorted by path. Hidden ones are skipped. Raise ManifestError."""
-    inner: dict[str, None] = {}
-    entries: set[_Parts] = set()
-
-    def is_input(name: str) -> bool:
-        if len(name) > _MAX_PATH or len(_parts(name)) > _MAX_DEPTH:
-            text = f"the archive has a path of more than {_MAX_DEPTH} folders or {_MAX_PATH:,} characters"
-            raise ManifestError(text, "", str(archive))
-        entries.add(_parts(name))
-        if _is_visible(name) and name.lower().endswith(_SUFFIXES):
-            inner["/".join(_parts(name))] = None
-        return _is_visible(name) and is_wanted(name)
-
-    files, links = _read(archive, is_input)
-    aliases = [*links, *_behind_links({*entries, *links}, links)]
-    targets = {link: _resolved(link, links) for link in sorted(aliases) if is_input("/".join(link))}
-    # As in a directory, a file with several names is read once.
-    names = {target: link for link, target in targets.items() if target not in files}
-    if names:
-        wanted, files = {*files, *names}, {}
-        files = _read(archive, lambda name: _parts(name) in wanted)[0]
-    for target, link in names.items():
-        if target not in files:
-            raise ManifestError("the link leads to no file in the archive", "", str(Path(archive, *link)))
-    if inner and not files:
-        raise ManifestError(f"the archive has no manifests, but the archive {min(inner)}: extract it", "", str(archive))
-    found, unread = [], tuple(sorted(inner))
-    for parts, content in files.items():
-        found.append(member := Member(archive, *names.get(parts, parts)))
-        member.content, member.unread = content, unread
-    return sorted(found)
-
-
-def _read(archive: Path, is_wanted: _Wanted) -> tuple[dict[_Parts, bytes], dict[_Parts, str]]:
-    """Return the wanted files, and all links."""
     import tarfile  # slow to load, and most inputs are no archives
     import zipfile
 
-    files, links = dict[_Parts, bytes](), dict[_Parts, str]()
-    packed, nested, nested_packed = archive.stat().st_size, 0, 0
     try:
-        with archive.open("rb") as file:
-            entries = _zipped if file.read(4) in _ZIP else _tarred
-            for name, content in entries(file, archive, is_wanted):
-                if isinstance(content, str):
-                    links[_parts(name)] = content
-                    continue
-                files[_parts(name)] = content
-                if is_compressed(content):  # these share the archive's limit
-                    nested += expanded_size(io.BytesIO(content), f"{archive}/{name}")
-                    nested_packed += len(content)
-                    check_expansion(nested, min(packed, nested_packed), str(archive))
+        with _open(archive) as file:
+            files, links = _listed(_zipped(file, archive) if file.read(4) in _ZIP else _tarred(file, archive), archive)
+            names = _wanted(files, links, is_wanted, archive)
+            contents = _read({names[parts]: files[parts] for parts in files if parts in names}, archive)
     except ManifestError:
         raise
-    except (*ERRORS, zipfile.BadZipFile, tarfile.TarError, NotImplementedError, ValueError, RecursionError) as error:
+    except (OSError, EOFError, zlib.error, zipfile.BadZipFile, tarfile.TarError, ValueError, RuntimeError) as error:
         raise ManifestError(f"the archive cannot be read ({error})", "", str(archive)) from None
+    inner = sorted("/".join(parts) for parts in files if _is_visible(parts) and parts[-1].lower().endswith(_SUFFIXES))
+    if inner and not contents:
+        raise ManifestError(f"the archive has no manifests, but the archive {inner[0]}: extract it", "", str(archive))
+    found, unread = [], tuple(inner)
+    for parts, content in sorted(contents.items()):
+        found.append(member := Member(archive, *parts))
+        member.content, member.unread = content, unread
+    return found
+
+
+def _open(path: Path) -> IO[bytes]:
+    """Open a file without its name, so that xopen goes by the content alone."""
+    return os.fdopen(os.open(path, os.O_RDONLY), "rb")
+
+
+def _listed(entries: _Entries, archive: Path) -> tuple[dict[_Parts, _File], dict[_Parts, str]]:
+    """Return the files, and the target of each link."""
+    files, links = dict[_Parts, _File](), dict[_Parts, str]()
+    for name, entry in entries:
+        if len(name) > _MAX_PATH or len(parts := _parts(name)) > _MAX_DEPTH:
+            text = f"the archive has a path of more than {_MAX_DEPTH} folders or {_MAX_PATH:,} characters"
+            raise ManifestError(text, "", str(archive))
+        if isinstance(entry, str):
+            links[parts] = entry
+        elif parts:
+            files[parts] = entry
     return files, links
+
+
+def _wanted(
+    files: Mapping[_Parts, _File], links: Mapping[_Parts, str], is_wanted: Callable[[str], bool], archive: Path
+) -> dict[_Parts, _Parts]:
+    """Return the name under which each wanted file is read. As in a directory, one with several names is read once."""
+    names: dict[_Parts, _Parts] = {}
+    for name in (*files, *sorted([*links, *_behind_links([*files, *links], links)])):
+        if _is_visible(name) and is_wanted("/".join(name)):
+            if (target := _resolved(name, links)) not in files:
+                raise ManifestError("the link leads to no file in the archive", "", str(Path(archive, *name)))
+            names.setdefault(target, name)
+    return names
+
+
+def _read(files: Mapping[_Parts, _File], archive: Path) -> dict[_Parts, bytes]:
+    packed = archive.stat().st_size
+    check_expansion(sum(file.size for file in files.values()), packed, str(archive))
+    contents, size, stored = {}, 0, 0
+    for parts, file in files.items():
+        contents[parts] = content = file.read()
+        # Files that are compressed themselves share the archive's limit.
+        size += expanded_size(io.BytesIO(content), str(Path(archive, *parts)))
+        stored += len(content)
+        check_expansion(size, min(packed, stored), str(archive))
+    return contents
 
 
 def _behind_links(entries: Iterable[_Parts], links: Mapping[_Parts, str]) -> Iterator[_Parts]:
     """Yield the names that hidden entries have through a link to their directory, as in a mounted ConfigMap."""
-    folders = {_resolved(link, links): link for link in links if _is_visible("/".join(link))}
-    for parts in (each for each in entries if not _is_visible("/".join(each))):
+    folders = {_resolved(link, links): link for link in links if _is_visible(link)}
+    for parts in (each for each in entries if not _is_visible(each)):
         lengths = range(1, min(len(parts), _MAX_DEPTH))
         yield from ((*folders[parts[:n]], *parts[n:]) for n in lengths if parts[:n] in folders)
 
@@ -150,46 +168,52 @@ def _parts(name: str) -> tuple[str, ...]:
     return PurePosixPath(name.replace("\\", "/").lstrip("/")).parts
 
 
-def _is_visible(name: str) -> bool:
-    return not any(part.startswith(".") or part == "__MACOSX" for part in _parts(name))
+def _is_visible(parts: _Parts) -> bool:
+    return not any(part.startswith(".") or part == "__MACOSX" for part in parts)
 
 
-def _zipped(file: IO[bytes], archive: Path, is_wanted: _Wanted) -> _Entries:
+def _zipped(file: IO[bytes], archive: Path) -> _Entries:
     import zipfile
 
-    with zipfile.ZipFile(file) as opened:
-        links = {each for each in opened.infolist() if stat.S_ISLNK(each.external_attr >> 16)}
-        entries = [e for e in opened.infolist() if e in links or (not e.is_dir() and is_wanted(e.filename))]
-        _check_count(len(entries), archive)
-        check_expansion(sum(each.file_size for each in entries), archive.stat().st_size, str(archive))
-        for each in entries:
-            check_expansion(each.file_size, each.compress_size, str(archive))
-            # zipfile stops at the declared size only for these methods.
-            if each.flag_bits & 1 or each.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-                raise ValueError(f"{each.filename} is encrypted, or compressed with another method than deflate")
-        for each in entries:
-            with opened.open(each) as stream:
-                content = stream.read(each.file_size + 1)
-            yield each.filename, content.decode(errors="replace") if each in links else content
+    opened = zipfile.ZipFile(file)
+
+    def read(entry: zipfile.ZipInfo) -> bytes:
+        check_expansion(entry.file_size, entry.compress_size, str(archive))
+        # zipfile stops at the declared size only for these methods.
+        if entry.flag_bits & 1 or entry.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
+            raise ValueError(f"{entry.filename} is encrypted, or compressed with another method than deflate")
+        with opened.open(entry) as stream:
+            return stream.read(entry.file_size + 1)
+
+    _check_count(len(opened.infolist()), archive)
+    for entry in opened.infolist():
+        if stat.S_ISLNK(entry.external_attr >> 16):
+            yield entry.filename, read(entry).decode(errors="replace") if entry.file_size <= _MAX_PATH else "/"
+        elif not entry.is_dir():
+            yield entry.filename, _File(entry.file_size, partial(read, entry))
 
 
-def _tarred(file: IO[bytes], archive: Path, is_wanted: _Wanted) -> _Entries:
+def _tarred(file: IO[bytes], archive: Path) -> _Entries:
     import tarfile
 
-    size, total = expanded_size(file, str(archive)), 0  # this also finds a truncated stream
-    with tarfile.open(fileobj=Expanding(file, str(archive)), mode="r|") as opened:
-        for count, each in enumerate(opened, 1):
-            _check_count(count, archive)
-            if each.issym():
-                yield each.name, each.linkname
-            elif each.islnk():  # its target is relative to the root
-                yield each.name, "../" * (len(_parts(each.name)) - 1) + each.linkname
-            elif each.isfile() and is_wanted(each.name) and (stream := opened.extractfile(each)):
-                if (total := total + each.size) > size:
-                    raise ValueError(f"{each.name} is truncated or sparse")
-                yield each.name, stream.read()
-        if size < opened.offset + tarfile.BLOCKSIZE:  # tarfile takes a missing header for the end
-            raise ValueError("it is truncated")
+    size = expanded_size(file, str(archive))  # this also finds a truncated stream
+    opened = tarfile.TarFile(fileobj=decompressing(file))
+
+    def read(entry: tarfile.TarInfo) -> bytes:
+        stream = opened.extractfile(entry)
+        assert stream is not None
+        return stream.read()
+
+    for count, entry in enumerate(opened, 1):
+        _check_count(count, archive)
+        if entry.issym():
+            yield entry.name, entry.linkname
+        elif entry.islnk():  # its target is relative to the root
+            yield entry.name, "../" * (len(_parts(entry.name)) - 1) + entry.linkname
+        elif entry.isfile():
+            yield entry.name, _File(entry.size, partial(read, entry))
+    if size < opened.offset + tarfile.BLOCKSIZE:  # tarfile takes a missing header for the end
+        raise ValueError("it is truncated")
 
 
 def _check_count(count: int, archive: Path) -> None:

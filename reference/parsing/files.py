@@ -1,11 +1,11 @@
-"""Finds and reads input files: directories, archives, standard input, pipes, compression and Unicode encodings."""
+"""Finds and reads input files: directories, archives, standard input, pipes, compression and encodings."""
 
 from __future__ import annotations
 
 import codecs
 import contextlib
-import gzip
 import io
+import math
 import os
 import re
 import sys
@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import IO, Final
 
 from reference.parsing.archives import Member, is_archive, members, starts_archive
-from reference.parsing.compression import ERRORS, MAX_BYTES, decompress, is_compressed
+from reference.parsing.compression import MAX_BYTES, decompress, is_compressed
 from reference.parsing.document import ManifestError
 from reference.parsing.pipes import kept_pipes
 
@@ -33,11 +33,9 @@ _INPUT_START: Final = re.compile(
 _HEAD_BYTES: Final = 4096
 """Enough to see past a licence header."""
 _SMALL_BYTES: Final = 2**24
-_ENCODINGS: Final = (
-    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
-    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "UTF-16"),
-)
-_BINARY_STARTS: Final = tuple(mark for marks, _ in _ENCODINGS for mark in marks)
+_BLOCK_BYTES: Final = 2**20
+_OTHER_ENCODINGS: Final = ("utf_16", "utf_32", "cp1252")
+"""What PowerShell and Excel write besides UTF-8. With a longer list, the guess is often wrong."""
 _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
 _YAML_KEY: Final = re.compile(r"(apiVersion|kind|metadata|spec|status|data):")
 _KUBECTL_NOISE: Final = re.compile(rb"(?:(?:Warning: |[IW]\d{4} [\d:.]+ |E\d{4} [\d:. ]+memcache\.go).*\n)+")
@@ -116,9 +114,7 @@ def _starts_like_input(file: Path) -> bool:
     elif file.is_file():
         with contextlib.suppress(OSError), file.open("rb") as stream:
             head = stream.read(_HEAD_BYTES)
-    with contextlib.suppress(ManifestError):
-        head = _as_utf8(head, str(file))
-    return _INPUT_START.search(head) is not None
+    return _INPUT_START.search(_as_utf8(head)) is not None
 
 
 def _walk(directory: Path, is_wanted: Callable[[str], bool]) -> list[Path]:
@@ -168,13 +164,11 @@ def read_bytes(path: Path) -> bytes:
     """Return the content of a file, decompressed, as UTF-8 without a byte order mark. Raise ManifestError."""
     try:
         data = _stored_bytes(path)
-        if is_compressed(data):
-            data = _text_only(decompress(data, str(path)), path)
-        elif data and path.name.lower().endswith(".gz"):
-            raise gzip.BadGzipFile("Not a gzipped file")
-    except ERRORS as error:
+    except OSError as error:
         raise _unreadable(path, error) from None
-    data = _without_shell_marks(_as_utf8(data, str(path)))
+    if is_compressed(data):
+        data = _text_only(decompress(data, str(path)), path)
+    data = _without_shell_marks(_as_utf8(data))
     if not data or data.isspace():
         raise EmptyFileError(f"{'standard input' if path == STDIN else 'the file'} is empty", "", str(path))
     return data
@@ -206,7 +200,7 @@ def _stored_bytes(path: Path) -> bytes:
 
 def _drain(stream: IO[bytes], path: Path) -> bytes:
     content = io.BytesIO()
-    while block := stream.read(2**20):
+    while block := stream.read(_BLOCK_BYTES):
         content.write(block if content.tell() or is_compressed(block) else _text_only(block, path))
         if content.tell() > MAX_BYTES:
             raise _too_large(path, MAX_BYTES)
@@ -216,20 +210,32 @@ def _drain(stream: IO[bytes], path: Path) -> bytes:
 def _text_only(data: bytes, path: Path) -> bytes:
     if starts_archive(data):
         raise ManifestError("an archive is read only from a file that you name", "", str(path))
-    if b"\0" in data[:4096] and not data.startswith(_BINARY_STARTS):
+    if b"\0" in _as_utf8(data[:_HEAD_BYTES]):
         raise ManifestError("the file is binary; it must be UTF-8, or UTF-16 with a byte order mark", "", str(path))
     return data
 
 
-def _as_utf8(data: bytes, file: str) -> bytes:
-    for marks, encoding in _ENCODINGS:
-        if data.startswith(marks):
-            try:
-                return data.decode(encoding).encode()
-            except UnicodeDecodeError as error:
-                line = data[: error.start].decode(encoding).count("\n") + 1
-                raise ManifestError(f"invalid {encoding}: {error.reason}", "", file, line) from None
-    return data.removeprefix(codecs.BOM_UTF8)
+def _as_utf8(data: bytes) -> bytes:
+    """A dump with logs, which may hold any bytes, stays as it is. So does data in no known encoding."""
+    data = data.removeprefix(codecs.BOM_UTF8)
+    if not (data.isascii() or _is_utf8(data)) and LOG_START not in data:
+        import charset_normalizer  # slow to load
+
+        # Names and numbers look like noise to it, so no amount of noise rules out an encoding.
+        found = charset_normalizer.from_bytes(data, cp_isolation=list(_OTHER_ENCODINGS), threshold=math.inf).best()
+        data = data if found is None else str(found).encode()
+    return data
+
+
+def _is_utf8(data: bytes) -> bool:
+    """Decode block by block, because the text of a large dump would take up to four times its size."""
+    try:
+        blocks = (data[start : start + _BLOCK_BYTES] for start in range(0, len(data), _BLOCK_BYTES))
+        for _ in codecs.iterdecode(blocks, "utf-8"):
+            pass
+    except UnicodeDecodeError:
+        return False
+    return True
 
 
 def _without_shell_marks(data: bytes) -> bytes:

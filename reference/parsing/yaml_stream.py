@@ -19,7 +19,7 @@ from reference.parsing.progress import Progress
 from reference.parsing.pruning import prune
 from reference.parsing.yaml_text import AliasError, parse_yaml
 
-LARGE_BYTES: Final = 2**12
+LARGE_BYTES: Final = 2**20
 MAX_WHOLE_BYTES: Final = 2**26
 """Parsing a text whole takes about thirty times its size in memory."""
 
@@ -77,14 +77,8 @@ class _Piece:
 
     def __init__(self, file: str, lines: Lines, start: int, end: int, hole: tuple[int, int] | None = None) -> None:
         self._file, self._lines, self._start, self._end, self._hole = file, lines, start, end, hole
-        self.is_canonical = False
 
-    def read(self, decode_block: Callable[[bytes], Any]) -> Any:
-        if self._hole is None and self._end - self._start <= MAX_WHOLE_BYTES:
-            value = decode_block(self._lines.data[self._start : self._end])
-            if value is not None:
-                self.is_canonical = True
-                return value
+    def read(self) -> Any:
         documents = self._parse()
         if len(documents) > 1:
             raise _BadCutError
@@ -122,9 +116,6 @@ class _Pieces(Document):
         piece, inside = self._piece(path)
         return self._root_of(piece).find(inside)
 
-    def spelling(self, path: Path) -> str | None:
-        return None if self._piece(path)[0].is_canonical else super().spelling(path)
-
     def _piece(self, path: Path) -> tuple[_Piece, Path]:
         match path:
             case ("items", int(index), *inside) if index < len(self._items):
@@ -133,21 +124,19 @@ class _Pieces(Document):
 
 
 def _in_pieces(lines: Lines, file: str, progress: Progress) -> list[Field]:
-    from reference.parsing.yaml_block import BlockDecoder
-
-    decode_block, root_of = BlockDecoder().decode, functools.lru_cache(maxsize=16)(_Piece.root)
+    root_of = functools.lru_cache(maxsize=16)(_Piece.root)
     roots: list[Field] = []
     for start, end in _documents(lines.data):
         cuts = _item_cuts(lines.data, start, end)
         frame = _Piece(file, lines, start, end, (cuts[0], cuts[-1]) if cuts else None)
         items = [_Piece(file, lines, *span) for span in itertools.pairwise(cuts)]
-        value = prune(frame.read(decode_block))
+        value = prune(frame.read())
         if items:
             if not isinstance(value, dict) or value.get("items", 0) is not None:
                 raise _BadCutError
             kind, value["items"] = str(value.get("kind")).removesuffix("List"), []
             for item in items:
-                match item.read(decode_block):
+                match item.read():
                     case [obj]:
                         value["items"].append(prune(obj, kind))
                     case _:

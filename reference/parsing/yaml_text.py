@@ -77,7 +77,7 @@ def parse_yaml(text: str, *, first_line: int = 1, aliases: bool = True) -> list[
     alias: an unquoted password can look like either.
     """
     builder = _Builder(text, first_line, aliases)
-    handlers = builder.handlers
+    handlers = builder.handlers()
     try:
         for event in yaml.parse(text, Loader=_LOADER):
             if (handler := handlers.get(type(event))) is not None:
@@ -118,7 +118,9 @@ class _Builder:
         self._written = 0
         self._expanded = 0
 
-        self.handlers: Final[dict[type, Callable[[Any], None]]] = {
+    def handlers(self) -> dict[type, Callable[[Any], None]]:
+        """As an attribute, these would make a cycle, and the collector is paused while a dump is read."""
+        return {
             yaml.ScalarEvent: self._scalar,
             yaml.MappingStartEvent: self._open_mapping,
             yaml.SequenceStartEvent: self._open_sequence,

@@ -203,9 +203,10 @@ def requirements(extra: str | None = None) -> list[Requirement]:
 
 def locked() -> dict[str, str]:
     lines = (ROOT / "requirements.lock").read_text(encoding="utf-8").splitlines()
-    pins = [re.fullmatch(r"([A-Za-z0-9._-]+)==(\S+)", line) for line in lines if line and not line.startswith("#")]
+    pin = re.compile(r"([\w.-]+)==([^\s;]+)(; python_version .*)?")
+    pins = [pin.fullmatch(line) for line in lines if line and not line.startswith("#")]
     assert all(pins), "every line of requirements.lock is NAME==VERSION"
-    return {canonicalize_name(pin[1]): pin[2] for pin in pins if pin}
+    return {canonicalize_name(pin[1]): pin[2] for pin in pins if pin and not pin[3]}
 
 
 @pytest.mark.extended

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import bz2
 import gzip
 import io
 import json
+import lzma
 import os
 import pickle
 import sys
@@ -18,6 +20,7 @@ from gangproof.cli import run
 from reference.cluster import Resources
 from reference.manifests import ManifestError, load
 from reference.parsing import compression, progress
+from reference.parsing.files import read_text
 from reference.parsing.pipes import pipes_read_once
 from reference.simulation.traces.read import read_trace
 from tests.helpers.reference.objects import gang, node
@@ -31,7 +34,12 @@ LOG = b'\n==== START logs for container c of pod a/b ====\n{"a": \xff\n}==== END
 FORMS = {
     "PowerShell JSON": JSON.replace("\n", "\r\n").encode("utf-16"),
     "big-endian YAML": ("\ufeff" + YAML).encode("utf-16-be"),
+    "UTF-32": YAML.encode("utf-32"),
+    "Windows-1252 YAML": YAML.encode("cp1252"),
+    "Windows-1252 JSON": JSON.encode("cp1252"),
     "gzip": gzip.compress(YAML.encode()),
+    "bzip2": bz2.compress(YAML.encode()),
+    "xz": lzma.compress(JSON.encode("utf-16")),
     "JSON lines": "\n".join(map(json.dumps, OBJECTS)).encode(),
     "JSON array": json.dumps(OBJECTS).encode(),
     "concatenated": "".join("\ufeff" + json.dumps(each, indent=4, ensure_ascii=False) for each in LISTS).encode(),
@@ -156,6 +164,23 @@ def test_progress_needs_a_terminal(is_terminal: bool, write: Write, monkeypatch:
     monkeypatch.setattr(progress, "DELAY_NS", 0)
     load(write("c.yaml", YAML))
     assert ("c.yaml" in stream.getvalue()) == stream.getvalue().endswith("\r\x1b[K") == is_terminal
+
+
+@pytest.mark.parametrize(
+    "name", ["José", "Größe-€", "a\u2019s", "ñ", "ÀÉÎÕÜ÷§¶", "x" * 9000 + "é"], ids=lambda name: name[:9]
+)
+@pytest.mark.parametrize("encoding", ["cp1252", "utf-16", "utf-8-sig", "utf-8"])
+def test_a_table_keeps_its_accents(name: str, encoding: str, write: Write) -> None:
+    text = f"name;gpus\r\n{name};1\r\n"
+    assert read_text(write("jobs.csv", text.encode(encoding))) == text.replace("\r", "")
+
+
+@pytest.mark.parametrize("compress", [gzip.compress, bz2.compress, lzma.compress])
+def test_damaged_compression_is_bad_input(compress: Callable[[bytes], bytes], write: Write) -> None:
+    data = compress(YAML.encode())
+    for damaged in (data[:-9], data[:30] + bytes(20) + data[50:]):
+        with pytest.raises(ManifestError, match="cannot be read"):
+            load(write("dump", damaged))
 
 
 def test_tables_from_a_spreadsheet(write: Write) -> None:

@@ -14,7 +14,6 @@ import yaml
 from reference.parsing import json_stream, yaml_stream
 from reference.parsing.document import Field, ManifestError, json_field, yaml_fields
 from reference.parsing.progress import Progress
-from reference.parsing.yaml_block import BlockDecoder
 from tests.helpers.samples import example_count
 
 WORDS = [
@@ -93,17 +92,6 @@ def test_yaml_in_pieces_equals_yaml_read_whole(count: int, capfd: pytest.Capture
         fast = outcome(lambda: yaml_stream.yaml_documents(text.encode(), "f", Progress()))
         assert fast == outcome(lambda: yaml_fields(text, "f")), repr(text)
     assert not capfd.readouterr().err
-
-
-def test_what_kubectl_prints_takes_the_fast_path() -> None:
-    obj = {
-        "annotations": {"a.b/c": '{"x": 1}\n', "q": "a:\n\n  - b\n"},
-        "fieldsV1": {"f:spec": {".": {}, 'k:{"name":"x"}': {}}},
-        "args": ["--x=1", "-c", "5", "café"],
-        "conditions": [{"message": "0/3 nodes are available: 3 Insufficient cpu. " * 4 + "x", "time": None}],
-        "note": "plain words " * 20 + "x",
-    }
-    assert BlockDecoder().decode(yaml.dump([obj], Dumper=Dumper, allow_unicode=True).encode()) == [obj]
 
 
 def test_an_alias_may_refer_to_another_item() -> None:
