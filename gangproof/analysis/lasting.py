@@ -47,7 +47,7 @@ class _Prover:
         system = cluster.system or "yunikorn"
         profile = profile_of(system)
         assert profile.rules is not None
-        self._rules, self._policy, self._seconds = profile.rules, DEFAULT_POLICIES[system], seconds
+        self._rules_of, self._policy, self._seconds = profile.rules, DEFAULT_POLICIES[system], seconds
         self._arrivals = (profile.arrivals or Arrivals)(replace(cluster, system=system))
         self._answers: dict[tuple[Question, tuple[tuple[str, int], ...]], Result] = {}
 
@@ -132,7 +132,7 @@ class _Prover:
     @cached_property
     def _may_crowd(self) -> bool:
         copies = self._arrivals.with_copies(dict.fromkeys(self._arrivals.shapes, 1))
-        rules = self._rules(Inventory(copies))
+        rules = self._rules_of(Inventory(copies))
         return rules.copies_may_run_in_part()
 
     def _verified(self, question: Question, copies: Mapping[str, int], states: int = _MAX_STATES) -> Result:
@@ -149,7 +149,7 @@ class _Prover:
 
     @cached_property
     def _rules(self) -> Rules:
-        return self._rules(Inventory(self._arrivals.with_copies(self._pairs)))
+        return self._rules_of(Inventory(self._arrivals.with_copies(self._pairs)))
 
     def _enforces_maxima(self) -> bool:
         queues = self._arrivals.idle.queues
