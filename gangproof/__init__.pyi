@@ -1,8 +1,8 @@
 # The names of `gangproof`. Type checkers read this file, and so does lazy_loader.
 
 from . import review as review
+from .designs.catalogue import list_specs as list_specs
 from .designs.check.api import check as check
-from .designs.check.api import simulate as simulate
 from .designs.conform.api import conform as conform
 from .designs.diff.api import diff as diff
 from .designs.drivers.api import fuzz_driver as fuzz_driver
@@ -19,12 +19,12 @@ from .designs.replay import replay as replay
 from .designs.slice import check_slice as check_slice
 from .designs.specs import Spec as Spec
 from .designs.specs import combine as combine
-from .designs.specs import list_specs as list_specs
 from .designs.specs import machine as machine
 from .designs.specs import vary as vary
 from .designs.stepping import run as run
 from .designs.stepping import show as show
 from .designs.sweeps.api import sweep as sweep
+from .designs.walks import simulate as simulate
 from .inputs.example import example as example
 from .inputs.example import examples as examples
 from .inputs.loading import load as load

@@ -29,10 +29,11 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 import gangproof
 from gangproof.designs.check.answer import headline
+from gangproof.designs.check.result import Checked
 from gangproof.designs.drivers.api import FuzzedDriver
 from gangproof.designs.drivers.hypothesis_settings import fuzz_with_settings
 from gangproof.designs.prove.proof_text import caution_text
-from gangproof.runtime.arguments import value_text
+from gangproof.runtime.arguments import fields_of, value_text
 from model.explain.evidence import with_evidence
 from model.explore import explore
 from model.language import Machine
@@ -41,7 +42,7 @@ from model.language.terms.properties import NO_FAULT
 from model.parameters.ranges.between import is_range
 from model.results.main_properties import main_properties
 from model.results.trace import Value
-from model.results.verdict import Outcome, Verdict, leading_violation
+from model.results.verdict import Outcome, leading_violation
 from specs._support.loading import find_function, load_spec
 from specs._support.own_mutants import load_mutants
 from specs._support.trials import Fate, tried
@@ -80,7 +81,7 @@ def machine_of(spec: Spec, **parameters: Any) -> Machine:
 
 
 @overload
-def assert_holds(spec: Spec, *, any_values: None = None, **options: Any) -> Verdict: ...
+def assert_holds(spec: Spec, *, any_values: None = None, **options: Any) -> Checked: ...
 @overload
 def assert_holds(spec: Spec, *, any_values: Collection[str] | Literal[True], **options: Any) -> Proved: ...
 def assert_holds(
@@ -91,7 +92,7 @@ def assert_holds(
     symmetry: bool = False,
     time_limit: float | None = None,
     **parameters: Any,
-) -> Verdict | Proved:
+) -> Checked | Proved:
     """Assert that every property, or ``only`` these, holds in all reachable states, and return the verdict.
 
     Undecided and vacuous properties fail. Without ``only``, so does an action that never fires. An invalid step, such
@@ -141,7 +142,7 @@ def assert_holds(
         raise AssertionError("\n".join([f"{verdict.spec} does not hold", *reasons, *shown]))
     if not only and verdict.outcome is not Outcome.HOLDS:
         raise AssertionError(f"{verdict.spec} does not hold\n{headline(verdict)}")
-    return verdict
+    return Checked(**fields_of(verdict))
 
 
 def _has_parameter(spec: Spec, name: str) -> bool:

@@ -13,8 +13,6 @@ from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, print_result
 from gangproof.designs.conform.api import FORMATS
 
-_STATUS = {"conforms": 0, "diverges": 1, "unknown": 3, "vacuous": 4}
-
 
 @click.command("conform")
 @click.argument("spec")
@@ -65,4 +63,4 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
         result = gangproof.conform(instance, log, **options, progress=progress)
     print_result(result, as_json, show_run=show_run)
     reports.write(lambda: of_conformance(" ".join(instance.words), log, result.machine, result))
-    return _STATUS[result.ending.value] or int(bool(result.broken))
+    return result.exit_status

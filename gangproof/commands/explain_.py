@@ -51,4 +51,4 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
     with Bar() as bar:
         result = gangproof.explain(instance.given(parameters), **options, progress=bar.update)
     print_result(result, as_json)
-    return 0 if result.reached is None else result.reached.outcome.exit_status
+    return result.exit_status

@@ -10,6 +10,7 @@ import click
 import gangproof
 from gangproof.commands.terminal import Bar, warn
 from gangproof.designs.export import FORMATS
+from gangproof.output.text import to_text
 
 
 @click.command("export")
@@ -48,7 +49,7 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
 
     Exit status: 0 written, 2 bad input or an unsupported construct.
     """
-    from gangproof.designs.check.answer import heading
+    from gangproof.designs.blocks import spec_line
     from gangproof.designs.specs import Instance
     from specs._support.subjects import subject_of
 
@@ -62,5 +63,5 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
         click.echo(str(result), nl=False)
     for note in result.notes:
         click.echo(note, err=True)
-    click.echo(heading(f"spec: {instance.machine.name}", {}, subject_of(instance.machine)), err=True)
+    click.echo(to_text([spec_line(instance.machine.name, subject_of(instance.machine))]), err=True)
     return 0

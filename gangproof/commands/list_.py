@@ -5,8 +5,9 @@ from __future__ import annotations
 import click
 
 import gangproof
-from gangproof.commands.terminal import print_answer
-from gangproof.designs.catalogue import overview_text, spec_text
+from gangproof.commands.terminal import print_answer, print_document
+from gangproof.designs.catalogue import overview
+from gangproof.output.text import to_text
 
 _LISTED_BY = {"policies": "schedule --help", "schedulers": "schedule --help", "examples": "example"}
 
@@ -23,7 +24,7 @@ def command(name: str | None, as_json: bool) -> int:
     if as_json:
         print_answer(gangproof.list_specs(name))
     elif name is None:
-        click.echo(overview_text())
+        click.echo(to_text(overview()))
     else:
-        click.echo(spec_text(gangproof.list_specs(name).specs[0]))
+        print_document(gangproof.list_specs(name))
     return 0

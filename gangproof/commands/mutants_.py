@@ -11,6 +11,7 @@ from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_generated_mutants, of_mutants
 from gangproof.commands.options import Count, Seconds, single_option
 from gangproof.commands.terminal import Bar, print_result
+from gangproof.output.text import to_text
 
 
 @click.command("mutants")
@@ -52,8 +53,7 @@ def command(
 
     Exit status: 0 all are caught, 1 a mutant survives, 2 bad input, 3 unknown (a time limit was reached).
     """
-    from gangproof.designs.mutants.answer import listed_text
-    from specs._support.trials import Fate
+    from gangproof.designs.mutants.answer import listed_blocks
 
     if generated:
         if spec is None or only_list or options["mutant"] or options["reported"]:
@@ -67,14 +67,13 @@ def command(
         if as_json:
             raise click.UsageError("--list cannot be combined with --json; use `gangproof list --json`")
         found = gangproof.list_mutants(spec, mutant=options["mutant"], reported=options["reported"])
-        click.echo(listed_text([(name, mutant) for (name, _), mutant in found.items()]))
+        click.echo(to_text(listed_blocks(found)))
         return 0
     with Bar() as bar:
         result = gangproof.mutants(spec, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"))
     print_result(result, as_json)
     reports.write(lambda: of_mutants(spec or "", result.mutants, result.trials))
-    fates = {each.fate for each in result.trials}
-    return 1 if Fate.SURVIVES in fates else 3 if Fate.UNKNOWN in fates else 0
+    return result.exit_status
 
 
 def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any]) -> int:
@@ -91,4 +90,4 @@ def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: R
         )
     print_result(result, as_json)
     reports.write(lambda: of_generated_mutants(result))
-    return result.outcome.exit_status
+    return result.exit_status

@@ -37,4 +37,4 @@ def command(spec: str, parameters: tuple[str, ...], trace: Path, as_json: bool) 
 
     result = gangproof.replay(Instance.parse(spec, parameters), trace)
     print_result(result, as_json)
-    return 0 if result.problem is None else 1
+    return result.exit_status

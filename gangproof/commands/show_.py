@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 import gangproof
-from gangproof.commands.terminal import print_answer, warn
+from gangproof.commands.terminal import print_answer, print_document, warn
 
 
 @click.command("show")
@@ -26,6 +26,6 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool) -> int:
     if as_json:
         print_answer(listing)
     else:
-        click.echo(listing.text())
+        print_document(listing)
         warn(listing.warnings)
     return 0

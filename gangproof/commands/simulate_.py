@@ -180,4 +180,4 @@ def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | No
 
         result = gangproof.simulate(instance, **options, progress=progress)
     print_result(result, as_json, shown=shown)
-    return result.outcome.exit_status
+    return result.exit_status

@@ -36,4 +36,4 @@ def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bo
     with Bar() as bar:
         result = gangproof.check_slice(Instance.parse(spec, parameters), max_states=max_states, progress=bar.update)
     print_result(result, as_json)
-    return 0 if result.is_slice else 1
+    return result.exit_status

@@ -49,10 +49,9 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
     Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
     hold.
     """
-    from gangproof.designs.sweeps.points import EXIT_STATUS
 
     with Bar() as bar:
         result = gangproof.sweep(spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} sets"))
     print_result(result, as_json, symmetry=options["symmetry"])
     reports.write(lambda: of_sweep(result, options["symmetry"]))
-    return EXIT_STATUS[result.worst.verdict]
+    return result.exit_status

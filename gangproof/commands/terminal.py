@@ -68,6 +68,11 @@ def print_answer(result: object, shown: str | None = None) -> None:
     click.echo(_indented(answer, ensure_ascii=not utf8))
 
 
+def print_document(result: Answer, **options: Any) -> None:
+    """Print the text of a result, without the warnings that it does not state itself."""
+    click.echo(to_text(without_notices(result, **options)))
+
+
 def _indented(answer: object, *, ensure_ascii: bool) -> str:
     """msgspec indents several times faster. Only the large answers about clusters gain more than its import takes."""
     if msgspec := sys.modules.get("msgspec"):
@@ -90,7 +95,7 @@ def print_result(result: object, as_json: bool, *, warnings: Sequence[str] | Non
     if as_json:
         print_answer(result, options.get("shown"))
     elif isinstance(result, Answer):
-        click.echo(to_text(without_notices(result, **options)))
+        print_document(result, **options)
     else:
         click.echo(command_text(result, **options))
     for kind, fault in faults_of(result):

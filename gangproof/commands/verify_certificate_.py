@@ -9,7 +9,7 @@ import click
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_certificate
 from gangproof.commands.options import Seconds
-from gangproof.commands.terminal import Bar, print_answer, warn
+from gangproof.commands.terminal import Bar, print_answer, print_document, warn
 
 
 @click.command("verify-certificate")
@@ -32,7 +32,6 @@ def command(
 
     Exit status: 0 verified, 1 refused, 2 bad input, 3 unknown.
     """
-    from gangproof.designs.prove.certificate_text import certificate_text
     from gangproof.designs.prove.proof_text import assumed
     from gangproof.designs.prove.rechecking import verify_certificate
     from gangproof.designs.specs import Instance
@@ -50,5 +49,5 @@ def command(
     if as_json:
         print_answer(result)
     else:
-        click.echo(certificate_text(result))
-    return result.answer.exit_status
+        print_document(result)
+    return result.exit_status

@@ -1,17 +1,24 @@
-"""The bundled specs as text."""
+"""``list``: the bundled specs and their parameters."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from dataclasses import dataclass
 from enum import Enum
-from typing import Final
+from typing import Any, Final, TypedDict
 
-from gangproof.designs.specs import SpecInfo, summary_of
-from gangproof.output.text import counted, paragraph, table
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Lines, Section, Table
+from gangproof.output.json_views import View, each
+from gangproof.output.text import counted
+from gangproof.runtime.errors import UsageError
 from model.language.terms.parameters import spelled
 from model.results.wording import typed
+from specs._support.editions import EDITION, editions
+from specs._support.loading import find_function, load_spec
 from specs._support.meanings import meanings
-from specs._support.parameters import Parameter, shown
-from specs.registry import SHIPPED, SOURCE_DESIGNS
+from specs._support.parameters import Parameter, parameters_of, shown
+from specs.registry import SHIPPED, SOURCE_DESIGNS, mutants
 
 _BEYOND_THE_DESIGN: Final = {
     "yunikorn": "has the same rules, with capacity=2 instead of 3",
@@ -23,43 +30,117 @@ _BEYOND_THE_DESIGN: Final = {
 """How each name, without parameters, differs from its design.py."""
 
 
-def overview_text() -> str:
-    """Return a line or two for each spec."""
+@dataclass(frozen=True, slots=True)
+class SpecInfo:
+    """A bundled spec. The actions and properties are those of all its editions."""
+
+    name: str
+    doc: str
+    parameters: tuple[Parameter, ...]
+    actions: tuple[str, ...]
+    properties: tuple[str, ...]
+    mutants: tuple[str, ...]
+
+
+class _ByEdition(TypedDict, total=False):
+    by_edition: dict[str, Any]
+
+
+class ParameterJson(_ByEdition):
+    """A parameter. by_edition has its defaults if editions differ."""
+
+    name: str
+    kind: str
+    default: Any
+
+
+def _parameter_json(parameter: Parameter) -> ParameterJson:
+    entry: ParameterJson = {"name": parameter.name, "kind": parameter.kind, "default": shown(parameter.default)}
+    if parameter.by_edition:
+        entry["by_edition"] = {edition: shown(value) for edition, value in parameter.by_edition.items()}
+    return entry
+
+
+_SPEC = View(
+    "Spec", "A bundled spec.", "name doc actions properties mutants", parameters=each("parameters", _parameter_json)
+)
+
+
+CATALOGUE = View("ListAnswer", "The bundled specs.", specs=each("specs", _SPEC))
+
+
+@dataclass(frozen=True, slots=True)
+class Catalogue(Answer):
+    """The bundled specs."""
+
+    specs: tuple[SpecInfo, ...]
+
+    json_format = Json("list", CATALOGUE)
+
+    def document(self) -> Iterator[Block]:
+        """Yield the parameters of one spec, or a line or two for each of several."""
+        return _one_spec(self.specs[0]) if len(self.specs) == 1 else overview()
+
+
+def list_specs(name: str | None = None) -> Catalogue:
+    """List the bundled specs, or only ``name``, with their parameters, actions, properties and mutants."""
+    if name is not None and name not in SHIPPED:
+        raise UsageError(f"no bundled spec is named {name!r}; choose one of {', '.join(SHIPPED)}")
+    return Catalogue(tuple(map(_info, SHIPPED if name is None else [name])))
+
+
+def summary_of(name: str) -> str:
+    """Return the first line of a bundled spec's description."""
+    return (find_function(name).__doc__ or "").strip().splitlines()[0]
+
+
+def _info(name: str) -> SpecInfo:
+    function = find_function(name)
+    machines = [load_spec(name, [f"{EDITION}={each}"]) for each in editions(function)] or [load_spec(name)]
+    return SpecInfo(
+        name,
+        summary_of(name),
+        tuple(parameters_of(function)),
+        tuple(dict.fromkeys(action.name for each in machines for action in each.actions)),
+        tuple(dict.fromkeys(claim.name for each in machines for claim in each.properties)),
+        tuple(each.name for each in mutants(name)),
+    )
+
+
+def overview() -> Iterator[Block]:
+    """Yield a line or two for each spec. This builds none of them."""
     first = "reservation"
     groups = {
         "start here": [first],
         "source design": SOURCE_DESIGNS,
         "other spec": [name for name in SHIPPED if name not in (first, *SOURCE_DESIGNS)],
     }
-    tables = [table([title, "about"], [(name, summary_of(name)) for name in names]) for title, names in groups.items()]
-    differences = [paragraph(f"  {name} {text}.", indent="    ") for name, text in _BEYOND_THE_DESIGN.items()]
-    tables.append(
-        "\n".join(["NAME:design is the design.py of a source design. Compared with that file,", *differences])
-    )
-    next_steps = (
-        "`gangproof list NAME` explains a spec and its parameters.\n"
-        f"`gangproof example {first}` gives you a copy to edit."
-    )
-    return "\n\n".join([*tables, next_steps])
+    for title, names in groups.items():
+        yield Table((title, "about"), [(name, summary_of(name)) for name in names])
+    differences = Lines([f"{name} {text}." for name, text in _BEYOND_THE_DESIGN.items()])
+    yield Section("NAME:design is the design.py of a source design. Compared with that file,", [differences])
+    next_steps = [
+        "`gangproof list NAME` explains a spec and its parameters.",
+        f"`gangproof example {first}` gives you a copy to edit.",
+    ]
+    yield Lines(next_steps)
 
 
-def spec_text(entry: SpecInfo) -> str:
-    """Return the parameters of a spec, and the commands that show its other parts."""
-    lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  ")]
+def _one_spec(entry: SpecInfo) -> Iterator[Block]:
+    yield Lines([f"{entry.name}: {entry.doc}"])
     if difference := _BEYOND_THE_DESIGN.get(entry.name):
-        lines += ["", paragraph(f"Compared with its design.py ({entry.name}:design), it {difference}.")]
-    lines += ["", "Parameters:"]
+        yield f"Compared with its design.py ({entry.name}:design), it {difference}."
     parameters = {parameter.name: parameter for parameter in entry.parameters}
-    for names, meaning in meanings(entry.name):
-        group = "; ".join(_parameter(parameters[name]) for name in names)
-        lines.append(paragraph(f"  {group}", indent="  "))
-        lines.append(paragraph(f"      {meaning}", indent="      "))
-    lines += [
-        "",
+    groups = [
+        Section("; ".join(_parameter(parameters[name]) for name in names), [Section("", [meaning])])
+        for names, meaning in meanings(entry.name)
+    ]
+    yield Section("Parameters:", groups)
+    next_steps = [
         f"`gangproof show {entry.name}` prints its actions and properties.",
         f"`gangproof mutants {entry.name} --list` lists its {counted(len(entry.mutants), 'mutant')}.",
     ]
-    return "\n".join(lines)
+    yield Lines(next_steps)
 
 
 def _parameter(parameter: Parameter) -> str:

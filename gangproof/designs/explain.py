@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, Literal, TypedDict
 
+from gangproof.designs.blocks import spec_line
+from gangproof.designs.guards import guard_blocks
+from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Spec, check_properties, current_machine, header, takes_parameters
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Headline
 from gangproof.runtime.arguments import bytes_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress, states
@@ -17,14 +21,66 @@ from model.explain.reach import Reached, nearest
 from model.explain.scenes import illustrated
 from model.explore import Progress, explore
 from model.language import Machine
+from model.results.json_types import EnablingJson, SpecJson, StepJson
 from model.results.trace import Trace
+from model.results.trace_blocks import TraceBlock
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Semantics, State
 from specs._support.subjects import subject_of
 
 
+class ReachedJson(TypedDict):
+    """The search for a state that satisfies condition."""
+
+    condition: str
+    verdict: Literal["reached", "unreachable", "unknown"]
+    how: str
+    states: int
+    trace_note: str | None
+    trace: list[StepJson]
+
+
+class ActionJson(EnablingJson):
+    """Whether an action is enabled in the state that place describes."""
+
+    place: str
+
+
+class ExplainAnswer(SpecJson):
+    """state answers --state and action answers --action. action is also null if no such state was found."""
+
+    state: ReachedJson | None
+    action: ActionJson | None
+
+
+def explain_answer(result: Explained) -> ExplainAnswer:
+    """Write the answer of ``explain``."""
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "state": None if result.reached is None else _reached(result.condition or "", result.reached),
+        "action": None if result.enabling is None else {"place": result.place, **result.enabling.to_json()},
+    }
+
+
+def _reached(condition: str, reached: Reached) -> ReachedJson:
+    outcome = reached.outcome
+    return {
+        "condition": condition,
+        "verdict": "reached"
+        if outcome is Outcome.HOLDS
+        else "unknown"
+        if outcome is Outcome.UNKNOWN
+        else "unreachable",
+        "how": reached.how,
+        "states": reached.states,
+        "trace_note": reached.note,
+        "trace": steps_json(reached.trace),
+    }
+
+
 @dataclass(frozen=True, slots=True)
-class Explained(Viewed):
+class Explained(Answer):
     """``reached`` is the search for ``condition``. ``enabling`` is the action's guard in the state at ``place``."""
 
     spec: str
@@ -35,6 +91,31 @@ class Explained(Viewed):
     place: str
     about: str = field(default="", repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
+
+    json_format = Json("explain", explain_answer)
+
+    @property
+    def exit_status(self) -> int:
+        """That of the search for the state, if there is one."""
+        return 0 if self.reached is None else self.reached.outcome.exit_status
+
+    def document(self) -> Iterator[Block]:
+        """Yield the run to the state, and why the action is enabled there or not."""
+        if (reached := self.reached) is not None:
+            yield Headline(_headline(self.condition or "", reached))
+            if reached.trace is not None:
+                yield TraceBlock(reached.trace, as_table=True)
+                yield "" if reached.note is None else f"Note on this trace: {reached.note}."
+        if self.enabling is not None:
+            yield from guard_blocks(self.enabling, self.place)
+        yield spec_line(self.spec, self.about)
+
+
+def _headline(condition: str, reached: Reached) -> str:
+    if reached.outcome is Outcome.UNKNOWN:
+        return f"UNKNOWN: {condition}: {reached.how}."
+    answer, rest = reached.how.split(maxsplit=1)
+    return f"{answer.upper()} {rest}: {condition}"
 
 
 @takes_parameters

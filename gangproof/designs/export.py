@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
@@ -11,7 +11,9 @@ from networkx import MultiDiGraph
 
 from gangproof.designs import specs
 from gangproof.designs.specs import Instance, Spec, current_machine, takes_parameters
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import IN_PYTHON, Answer
+from gangproof.output.diagrams import diagram
+from gangproof.output.document import Block, Code, Details, Figure
 from gangproof.runtime.arguments import StrPath, check_choice
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, make_directory, write_files
@@ -30,7 +32,7 @@ FORMATS: Final = ("dot", "mermaid", "markdown", "tla", "promela")
 
 
 @dataclass(frozen=True, slots=True)
-class Exported(Viewed):
+class Exported(Answer):
     """The exported text. ``notes`` name the properties that were omitted, and other differences."""
 
     name: str
@@ -44,6 +46,15 @@ class Exported(Viewed):
     """A diagram in Graphviz's language, which a notebook draws."""
     warnings: tuple[str, ...] = field(default=(), kw_only=True, repr=False, compare=False)
     """Those of the spec."""
+
+    notebook_options = IN_PYTHON
+
+    def document(self, *, in_python: bool = False) -> Iterator[Block]:
+        """Yield the life cycles as a diagram, and the exported text."""
+        if self.dot:
+            yield Figure(f"The life cycles of {self.name}", lambda: diagram(self.dot))
+        yield from self.notes
+        yield Details("Source", lambda: [Code(self.text)]) if self.dot and in_python else Code(self.text)
 
     def __str__(self) -> str:
         if self.configuration is None:

@@ -5,17 +5,22 @@ from __future__ import annotations
 import base64
 import hashlib
 import logging
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.designs.check.answer import instance_text
+from gangproof.output.answer import without_times
+from gangproof.output.document import Block, Embedded
+from gangproof.output.html import to_page
 from gangproof.output.views import bundle
+from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.version import __version__
 from model.results.display import environment
 from model.results.display.strips import frames
-from model.results.headline import finding_text
-from model.results.verdict import Outcome, Verdict
+from model.results.trace_blocks import TraceBlock
+from model.results.verdict import Outcome
 
 if TYPE_CHECKING:
     from model.difference import Difference
@@ -23,6 +28,53 @@ if TYPE_CHECKING:
     from model.results.trace import Trace
 
 MAX_CHARTED_STEPS = 200
+
+
+def spec_page(title: str, blocks: Iterable[Block], machines: Sequence[Machine]) -> str:
+    """Return a document as a page, with a player in place of each run. ``machines`` describe the actions."""
+    docs = {action.name: action.doc.partition("\n\n")[0] for machine in machines for action in machine.actions}
+    shown: list[Block] = []
+    players: list[_Player] = []
+    for block in without_times(blocks):
+        if isinstance(block, TraceBlock):
+            players.append(_Player(**fields_of(block), number=len(players) + 1, docs=docs))
+            shown.append(players[-1])
+        else:
+            shown.append(block)
+    if len(players) > 1:
+        shown.insert(shown.index(players[0]), _Links(players))
+    for error in dict.fromkeys(player.trace.illustration.error for player in players if player.trace.illustration):
+        if error:
+            logging.getLogger(__name__).warning("warning: a run on the page has no picture: %s", error)
+    script = (Path(__file__).with_name("templates") / "player.js").read_text(encoding="utf-8")
+    return to_page(title, shown, script=script if players else "")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Player(TraceBlock):
+    number: int
+    docs: Mapping[str, str]
+
+    def html(self) -> str:
+        template = environment("gangproof.designs").get_template("player.html.j2")
+        return template.render(run=self, frames=frames, MAX_CHARTED_STEPS=MAX_CHARTED_STEPS)
+
+
+@dataclass(frozen=True, slots=True)
+class _Links(Embedded):
+    """The runs of a page. No other format has them all."""
+
+    players: Sequence[_Player]
+
+    def text(self, width: int) -> str:
+        return ""
+
+    def markdown(self) -> str:
+        return ""
+
+    def html(self) -> str:
+        items = (f'<li><a href="#run-{player.number}">{escape(player.title)}</a></li>' for player in self.players)
+        return f"<ul>{''.join(items)}</ul>"
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,23 +92,6 @@ class _Run:
     def docs(self) -> dict[str, str]:
         """The summary of each action."""
         return {each.name: " ".join(each.doc.partition("\n\n")[0].split()) for each in self.machine.actions}
-
-
-def check_page(machine: Machine, verdict: Verdict) -> str:
-    """Return the page of a verdict."""
-    violated = [each for each in verdict.properties if each.outcome is Outcome.VIOLATED]
-    runs = []
-    for result in sorted(violated, key=lambda result: result is not verdict.leading_violation):
-        if result.trace is not None:
-            part = verdict.scope_of(result)
-            title = f"A run that violates {result.name}"
-            if part is not None and not verdict.has_chosen_sets:
-                title += f", in the scope {part.scope.name}"
-            elif part is not None and part.verdict.changed_parameters:
-                title += instance_text(", at", part.verdict.changed_parameters)
-            runs.append(_Run(title, result.trace, part.machine if part else machine, result.name, result.note or ""))
-    reason = finding_text(verdict)
-    return _page("check.html.j2", runs, it=verdict, title=verdict.spec, reason=reason)
 
 
 def diff_page(found: Difference) -> str:

@@ -5,13 +5,17 @@ from __future__ import annotations
 import contextlib
 import json
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
+from gangproof.designs.blocks import spec_line
+from gangproof.designs.guards import guard_blocks
+from gangproof.designs.json import steps_json
 from gangproof.designs.specs import Instance, Spec, command_words, current_machine, header, takes_parameters
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Heading, Headline
 from gangproof.runtime.arguments import StrPath, fields_of
 from gangproof.runtime.errors import UserError
 from model.conform.replay import Replayed, replay_itf
@@ -24,13 +28,39 @@ from model.language.storage.carried import earlier_form, is_stamped
 from model.language.storage.upgrades import EARLIER, NeedsMigration, earlier_spec_warning, present_parameters
 from model.parameters.tuples import is_numeric
 from model.results.errors import FileError, QueryError
+from model.results.json_types import SpecJson, StepJson
+from model.results.trace import in_steps
+from model.results.trace_blocks import TraceBlock
 from model.results.wording import format_values
 from model.semantics import Semantics
 from specs._support.subjects import subject_of
 
 
+class ReplayAnswer(SpecJson):
+    """Whether a trace is a run of the spec. trace is its valid prefix; first_wrong_step is 0 for the initial state."""
+
+    verdict: Literal["run", "no run"]
+    steps: int
+    first_wrong_step: int | None
+    problem: str | None
+    trace: list[StepJson]
+
+
+def replay_answer(result: Replay) -> ReplayAnswer:
+    """Write the answer of ``replay``."""
+    return {
+        "spec": result.spec,
+        "parameters": result.parameters,
+        "verdict": "run" if result.problem is None else "no run",
+        "steps": result.steps,
+        "first_wrong_step": result.step,
+        "problem": result.problem,
+        "trace": steps_json(result.trace),
+    }
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Replay(Replayed, Viewed):
+class Replay(Answer, Replayed):
     """``problem`` is None for a valid run. Otherwise ``step`` is the first invalid step, and ``trace`` leads to it."""
 
     spec: str
@@ -40,6 +70,29 @@ class Replay(Replayed, Viewed):
     warnings: tuple[str, ...] = ()
     about: str = field(default="", repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
+
+    json_format = Json("replay", replay_answer)
+
+    @property
+    def exit_status(self) -> int:
+        """1 unless the trace is a run of the spec."""
+        return 0 if self.problem is None else 1
+
+    def document(self) -> Iterator[Block]:
+        """Yield the verdict, the guard of a disabled action, and the valid part of the run."""
+        if self.problem is None:
+            yield Headline(f"VALID run of {self.spec}: {in_steps(self.steps)}")
+        else:
+            yield Headline(f"INVALID run of {self.spec}: {self.problem}")
+        if (trace := self.trace) is not None:
+            if self.disabled is not None:
+                yield from guard_blocks(self.disabled, f"after step {len(trace)}")
+            if self.problem is not None:
+                yield Heading("valid prefix")
+            if trace.violated:
+                yield f"This run violates {trace.violated}{f': {trace.claim}' if trace.claim else '.'}"
+            yield TraceBlock(trace, as_table=not trace.violated)
+        yield spec_line(self.spec, self.about)
 
 
 @takes_parameters

@@ -6,11 +6,9 @@ import difflib
 import functools
 import inspect
 from collections.abc import Callable, Collection, Iterable, Mapping
-from dataclasses import dataclass
 from typing import Any, ParamSpec, TypeAlias, TypeVar
 
 from gangproof.designs.spec_functions import how_to_pass, needs_a_function
-from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import check_limits, value_text
 from gangproof.runtime.errors import UnknownKeyError, UsageError
 from model.language import Machine, SpecError, Variation
@@ -18,12 +16,9 @@ from model.language import combine as combine_machine
 from model.language.terms.properties import BUILT_IN
 from model.language.variations.variation import UNNAMED
 from specs._support.assuming import assuming
-from specs._support.editions import EDITION, editions
 from specs._support.loading import Instance as Instance
-from specs._support.loading import SpecLoadError, build_spec, find_function, load_spec
-from specs._support.parameters import Parameter, parameters_of
+from specs._support.loading import SpecLoadError, build_spec
 from specs._support.reloading import note_scripts
-from specs.registry import SHIPPED, mutants
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -153,47 +148,3 @@ def check_properties(built: Machine, names: Iterable[str | None], *in_scopes: Ma
 def header(built: Machine) -> Mapping[str, Any]:
     """Return the ``spec`` and ``parameters`` fields of a result."""
     return {"spec": built.name, "parameters": dict(built.parameters)}
-
-
-@dataclass(frozen=True, slots=True)
-class SpecInfo:
-    """A bundled spec. The actions and properties are those of all its editions."""
-
-    name: str
-    doc: str
-    parameters: tuple[Parameter, ...]
-    actions: tuple[str, ...]
-    properties: tuple[str, ...]
-    mutants: tuple[str, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class Catalogue(Viewed):
-    """The bundled specs."""
-
-    specs: tuple[SpecInfo, ...]
-
-
-def list_specs(name: str | None = None) -> Catalogue:
-    """List the bundled specs, or only ``name``, with their parameters, actions, properties and mutants."""
-    if name is not None and name not in SHIPPED:
-        raise UsageError(f"no bundled spec is named {name!r}; choose one of {', '.join(SHIPPED)}")
-    return Catalogue(tuple(map(_info, SHIPPED if name is None else [name])))
-
-
-def summary_of(name: str) -> str:
-    """Return the first line of a bundled spec's description."""
-    return (find_function(name).__doc__ or "").strip().splitlines()[0]
-
-
-def _info(name: str) -> SpecInfo:
-    function = find_function(name)
-    machines = [load_spec(name, [f"{EDITION}={each}"]) for each in editions(function)] or [load_spec(name)]
-    return SpecInfo(
-        name,
-        summary_of(name),
-        tuple(parameters_of(function)),
-        tuple(dict.fromkeys(action.name for each in machines for action in each.actions)),
-        tuple(dict.fromkeys(claim.name for each in machines for claim in each.properties)),
-        tuple(each.name for each in mutants(name)),
-    )

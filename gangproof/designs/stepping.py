@@ -2,22 +2,76 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 from types import EllipsisType
+from typing import TypedDict
 
 from gangproof.designs.specs import Spec, current_machine, machine
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Code
+from gangproof.runtime.arguments import fields_of
 from gangproof.runtime.errors import UsageError
 from model.explain.listing import Listing, listing
 from model.explain.stepping import Run
+from model.results.json_types import SpecJson
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict
 from specs._support.subjects import subject_of
 
 
-def show(spec: Spec, /, **parameters: object) -> Listing:
+class DeclarationJson(TypedDict):
+    """A sort, enum, constant, variable, action, property or helper. at is its file and line."""
+
+    kind: str
+    name: str
+    head: str
+    doc: str
+    lines: Sequence[str]
+    at: str | None
+
+
+class ShowAnswer(SpecJson):
+    """A spec as it is built for its parameters."""
+
+    parts: list[DeclarationJson]
+    warnings: Sequence[str]
+
+
+def show_answer(result: Listing) -> ShowAnswer:
+    """Write the answer of ``show``."""
+    parts: list[DeclarationJson] = [
+        {
+            "kind": p.kind,
+            "name": p.name,
+            "head": p.head,
+            "doc": p.doc,
+            "lines": p.lines,
+            "at": str(p.at) if p.at else None,
+        }
+        for p in result.parts
+    ]
+    return {"spec": result.spec, "parameters": result.parameters, "parts": parts, "warnings": result.warnings}
+
+
+@dataclass(frozen=True, slots=True)
+class Shown(Answer, Listing):
+    """The parts of a machine. ``result[name]`` is one action or property, with its helpers."""
+
+    json_format = Json("show", show_answer)
+
+    def document(self) -> Iterator[Block]:
+        """Yield the listing."""
+        yield Code(self.text())
+
+    def __repr__(self) -> str:
+        return str(self)
+
+
+def show(spec: Spec, /, **parameters: object) -> Shown:
     """List a spec as it is built: parameters and the branches on them are resolved, and helpers keep their names."""
     built = machine(spec, **parameters)
-    return replace(listing(built), about=subject_of(built))
+    return Shown(**fields_of(replace(listing(built), about=subject_of(built))))
 
 
 def run(

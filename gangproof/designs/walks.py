@@ -1,50 +1,56 @@
-"""The result of random walks as text."""
+"""``simulate`` for a spec: random walks, which can find a violation but prove nothing."""
 
 from __future__ import annotations
 
-from gangproof.designs.check.answer import also_violated, heading, trace_text
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+
+import model.explore
+from gangproof.designs.blocks import also_violated, claim_sentences, heading, run_blocks
 from gangproof.designs.check.coverage import never_taken
-from gangproof.output.text import counted, paragraph, table
-from model.language import Machine
+from gangproof.designs.check.exploring import explained
+from gangproof.designs.specs import Spec, machine, takes_parameters
+from gangproof.output.answer import IN_PYTHON, Answer, Json
+from gangproof.output.document import Block, Headline, Lines, Status, Table
+from gangproof.output.text import counted
+from gangproof.runtime import progress as progress_bar
+from gangproof.runtime.arguments import fields_of
+from gangproof.runtime.errors import UsageError
+from gangproof.runtime.progress import shows_progress
 from model.results.simulation import Simulation
 from model.results.verdict import Outcome, changed
+from specs._support.subjects import subject_of
 
 
-def walks_text(answer: Simulation, shown: str | None = None) -> str:
-    """Return the text of ``simulate`` for a spec."""
-    return simulation_text(None, answer, shown)
+@dataclass(frozen=True, slots=True)
+class Walked(Answer, Simulation):
+    """The properties that the walks have violated, and how far they went."""
 
+    json_format = Json("simulate", Simulation.to_json)
+    notebook_options = IN_PYTHON
 
-def simulation_text(machine: Machine | None, answer: Simulation, shown: str | None = None) -> str:
-    """Return the verdict, the trace of ``shown`` or of the violation, the properties, and the coverage."""
-    seen = answer.seen
-    parts = [
-        heading(
-            answer.spec,
-            changed(answer.parameters, answer.defaults if machine is None else machine.defaults),
-            answer.about,
-        ),
-        paragraph(headline(answer), indent="  "),
-    ]
-    trace_of = answer[shown] if shown else answer.leading_violation
-    if trace_of is not None:
-        parts += ["", *trace_text(machine, trace_of)]
-        if trace_of.trace is not None:
-            parts += ["", "The trace was shortened; there may be a shorter one."]
-    parts += also_violated(answer.properties, trace_of)
-    parts += [
-        "",
-        table(
-            ["property", "kind", "verdict", "because"],
-            [(p.name, p.kind, _verdict(p.kind, p.outcome), p.how) for p in answer.properties],
-        ),
-        "",
-        table(["action", "taken"], [(name, f"{n:,}") for name, n in seen.actions.items()]),
-    ]
-    never = never_taken(seen.values)
-    if never:
-        parts += ["", paragraph(f"Values never reached: {never}.", indent="  ")]
-    return "\n".join(parts)
+    @property
+    def exit_status(self) -> int:
+        """That of the outcome."""
+        return self.outcome.exit_status
+
+    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
+        """Yield the verdict, the trace of ``shown`` or of the violation, the properties, and the coverage."""
+        yield Lines(
+            [heading(self.spec, changed(self.parameters, self.defaults), self.about), Headline(_headline(self))]
+        )
+        told = self[shown] if shown else self.leading_violation
+        if told is not None:
+            yield Lines(claim_sentences(told))
+            yield from run_blocks(told)
+            if told.trace is not None:
+                yield "The trace was shortened; there may be a shorter one."
+        yield also_violated(self.properties, told, 'result["NAME"]' if in_python else "--property NAME")
+        rows = [(p.name, p.kind, Status(_verdict(p.kind, p.outcome)), p.how) for p in self.properties]
+        yield Table(("property", "kind", "verdict", "because"), rows)
+        yield Table(("action", "taken"), [(name, f"{count:,}") for name, count in self.seen.actions.items()])
+        if never := never_taken(self.seen.values):
+            yield Lines([f"Values never reached: {never}."])
 
 
 def _verdict(kind: str, outcome: Outcome) -> str:
@@ -53,7 +59,7 @@ def _verdict(kind: str, outcome: Outcome) -> str:
     return outcome.value
 
 
-def headline(answer: Simulation) -> str:
+def _headline(answer: Simulation) -> str:
     """Return the verdict, and how far the walks went."""
     seen = answer.seen
     violation = answer.leading_violation
@@ -69,4 +75,32 @@ def headline(answer: Simulation) -> str:
     )
 
 
-__all__ = ["simulation_text"]
+@takes_parameters
+@shows_progress(lambda walks, steps: progress_bar.Status(f"{walks:,} walks  {steps:,} steps"))
+def simulate(
+    spec: Spec,
+    /,
+    *,
+    walks: int = 1_000,
+    steps: int = 100,
+    seed: int = 0,
+    time_limit: float | None = None,
+    threads: int | None = None,
+    progress: Callable[[int, int], None] | None = None,
+    **parameters: object,
+) -> Walked:
+    """Look for violations along random walks. Walks never prove a property. For clusters, see `simulate_cluster`."""
+    built = machine(spec, **parameters)
+    if steps < 1 or seed < 0:
+        raise UsageError("`steps` must be positive, and `seed` must not be negative")
+    found = model.explore.simulate(
+        built, walks=walks, steps=steps, seed=seed, time_limit=time_limit, threads=threads, progress=progress
+    )
+    found = replace(
+        found,
+        about=subject_of(built),
+        defaults=built.defaults,
+        properties=explained(built, found.properties),
+        warnings=built.warnings,
+    )
+    return Walked(**fields_of(found))

@@ -7,6 +7,7 @@ import enum
 import re
 from collections.abc import Callable, Iterable, Mapping, Sized
 from dataclasses import dataclass
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from gangproof.output.document import Block, Headline, Lines, edited
@@ -15,6 +16,8 @@ from gangproof.output.notices import alarm_of, slips_of, unsaid
 from gangproof.output.owners import owner_names
 from gangproof.output.text import to_text
 
+IN_PYTHON: Final = MappingProxyType({"in_python": True})
+"""The usual `Answer.notebook_options`."""
 _TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
 
 
@@ -58,9 +61,7 @@ class Answer:
 
     def markdown(self) -> str:
         """Return the answer as a comment that is fit to post."""
-        from gangproof.output.markdown import to_markdown
-
-        return to_markdown(without_times(with_notices(self))) + "\n"
+        return as_markdown(self)
 
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         from gangproof.output.html import to_html
@@ -71,6 +72,9 @@ class Answer:
     def _repr_html_(self) -> str:
         return self._repr_mimebundle_()["text/html"]
 
+    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
+        printer.text(to_text(without_times(with_notices(self, **self.notebook_options))))
+
     if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
 
         def __getattr__(self, name: str) -> Any:
@@ -79,6 +83,13 @@ class Answer:
                 return object.__getattribute__(self, name)
             public = ", ".join(known for known in dir(self) if not known.startswith("_"))
             raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}; it has {public}")
+
+
+def as_markdown(result: Answer, **options: Any) -> str:
+    """Return the document with its warnings as Markdown."""
+    from gangproof.output.markdown import to_markdown
+
+    return to_markdown(without_times(with_notices(result, **options))) + "\n"
 
 
 def without_notices(result: Answer, **options: Any) -> list[Block]:

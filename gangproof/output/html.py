@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import functools
 import hashlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from html import escape
 from pathlib import Path
 from textwrap import dedent
@@ -41,7 +41,7 @@ def to_html(blocks: Iterable[Block]) -> str:
     return f'<div class="gp tex2jax_ignore mathjax_ignore"><style>{style}</style>\n{_blocks(blocks)}\n</div>'
 
 
-def to_page(title: str, blocks: Iterable[Block], *, script: str = "") -> str:
+def to_page(title: str, blocks: Sequence[Block], *, script: str = "") -> str:
     """Return a page. It may load nothing, and run only ``script``."""
     policy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:"
     if script:
@@ -52,7 +52,7 @@ def to_page(title: str, blocks: Iterable[Block], *, script: str = "") -> str:
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="{policy}">
-<title>{escape(title)}</title>
+<title>{escape(_verdict(blocks) + title)}</title>
 <style>{_style("tables.css")}{_style("page.css")}</style>
 </head>
 <body class="gp">
@@ -63,6 +63,16 @@ def to_page(title: str, blocks: Iterable[Block], *, script: str = "") -> str:
 </body>
 </html>
 """
+
+
+def _verdict(blocks: Iterable[Block]) -> str:
+    """Return the verdict of the first headline with a colon, for the tab of a browser."""
+    for block in blocks:
+        if isinstance(block, Headline) and (status := block.split()[0]):
+            return f"{status}: "
+        if isinstance(block, Lines) and (found := _verdict(block.blocks)):
+            return found
+    return ""
 
 
 def data_uri(svg: str) -> str:

@@ -14,30 +14,20 @@ from gangproof.output.json_views import plain
 
 WRITERS: Final = {
     # By result type: the schema, and the writer, by default in this package. Names keep other engines unloaded.
-    "gangproof.designs.check.api.Checked": ("check", "gangproof.designs.json:check_answer"),
     "gangproof.placements.compare.report.ComparisonReport": ("compare", "gangproof.placements.compare.json:COMPARE"),
-    "gangproof.designs.conform.api.Conformed": ("conform", "gangproof.designs.conform.json:CONFORM"),
-    "gangproof.designs.explain.Explained": ("explain", "gangproof.designs.json:explain_answer"),
     "gangproof.placements.fuzz.api.Fuzzed": ("fuzz", "gangproof.placements.fuzz.json:FUZZ"),
     "gangproof.designs.drivers.api.FuzzedDriver": ("fuzz_driver", "gangproof.designs.drivers.json:FUZZ_DRIVER"),
-    "gangproof.designs.mutants.generated.MutationReport": (
-        "mutants_generated",
-        "gangproof.designs.mutants.generated_json:generated_mutants_answer",
-    ),
     "gangproof.placements.launches.api.LaunchComparison": (
         "compare_ray",
         "gangproof.placements.launches.json:COMPARE_RAY",
     ),
-    "gangproof.designs.mutants.api.MutantReport": ("mutants", "gangproof.designs.json:mutants_answer"),
     "gangproof.placements.over_time.result.ComparedOverTime": (
         "simulate_comparison",
         "gangproof.placements.simulate.json:OVER_TIME",
     ),
     "gangproof.review.pending.api.PendingReport": ("explain-pending", "gangproof.review.pending.json:PENDING"),
     "gangproof.placements.place.api.Placed": ("place", "gangproof.placements.place.json:PLACE"),
-    "gangproof.designs.prove.api.Proved": ("prove", "gangproof.designs.json:prove_answer"),
     "gangproof.placements.rankings.results.Ranking": ("compare_samples", "gangproof.placements.rankings.json:RANKING"),
-    "gangproof.designs.replay.Replay": ("replay", "gangproof.designs.json:replay_answer"),
     "gangproof.review.api.Reviewed": ("review", "gangproof.review.json:REVIEW"),
     "gangproof.placements.scenario.api.ScenarioReport": ("scenario", "gangproof.placements.scenario.json:SCENARIOS"),
     "gangproof.placements.schedule.api.Autoscaled": (
@@ -49,19 +39,13 @@ WRITERS: Final = {
         "simulate_cluster",
         "gangproof.placements.simulate.json:SIMULATION",
     ),
-    "gangproof.designs.slice.Refinement": ("slice", "gangproof.designs.json:slice_answer"),
-    "gangproof.designs.specs.Catalogue": ("list", "gangproof.designs.json:CATALOGUE"),
     "gangproof.placements.worst_case.api.WorstCase": (
         "compare_worst_case",
         "gangproof.placements.compare.json:WORST_CASE",
     ),
-    "gangproof.designs.sweeps.run.Sweep": ("sweep", "gangproof.designs.sweeps.json:SWEEP"),
     "model.difference.over_ranges.result.DifferenceInRanges": ("diff", "gangproof.designs.diff.json:diff_answer"),
     "model.difference.result.Difference": ("diff", "gangproof.designs.diff.json:diff_answer"),
-    "model.explain.listing.Listing": ("show", "gangproof.designs.diff.json:show_answer"),
     "gangproof.review.whatif.results.WhatIf": ("what-if", "gangproof.review.whatif.json:WHAT_IF"),
-    "model.prove.certificate.check.Checked": ("verify-certificate", "gangproof.designs.json:certificate_answer"),
-    "model.results.simulation.Simulation": ("simulate", "gangproof.designs.json:walks_answer"),
 }
 
 

@@ -7,9 +7,8 @@ import re
 import textwrap
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, Self
 
-from gangproof.output.notebook import Displayed
 from gangproof.runtime.errors import UnknownKeyError
 from model.language import Machine, VariableBase
 from model.language.data.base import View
@@ -26,10 +25,8 @@ _INDENT = "  "
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Listing(Displayed):
-    """The parts of a machine. Printing it gives the text of ``gangproof show``."""
-
-    _renderer = "model.explain.views:html"
+class Listing:
+    """The parts of a machine."""
 
     spec: str
     parameters: Mapping[str, Any]
@@ -38,10 +35,7 @@ class Listing(Displayed):
     about: str = field(default="", kw_only=True, repr=False, compare=False)
     """What the spec models, in words, such as "the design document"."""
 
-    def __repr__(self) -> str:
-        return "\n".join([self.text(), *(f"warning: {warning}" for warning in self.warnings)])
-
-    def __getitem__(self, name: str) -> Listing:
+    def __getitem__(self, name: str) -> Self:
         """Return the listing of one action or property, with the helpers that it uses directly."""
         parts = [each for each in self.parts if each.name == name]
         if not parts:

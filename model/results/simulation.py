@@ -6,7 +6,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from gangproof.output.viewed import Viewed
 from model.results.coverage import Taken, values_json
 from model.results.json_types import WalksJson
 from model.results.verdict import (
@@ -41,7 +40,7 @@ class Seen:
 
 
 @dataclass(frozen=True, slots=True)
-class Simulation(Viewed):
+class Simulation:
     """The result for one machine. ``walks`` and ``steps`` are the requested numbers; ``stopped`` says why there were
     fewer."""
 

@@ -8,7 +8,6 @@ import textwrap
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
-from warnings import warn
 
 from gangproof.output.notebook import Displayed
 from gangproof.runtime.errors import UnknownKeyError
@@ -212,14 +211,6 @@ def properties_json(properties: Sequence[PropertyVerdict]) -> list[PropertyJson]
         }
         for p in properties
     ]
-
-
-def is_true_with_warning(outcome: Outcome) -> bool:
-    """The truth value of a result. Released programs rely on True, so a result that does not hold only warns."""
-    if outcome is not Outcome.HOLDS:
-        advice = "test `result.outcome is gangproof.Outcome.HOLDS`"
-        warn(f"this result is {outcome.name}, but every result is true; {advice}", stacklevel=3)
-    return True
 
 
 def with_subject(heading: str, subject: str) -> str:

@@ -10,6 +10,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof.commands.ci.cases import Case, Place, Status, Suite
+from gangproof.output.document import Section
+from gangproof.output.text import to_text
 
 if TYPE_CHECKING:
     from gangproof.designs.mutants.generated import MutationReport
@@ -224,7 +226,7 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
 
 def of_generated_mutants(report: MutationReport) -> Suite:
     """Return a case for each generated mutant. A failure points to the line that was mutated."""
-    from gangproof.designs.mutants.generated_answer import survivor_text
+    from gangproof.designs.mutants.generated_answer import survivor_blocks
 
     statuses = {"survives": Status.FAILED, "undecided": Status.UNKNOWN}
     cases = [
@@ -235,7 +237,7 @@ def of_generated_mutants(report: MutationReport) -> Suite:
             status=statuses.get(mutant.fate.value, Status.PASSED),
             message=f"{mutant.mutation.name}: {mutant.fate.value}",
             places=(Place(mutant.mutation.file, mutant.mutation.line),),
-            details=mutant.why if mutant.trace is None else survivor_text(mutant),
+            details=mutant.why if mutant.trace is None else to_text([Section("", survivor_blocks(mutant))]),
         )
         for mutant in report.mutants
     ]
@@ -259,13 +261,13 @@ def of_sweep(found: Sweep, symmetry: bool) -> Suite:
 
 def of_conformance(spec: str, file: str, machine: Machine, found: Conformance) -> Suite:
     """Return a case for the log, and one for each property that it violates."""
-    from gangproof.designs.conform.answer import conformance_text
+    from gangproof.designs.conform.answer import conformance_blocks
 
     def place(where: str) -> Place:
         line = re.match(r"line (\d+)", where)
         return Place(file, int(line[1]) if line else None)
 
-    message, _, details = conformance_text(machine, found, show_run=False).partition("\n\n")
+    message, _, details = to_text(conformance_blocks(machine, found)).partition("\n\n")
     message = " ".join(message.split())
     at = place(found.divergence.where if found.divergence else "")
     about = "The log is a run of the spec."
@@ -346,7 +348,7 @@ def of_certificate(
     about, message = "The certificate is a valid proof for the spec.", f"{answer}: {problem}" if problem else answer
     assumed = () if certified is None else (_scope(certified.spec, certified.parameters), *_no_faults(certified.claims))
     if certified is not None and certified.is_for_any_size:
-        from gangproof.designs.prove.certificate_text import extent_text, unclaimed_text
+        from gangproof.designs.prove.certificate import extent_text, unclaimed_text
 
         assumed = (f"The proof covers {extent_text(certified, extent)}.", *unclaimed_text(certified)) if extent else ()
     return Suite(file, (Case("certificate", "certificate", about, _STATUS[answer], message, (Place(file),)),), assumed)

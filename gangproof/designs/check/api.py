@@ -3,71 +3,19 @@
 from __future__ import annotations
 
 import functools
-import pkgutil
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 
-import model.explore
-from gangproof.designs.check.exploring import Exploration, explained
+from gangproof.designs.check.exploring import Exploration
 from gangproof.designs.check.outputs import Outputs, saving_to
+from gangproof.designs.check.result import Checked
 from gangproof.designs.check.searches import OneSetOptions, Ranges, refuse_conflicts, search_for
-from gangproof.designs.reproduction.result import Manifests
 from gangproof.designs.selection import holding_own_properties
-from gangproof.designs.specs import Condition, Spec, machine, refuse_parameters, takes_parameters, with_assumption
-from gangproof.output.answer import short_repr
-from gangproof.output.viewed import attribute_or_advice
+from gangproof.designs.specs import Condition, Spec, refuse_parameters, takes_parameters, with_assumption
 from gangproof.runtime.arguments import StrPath, bytes_of, fields_of, path_of, selection_of
-from gangproof.runtime.errors import UsageError
-from gangproof.runtime.progress import Status, shows_progress, states
+from gangproof.runtime.progress import shows_progress, states
 from model.explore import Progress, Saving
-from model.results.simulation import Simulation
-from model.results.verdict import Verdict, is_true_with_warning
-from specs._support.subjects import subject_of
-
-
-@dataclass(frozen=True, slots=True, kw_only=True, repr=False)
-class Checked(Verdict):
-    """A verdict for each property. ``result[name]`` is that of one, with its trace."""
-
-    checkpoint: Path | None = None
-    """The checkpoint that this run wrote."""
-    manifests: Manifests | None = None
-    """What the option ``manifests`` wrote and found."""
-    commands: Mapping[str, str] = field(default_factory=dict, compare=False)
-    """For each property with a trace, the command or the call in Python that shows that run again."""
-    find_rows: Callable[[float | None], list[dict[str, object]]] | None = field(default=None, compare=False)
-
-    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
-        """With ranges, one row for each set that the spec accepts, for ``pandas.DataFrame``. This searches them again.
-
-        A row has the parameters with a range, and each property's verdict. Above 100,000 sets, the rows are a seeded
-        uniform sample, and a warning says so.
-        """
-        if self.find_rows is None:
-            raise UsageError("`rows` needs a check with a range, as in quota=gangproof.Between(1, 6)")
-        return self.find_rows(time_limit)
-
-    def markdown(self, name: str | None = None) -> str:
-        """Return the trace of the property ``name``, or the first counterexample, as a comment that is fit to post."""
-        told = self.leading_violation if name is None else self[name]
-        if told is None or told.trace is None:
-            raise UsageError(f"there is no trace; {f'{told.name}: {told.how}' if told else 'nothing is violated'}")
-        render = pkgutil.resolve_name("gangproof.designs.check.markdown:verdict_markdown")
-        return str(render(self, told, self.commands[told.name]))
-
-    def __bool__(self) -> bool:
-        return is_true_with_warning(self.outcome)
-
-    def __str__(self) -> str:
-        text: str = pkgutil.resolve_name("gangproof.designs.check.answer:summary_text")(self)
-        return text
-
-    __repr__ = short_repr
-    _repr_pretty_ = Verdict._repr_pretty_  # IPython would prefer a __repr__ of this class
-    if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
-        __getattr__ = attribute_or_advice
+from model.results.verdict import Verdict
 
 
 @takes_parameters
@@ -156,15 +104,17 @@ def check(
     verdict = search.run(exploration)
     verdict = replace(verdict, own_properties_hold=holding_own_properties(search.machine, verdict))
 
-    folder = outputs.write(search.machine, verdict, time_limit)
+    folder = outputs.write_manifests(search.machine, verdict, time_limit)
     written = saving.path if saving and saving.written is not None else None
-    return Checked(
+    result = Checked(
         **fields_of(verdict),
         checkpoint=written,
         manifests=folder,
         commands=_commands(spec, verdict),
         find_rows=functools.partial(search.rows, exploration, verdict) if isinstance(search, Ranges) else None,
     )
+    outputs.write_page(search.machine, result)
+    return result
 
 
 def _commands(spec: Spec, verdict: Verdict) -> dict[str, str]:
@@ -173,33 +123,3 @@ def _commands(spec: Spec, verdict: Verdict) -> dict[str, str]:
     from gangproof.designs.repeating import trace_commands
 
     return trace_commands(spec, verdict)
-
-
-@takes_parameters
-@shows_progress(lambda walks, steps: Status(f"{walks:,} walks  {steps:,} steps"))
-def simulate(
-    spec: Spec,
-    /,
-    *,
-    walks: int = 1_000,
-    steps: int = 100,
-    seed: int = 0,
-    time_limit: float | None = None,
-    threads: int | None = None,
-    progress: Callable[[int, int], None] | None = None,
-    **parameters: object,
-) -> Simulation:
-    """Look for violations along random walks. Walks never prove a property. For clusters, see `simulate_cluster`."""
-    built = machine(spec, **parameters)
-    if steps < 1 or seed < 0:
-        raise UsageError("`steps` must be positive, and `seed` must not be negative")
-    found = model.explore.simulate(
-        built, walks=walks, steps=steps, seed=seed, time_limit=time_limit, threads=threads, progress=progress
-    )
-    return replace(
-        found,
-        about=subject_of(built),
-        defaults=built.defaults,
-        properties=explained(built, found.properties),
-        warnings=built.warnings,
-    )

@@ -6,9 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from gangproof.designs.check.answer import other_runs
 from gangproof.designs.check.exploring import Exploration
+from gangproof.designs.check.result import Checked
 from gangproof.designs.check.searches import Search
 from gangproof.designs.reproduction.result import Manifests
+from gangproof.output.answer import with_notices
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_empty_directory, check_outputs, write_text
@@ -38,12 +41,17 @@ class Outputs:
         elif self.manifests_for is not None:
             raise UsageError("`manifests_for` needs `manifests`")
 
-    def write(self, built: Machine, verdict: Verdict, time_limit: float | None) -> Manifests | None:
-        """Write the page and the manifests, and return what the trial of the manifests has found."""
+    def write_page(self, built: Machine, result: Checked) -> None:
+        """Write the answer, and a player for each counterexample."""
         if self.html is not None:
-            from gangproof.designs.page import check_page
+            from gangproof.designs.page import spec_page
 
-            write_text(self.html, check_page(built, verdict), OutputKind.PAGE)
+            blocks = [*with_notices(result), *other_runs(result)]
+            machines = [built, *(part.machine for part in result.scopes)]
+            write_text(self.html, spec_page(result.spec, blocks, machines), OutputKind.PAGE)
+
+    def write_manifests(self, built: Machine, verdict: Verdict, time_limit: float | None) -> Manifests | None:
+        """Write the manifests, and return what their trial has found."""
         if self.manifests is None:
             return None
         from gangproof.designs.reproduction.folder import write_manifests

@@ -1,48 +1,47 @@
-"""The validation of a log as text."""
+"""The answer of ``conform``."""
 
 from __future__ import annotations
 
-import textwrap
+from collections.abc import Iterator
 
-from gangproof.designs.check.answer import with_spec_line
-from gangproof.designs.conform.api import Conformed
-from gangproof.output.text import WIDTH, counted, paragraph
+from gangproof.designs.guards import guard_blocks
+from gangproof.output.document import Block, Details, Heading, Headline, Lines
+from gangproof.output.text import counted
 from model.conform import Conformance, Divergence, Ending
+from model.explain.guards import explain_call
+from model.explain.scenes import illustrated
 from model.language import Machine
-from specs._support.subjects import subject_of
+from model.results.trace_blocks import TraceBlock
 
 _MAX_EXPECTED = 12
+_MAX_DRAWN_RECORDS = 100
 
 
-def conformed_text(result: Conformed, *, show_run: bool = False) -> str:
-    """Return the text of ``conform``."""
-    text = conformance_text(result.machine, result, show_run=show_run)
-    if not result.parameters:  # the log may have been audited without a machine
-        return text
-    return with_spec_line(text, result.spec, subject_of(result.machine))
-
-
-def conformance_text(machine: Machine, found: Conformance, *, show_run: bool) -> str:
-    """Return the verdict, the violated properties, and the divergence with the run that leads to it."""
-    parts = [paragraph(_verdict(machine, found), indent="  ")]
-    if found.names and found.divergence is None:
-        parts.append(_wrapped("names", ", ".join(f"{name} = {element}" for name, element in found.names.items())))
-    parts += [
-        paragraph(f"violates {b.property} by {b.where}, {b.record}, in every run that explains the log", indent="  ")
-        for b in found.broken
-    ]
+def conformance_blocks(machine: Machine, found: Conformance, *, show_run: bool = False) -> Iterator[Block]:
+    """Yield the verdict, the violated properties, and the divergence with the run that leads to it."""
+    yield Headline(_verdict(machine, found))
+    divergence = found.divergence
+    if divergence is not None and divergence.run is None:
+        yield Lines([f"expected: {', '.join(divergence.expected)}"])
+    if found.names and divergence is None:
+        yield Lines([f"names: {', '.join(f'{name} = {element}' for name, element in found.names.items())}"])
+    for broken in found.broken:
+        yield Lines(
+            [f"violates {broken.property} by {broken.where}, {broken.record}, in every run that explains the log"]
+        )
     if found.inferred:
-        parts.append(_wrapped("inferred from the log", " ".join(found.inferred)))
-    if found.not_checked:
-        parts.append("\n".join(_wrapped("not checked", each) for each in found.not_checked))
-    if found.divergence is not None and found.divergence.run is None:
-        parts.insert(1, _wrapped("expected", ", ".join(found.divergence.expected)))
-    elif found.divergence is not None and found.divergence.run is not None:
-        parts.append(_divergence(machine, found.divergence))
-        parts.append(f"a run that explains the earlier records:\n\n{found.divergence.run.table(WIDTH)}")
-    elif show_run and found.run is not None:
-        parts.append(f"a run that explains it:\n\n{found.run.table(WIDTH)}")
-    return "\n\n".join(parts)
+        yield Lines([f"inferred from the log: {' '.join(found.inferred)}"])
+    yield Lines([f"not checked: {text}" for text in found.not_checked])
+    if divergence is not None and divergence.run is not None:
+        yield from _divergence(machine, divergence)
+        yield Heading("a run that explains the earlier records")
+        yield TraceBlock(divergence.run, as_table=True)
+    elif divergence is None and show_run and found.run is not None:
+        yield Heading("a run that explains it")
+        yield TraceBlock(found.run, as_table=True)
+        return
+    if (run := found.run) is not None and found.matched <= _MAX_DRAWN_RECORDS:
+        yield Details("The run as a diagram", lambda: [TraceBlock(illustrated(machine, run))])
 
 
 def _verdict(machine: Machine, found: Conformance) -> str:
@@ -61,27 +60,16 @@ def _verdict(machine: Machine, found: Conformance) -> str:
     return f"DIVERGES from {machine.name} at {where}: {found.divergence.record}"
 
 
-def _divergence(machine: Machine, d: Divergence) -> str:
-    from gangproof.designs.explain_text import explanation_text
-    from model.explain.guards import explain_call
-
-    lines = [f"no run explains it; {machine.name} may be in {counted(d.states, 'state')} before it"]
-    if d.tied > 1:
-        lines.append(f"{d.tied} records share its timestamp and were tried in every order")
-    if d.fault is not None:
-        lines.append(f"a matching step is an error in the spec: {d.fault}")
-    for cell, values in d.seen.items():
-        lines.append(f"{cell} would be {' or '.join(values)}")
-    some = ", ".join(d.expected[:_MAX_EXPECTED])
-    more = len(d.expected) - _MAX_EXPECTED
-    lines.append(_wrapped("expected", (some or "nothing") + (f" and {more} more" if more > 0 else "")))
-    text = "\n".join(lines)
-    if d.nearest is not None and not d.seen:
-        for call, state in (d.nearest, *d.alternatives):
-            guard = explanation_text(None, None, explain_call(machine, call, state), "in one of these states")
-            text += f"\n\n{guard}"
-    return text
-
-
-def _wrapped(title: str, text: str) -> str:
-    return textwrap.fill(f"{title}: {text}", WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+def _divergence(machine: Machine, divergence: Divergence) -> Iterator[Block]:
+    lines = [f"no run explains it; {machine.name} may be in {counted(divergence.states, 'state')} before it"]
+    if divergence.tied > 1:
+        lines.append(f"{divergence.tied} records share its timestamp and were tried in every order")
+    if divergence.fault is not None:
+        lines.append(f"a matching step is an error in the spec: {divergence.fault}")
+    lines += [f"{cell} would be {' or '.join(values)}" for cell, values in divergence.seen.items()]
+    some = ", ".join(divergence.expected[:_MAX_EXPECTED]) or "nothing"
+    more = len(divergence.expected) - _MAX_EXPECTED
+    yield Lines([*lines, f"expected: {some}{f' and {more} more' if more > 0 else ''}"])
+    if divergence.nearest is not None and not divergence.seen:
+        for call, state in (divergence.nearest, *divergence.alternatives):
+            yield from guard_blocks(explain_call(machine, call, state), "in one of these states")

@@ -2,37 +2,56 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
 import model.conform
+from gangproof.designs.blocks import spec_line
+from gangproof.designs.conform.answer import conformance_blocks
+from gangproof.designs.conform.json import CONFORM
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of
 from gangproof.runtime.progress import counting, shows_progress
-from model.conform import Conformance, Limits, Log
+from model.conform import Conformance, Ending, Limits, Log
 from model.language import Machine
 from model.results.errors import FileError
 from specs._support import logs
+from specs._support.subjects import subject_of
 
 _READERS: Final = {**logs.FORMATS, "simulation": logs.Format("yunikorn", "gangproof.designs.conform.simulated_logs")}
+_EXIT_STATUS: Final = {Ending.CONFORMS: 0, Ending.DIVERGES: 1, Ending.UNKNOWN: 3, Ending.VACUOUS: 4}
 FORMATS: Final = ("auto", "jsonl", *_READERS)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Conformed(Conformance, Viewed):
+class Conformed(Answer, Conformance):
     """``ending`` is the verdict, ``divergence`` the first record that no run explains, ``broken`` the violations."""
 
     spec: str
     parameters: Mapping[str, Any]
     machine: Machine = field(repr=False, compare=False)
 
+    json_format = Json("conform", CONFORM)
+
     @property
     def warnings(self) -> tuple[str, ...]:
         """Those of the spec."""
         return self.machine.warnings
+
+    @property
+    def exit_status(self) -> int:
+        """0 only if the log conforms, and violates no property."""
+        return _EXIT_STATUS[self.ending] or int(bool(self.broken))
+
+    def document(self, *, show_run: bool = False) -> Iterator[Block]:
+        """Yield the answer. ``show_run`` adds a run that explains the log."""
+        yield from conformance_blocks(self.machine, self, show_run=show_run)
+        if self.parameters:  # the log may have been audited without a machine
+            yield spec_line(self.spec, subject_of(self.machine))
 
 
 @takes_parameters

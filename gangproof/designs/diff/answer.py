@@ -6,8 +6,9 @@ import itertools
 from collections.abc import Sequence
 from os.path import commonprefix
 
-from gangproof.designs.check.answer import instance_text, trace_text, warnings_text
-from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.designs.blocks import claim_sentences, instance_text, run_blocks, warning_lines
+from gangproof.output.document import Lines
+from gangproof.output.text import WIDTH, counted, paragraph, table, to_text
 from model.difference import Difference, Edited, Inclusion
 from model.explain.listing import wrapped
 from model.results.trace import Trace
@@ -56,7 +57,7 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
     parts += [line for each in found.edits for line in edit_lines(each)]
     parts += changes_text(found.changes_in_force)
-    parts += warnings_text(found.other_warnings)
+    parts += ["", to_text([warning_lines(found.other_warnings)])] if found.other_warnings else []
     for inclusion in found.comparisons:
         parts += _scope(found.part_with(inclusion)) if inclusion.trace is not None else []
         parts += _runs(inclusion, trace)
@@ -65,8 +66,7 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
 
 def told_run(part: Difference, verdict: PropertyVerdict, *, is_in_headline: bool = False) -> list[str]:
     """Return the lines of a run of the new spec, under the statement of the property that it violates."""
-    is_new_statement = any(verdict is own for own in part.new.properties)
-    return trace_text(part.machines[is_new_statement], verdict, is_in_headline=is_in_headline)
+    return [to_text([Lines(claim_sentences(verdict, is_in_headline=is_in_headline)), *run_blocks(verdict)])]
 
 
 def _side(side: str, name: str, verdict: Verdict) -> str:

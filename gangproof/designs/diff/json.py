@@ -10,7 +10,6 @@ from model.results.json_types import EvidenceJson, OutcomeJson, RangesJson, Spec
 if TYPE_CHECKING:
     from model.difference import Difference, Inclusion, PropertyChange
     from model.difference.over_ranges.changes import Changes
-    from model.explain.listing import Listing
     from model.results.verdict import Verdict
 
 
@@ -229,37 +228,3 @@ def _change(each: PropertyChange) -> ChangeJson:
 def _inclusion(side: Inclusion) -> InclusionJson:
     trace = [] if side.trace is None else side.trace.to_json()
     return {"verdict": side.outcome.value, "why": side.why or None, "trace": trace}
-
-
-class DeclarationJson(TypedDict):
-    """A sort, enum, constant, variable, action, property or helper. at is its file and line."""
-
-    kind: str
-    name: str
-    head: str
-    doc: str
-    lines: Sequence[str]
-    at: str | None
-
-
-class ShowAnswer(SpecJson):
-    """A spec as it is built for its parameters."""
-
-    parts: list[DeclarationJson]
-    warnings: Sequence[str]
-
-
-def show_answer(result: Listing) -> ShowAnswer:
-    """Write the answer of ``show``."""
-    parts: list[DeclarationJson] = [
-        {
-            "kind": p.kind,
-            "name": p.name,
-            "head": p.head,
-            "doc": p.doc,
-            "lines": p.lines,
-            "at": str(p.at) if p.at else None,
-        }
-        for p in result.parts
-    ]
-    return {"spec": result.spec, "parameters": result.parameters, "parts": parts, "warnings": result.warnings}

@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from gangproof.designs.check.markdown import trace_markdown
 from gangproof.designs.diff.answer import edit_lines
 from gangproof.output.markdown import code, escaped, fenced, markdown_table
 from model.difference import Difference
 from model.difference.over_ranges.result import DifferenceInRanges
+from model.results.trace_blocks import TraceBlock
 from model.results.verdict import BUILT_IN_CLAIMS
 from specs._support.design_rules import description
 
@@ -67,7 +67,7 @@ def _run(found: Difference, name: str) -> Iterator[str]:
     claim, *_ = description(verdict.doc, verdict.file) or [""]
     if claim and name not in BUILT_IN_CLAIMS:
         yield f"> Expected: {escaped(claim)}"
-    yield trace_markdown(verdict.trace)
+    yield TraceBlock(verdict.trace).markdown()
     if isinstance(found, DifferenceInRanges):
         yield from ("To repeat it:", fenced(found.command_of(part, name)))
 

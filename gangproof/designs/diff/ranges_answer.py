@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from gangproof.designs.check.answer import instance_text, warnings_text
+from gangproof.designs.blocks import instance_text, warning_lines
 from gangproof.designs.diff.answer import edit_lines, told_run
-from gangproof.output.text import paragraph, table
+from gangproof.output.text import paragraph, table, to_text
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.result import Difference
 from model.results.verdict import changes_text
@@ -35,7 +35,7 @@ def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
     elif example := found.example_of_cost:
         parts += [*_edits(example), "", "To see that lost run:", f"  {found.command_of(example)}"]
     parts += changes_text(found.changes_in_force)
-    parts += warnings_text(found.other_warnings)
+    parts += ["", to_text([warning_lines(found.other_warnings)])] if found.other_warnings else []
     return "\n".join(parts)
 
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterator
 
-from gangproof.designs.check.answer import heading
+from gangproof.designs.blocks import spec_line
 from gangproof.designs.drivers.api import FuzzedDriver
 from gangproof.designs.drivers.failures import Failure
 from gangproof.designs.drivers.untaken import Untaken
 from gangproof.designs.drivers.vocabulary import call_text
-from gangproof.designs.explain_text import explanation_text
-from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.designs.guards import guard_blocks
+from gangproof.output.text import WIDTH, counted, paragraph, table, to_text
 from model.results.trace import NamedState, show
 from specs._support.subjects import subject_of
 
@@ -77,7 +77,7 @@ def cause(failure: Failure) -> str:
         return table(("cell", "scheduler", "spec"), failure.differences)
     if failure.guard:
         guards = (failure.guard, *failure.alternatives)
-        return "\n\n".join(explanation_text(None, None, guard, "there") for guard in guards)
+        return "\n\n".join(to_text(guard_blocks(guard, "there")) for guard in guards)
     return failure.trace.evidence.text(WIDTH) if failure.trace and failure.trace.evidence else ""
 
 
@@ -138,6 +138,6 @@ def driver_text(result: FuzzedDriver) -> str:
         table(head, glued).replace("\0", " ") if rows else "",
         cause(result.failure) if result.failure else "",
         "\n".join(paragraph(note, indent="  ") for note in notes(result)),
-        heading(f"spec: {result.machine.name}", {}, subject_of(result.machine)),
+        to_text([spec_line(result.machine.name, subject_of(result.machine))]),
     ]
     return "\n\n".join(filter(None, parts))

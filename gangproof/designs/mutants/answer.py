@@ -1,13 +1,16 @@
-"""Mutants and their trials as text."""
+"""The answer of ``mutants``, for those that a spec lists."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TypedDict
 
-from gangproof.designs.check.answer import heading, trace_text
-from gangproof.designs.mutants.api import MutantReport
-from gangproof.output.text import paragraph, table
+from gangproof.designs.blocks import claim_sentences, heading, run_blocks
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Headline, Lines, Table
 from model.explain.evidence import with_evidence
+from model.results.json_types import TrialJson
 from specs._support.design_rules import cited_rules
 from specs._support.parameters import shown
 from specs._support.subjects import subjects_text
@@ -16,22 +19,49 @@ from specs.mutant import Mutant
 from specs.registry import SHIPPED
 
 
-def mutants_text(result: MutantReport) -> str:
-    """Return the trial of each selected mutant, or a table of all."""
-    if result.selected:
-        return "\n\n".join(trial_text(result.mutants[trial.spec, trial.name], trial) for trial in result.trials)
-    return trials_text(result.trials)
+class MutantsAnswer(TypedDict):
+    """Each mutant, and the property that catches it."""
+
+    mutants: list[TrialJson]
 
 
-def trials_text(trials: Sequence[Trial]) -> str:
-    """Return the number of caught mutants, and a table for each spec."""
-    parts = [paragraph(_summary(trials), indent="  ")]
-    for spec in dict.fromkeys(t.spec for t in trials):
-        mine = [t for t in trials if t.spec == spec]
-        rows = [(t.name, "-" if t.steps is None else t.steps, _breaks(t)) for t in mine]
-        title = heading(f"{spec}: {len(mine)}", {}, subjects_text(trial.about for trial in mine))
-        parts += ["", title, "", table(["mutant", "steps", "violates"], rows)]
-    return "\n".join(parts)
+def mutants_answer(result: MutantReport) -> MutantsAnswer:
+    """Write the answer of ``mutants``."""
+    return {"mutants": [trial.to_json(trace=result.selected is not None) for trial in result.trials]}
+
+
+@dataclass(frozen=True, slots=True)
+class MutantReport(Answer):
+    """One trial for each mutant, whose ``fate`` is caught, survives or unknown."""
+
+    trials: tuple[Trial, ...]
+    mutants: Mapping[tuple[str, str], Mutant] = field(repr=False)
+    """By spec and name."""
+    selected: str | None = None
+    """The name that was asked for."""
+
+    json_format = Json("mutants", mutants_answer)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a mutant survives, or else 3 if one is undecided."""
+        fates = {trial.fate for trial in self.trials}
+        if Fate.SURVIVES in fates:
+            return 1
+        return 3 if Fate.UNKNOWN in fates else 0
+
+    def document(self) -> Iterator[Block]:
+        """Yield the trial of each selected mutant, or a table of all for each spec."""
+        if self.selected:
+            for trial in self.trials:
+                yield from _trial(self.mutants[trial.spec, trial.name], trial)
+            return
+        yield Headline(_summary(self.trials))
+        for spec in dict.fromkeys(trial.spec for trial in self.trials):
+            trials = [trial for trial in self.trials if trial.spec == spec]
+            yield Lines([heading(f"{spec}: {len(trials)}", {}, subjects_text(trial.about for trial in trials))])
+            rows = [(trial.name, "-" if trial.steps is None else trial.steps, _breaks(trial)) for trial in trials]
+            yield Table(("mutant", "steps", "violates"), rows)
 
 
 def _summary(trials: Sequence[Trial]) -> str:
@@ -53,33 +83,31 @@ def _breaks(trial: Trial) -> str:
     return f"{trial.told.name} ({trial.report})" if trial.report else trial.told.name
 
 
-def trial_text(mutant: Mutant, trial: Trial) -> str:
-    """Return the source, the fault and the trace of one mutant."""
+def _trial(mutant: Mutant, trial: Trial) -> Iterator[Block]:
+    """Yield the source, the fault and the trace of one mutant."""
     parameters = {name: shown(value) for name, value in mutant.parameters.items()}
     lines = [
         heading(trial.spec, parameters, trial.about),
-        paragraph(f"{trial.report + ': ' if trial.report else ''}{trial.source}", indent="  "),
-        *(paragraph(each, indent="  ") for each in cited_rules(trial.source) if trial.spec in SHIPPED),
-        paragraph(f"fault: {trial.what}", indent="  "),
-        paragraph(f"{trial.fate.value}: {trial.told.name}, {trial.told.how}", indent="  "),
+        f"{trial.report}: {trial.source}" if trial.report else trial.source,
+        *(cited_rules(trial.source) if trial.spec in SHIPPED else ()),
+        f"fault: {trial.what}",
+        f"{trial.fate.value}: {trial.told.name}, {trial.told.how}",
+        f"{trial.because}." if trial.because else "",
+        f"It also violates {', '.join(trial.also)}." if trial.also else "",
     ]
-    lines += [paragraph(f"{trial.because}.", indent="  ")] if trial.because else []
-    lines += [paragraph(f"It also violates {', '.join(trial.also)}.", indent="  ")] if trial.also else []
-    if trial.told.trace is None:
-        return "\n".join(lines)
-    machine = mutant.make()
-    return "\n".join([*lines, "", *trace_text(machine, *with_evidence(machine, [trial.told]))])
+    yield Lines(lines)
+    if trial.told.trace is not None:
+        (told,) = with_evidence(mutant.make(), [trial.told])
+        yield Lines(claim_sentences(told))
+        yield from run_blocks(told)
 
 
-def listed_text(pairs: Sequence[tuple[str, Mutant]]) -> str:
-    """Return a table of the mutants of each spec."""
-    parts: list[str] = []
-    for spec in dict.fromkeys(s for s, _ in pairs):
-        rows = [(m.name, m.report or "-", f"{m.violated}: {m.source}") for s, m in pairs if s == spec]
-        parts += [f"{spec}: {len(rows)}", "", table(["mutant", "report", "violates"], rows), ""]
-        if spec in SHIPPED and (rules := cited_rules(" ".join(row[-1] for row in rows))):
-            parts += [*(paragraph(each, indent="  ") for each in rules), ""]
-    return "\n".join(parts[:-1])
-
-
-__all__ = ["listed_text", "trial_text", "trials_text"]
+def listed_blocks(mutants: Mapping[tuple[str, str], Mutant]) -> Iterator[Block]:
+    """Yield a table of the mutants of each spec, for ``--list``."""
+    for spec in dict.fromkeys(spec for spec, _ in mutants):
+        own = [mutant for (of, _), mutant in mutants.items() if of == spec]
+        rows = [(mutant.name, mutant.report or "-", f"{mutant.violated}: {mutant.source}") for mutant in own]
+        yield f"{spec}: {len(rows)}"
+        yield Table(("mutant", "report", "violates"), rows)
+        if spec in SHIPPED:
+            yield Lines(list(cited_rules(" ".join(row[-1] for row in rows))))

@@ -3,33 +3,21 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable
 from typing import Any, Literal, overload
 
+from gangproof.designs.mutants.answer import MutantReport
 from gangproof.designs.mutants.generated import MutationReport, try_generated_mutants
 from gangproof.designs.spec_functions import needs_a_function
 from gangproof.designs.specs import FixedParametersError, Instance, Spec, machine
-from gangproof.output.viewed import Viewed
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import counting, shows_progress
 from model.language import Machine
 from specs._support.own_mutants import load_mutants
-from specs._support.trials import Trial, run_in_process, run_trials
+from specs._support.trials import run_in_process, run_trials
 from specs.mutant import Mutant
 from specs.registry import SHIPPED
-
-
-@dataclass(frozen=True, slots=True)
-class MutantReport(Viewed):
-    """One trial for each mutant, whose ``fate`` is caught, survives or unknown."""
-
-    trials: tuple[Trial, ...]
-    mutants: Mapping[tuple[str, str], Mutant] = field(repr=False)
-    """By spec and name."""
-    selected: str | None = None
-    """The name that was asked for."""
 
 
 def list_mutants(

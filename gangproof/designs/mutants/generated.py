@@ -12,9 +12,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final
 
+from gangproof.designs.mutants.generated_answer import report_blocks
+from gangproof.designs.mutants.generated_json import generated_mutants_answer
 from gangproof.designs.scopes import in_scopes
 from gangproof.designs.specs import Instance, Spec, current_machine, machine, takes_parameters
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block
 from gangproof.runtime.errors import UsageError
 from model.language import Machine
 from model.mutants.judging import Jury
@@ -28,7 +31,7 @@ _SECONDS_ALONE: Final = 2.0
 
 
 @dataclass(frozen=True, slots=True)
-class MutationReport(Viewed):
+class MutationReport(Answer):
     """The fate of each generated mutant of a spec, in the order of its source."""
 
     spec: str
@@ -44,6 +47,8 @@ class MutationReport(Viewed):
     """The other properties that no mutant violated. The search of a mutant ends soon after any check notices it."""
     about: str = ""
     """What the spec models, in words."""
+
+    json_format = Json("mutants_generated", generated_mutants_answer)
 
     def with_fate(self, fate: MutantFate) -> tuple[JudgedMutant, ...]:
         """Return the mutants that have this fate."""
@@ -66,6 +71,15 @@ class MutationReport(Viewed):
         if self.survivors:
             return Outcome.VIOLATED
         return Outcome.UNKNOWN if self.with_fate(MutantFate.UNDECIDED) else Outcome.HOLDS
+
+    @property
+    def exit_status(self) -> int:
+        """That of the outcome."""
+        return self.outcome.exit_status
+
+    def document(self) -> Iterator[Block]:
+        """Yield the answer."""
+        return report_blocks(self)
 
 
 @takes_parameters

@@ -1,15 +1,18 @@
-"""The fates of generated mutants as text."""
+"""The answer of ``mutants --generated``."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from gangproof.designs.check.answer import heading, warnings_text
-from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.designs.blocks import heading, warning_lines
+from gangproof.output.document import Block, Headline, Lines, Section, Table
+from gangproof.output.text import counted
 from model.language import Location
 from model.mutants.result import JudgedMutant, MutantFate
+from model.results.story import Reason
 from model.results.trace import in_steps
+from model.results.trace_blocks import Facts
 
 if TYPE_CHECKING:
     from gangproof.designs.mutants.generated import MutationReport
@@ -21,20 +24,18 @@ FATES: Final = {
     MutantFate.SURVIVES: "survive",
     MutantFate.UNDECIDED: "undecided",
 }
-UNTESTED: Final = "These guards never decide anything, so they are untested at these sizes:"
 
 
-def report_text(report: MutationReport) -> str:
-    """Return the number of each fate, the survivors with their runs, and the untested guards."""
-    lines = [heading(report.spec, report.parameters, report.about), paragraph(summary(report)), ""]
-    lines.append(table(["mutants", "fate"], counts(report)))
-    for remark in remarks(report):
-        lines += ["", paragraph(remark)]
+def report_blocks(report: MutationReport) -> Iterator[Block]:
+    """Yield the number of each fate, the survivors with their runs, and the untested guards."""
+    yield Lines([heading(report.spec, report.parameters, report.about), Headline(summary(report))])
+    yield Table(("mutants", "fate"), [(f"{len(report.with_fate(fate)):,}", words) for fate, words in FATES.items()])
+    yield from remarks(report)
     for number, survivor in enumerate(report.survivors, 1):
-        lines += ["", f"Survivor {number}, at {place(survivor)}", survivor_text(survivor)]
-    if report.untested_guards:
-        lines += ["", UNTESTED, *_listed(report.untested_guards)]
-    return "\n".join([*lines, *warnings_text(report.warnings)])
+        yield Section(f"Survivor {number}, at {place(survivor)}", survivor_blocks(survivor))
+    if untested := [f"{place(guard)}: {guard.mutation.name}" for guard in report.untested_guards]:
+        yield Section("These guards never decide anything, so they are untested at these sizes:", [Lines(untested)])
+    yield warning_lines(report.warnings)
 
 
 def summary(report: MutationReport) -> str:
@@ -45,11 +46,6 @@ def summary(report: MutationReport) -> str:
     rest = f", and {undecided:,} {'is' if undecided == 1 else 'are'} undecided" if undecided else ""
     scopes = f" in {counted(len(report.scopes), 'scope')}" if report.scopes else ""
     return f"{len(report.survivors):,} of {total} {verb}{scopes}{rest} ({report.seconds:.2f} s)."
-
-
-def counts(report: MutationReport) -> list[tuple[str, str]]:
-    """Return the number of mutants with each fate."""
-    return [(f"{len(report.with_fate(fate)):,}", words) for fate, words in FATES.items()]
 
 
 def remarks(report: MutationReport) -> list[str]:
@@ -69,20 +65,13 @@ def place(mutant: JudgedMutant) -> str:
     return str(Location(mutant.mutation.file, mutant.mutation.line))
 
 
-def survivor_text(survivor: JudgedMutant) -> str:
+def survivor_blocks(survivor: JudgedMutant) -> list[Block]:
     """Return the mutation, and the shortest run that tells it from the spec."""
     assert survivor.trace is not None
     owner = "mutant" if survivor.adds_runs else "spec"
     calls = ", ".join(step.call for step in survivor.trace.steps)
     opening = f"In the scope {survivor.scope}, only" if survivor.scope else "Only"
     run = f"{opening} the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
-    return "\n".join(map(_indented, (survivor.mutation.name, run, *survivor.why.splitlines())))
-
-
-def _indented(line: str) -> str:
-    margin = " " * (2 + len(line) - len(line.lstrip()))
-    return margin + paragraph(line.lstrip(), WIDTH - len(margin), "  ").replace("\n", "\n" + margin)
-
-
-def _listed(mutants: Sequence[JudgedMutant]) -> list[str]:
-    return [_indented(f"{place(mutant)}: {mutant.mutation.name}") for mutant in mutants]
+    # Each level of the explanation is indented by two spaces.
+    why = [Reason((len(line) - len(line.lstrip())) // 2, line.lstrip()) for line in survivor.why.splitlines()]
+    return [Lines([survivor.mutation.name, run]), Facts(why)]

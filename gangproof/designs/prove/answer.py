@@ -1,76 +1,111 @@
-"""The result of ``prove`` as text, for one size or for any. The view in a notebook shows the same sentences."""
+"""The answer of ``prove``, for one size or for any."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
-from gangproof.designs.check.answer import (
+from gangproof.designs.blocks import (
+    all_properties,
     also_violated,
+    changes_in_force,
+    claim_sentences,
     heading,
     instance_text,
-    main_text,
+    main_table,
     others_hold_text,
     others_text,
-    properties_text,
-    trace_text,
-    warnings_text,
+    properties_table,
+    run_blocks,
+    warning_lines,
 )
-from gangproof.designs.prove.any_size_text import basis_text, claim_text, effort_text, slice_text, stages_text
-from gangproof.designs.prove.api import Proved
-from gangproof.designs.prove.counterexample_text import command_text, searches_text
+from gangproof.designs.prove.any_size_text import basis_text, claim_text, effort_text, slice_blocks, stage_blocks
+from gangproof.designs.prove.counterexample_text import command_block, searches_block
 from gangproof.designs.prove.proof_text import (
-    blocked_text,
+    blocked_blocks,
     caution_text,
-    lemmas_text,
+    lemma_blocks,
     named,
     one_size_text,
     unbounded_text,
 )
-from gangproof.output.text import paragraph
+from gangproof.output.document import Block, Code, Details, Headline, Lines, Section
 from model.results.headline import finding_text as check_finding_text
 from model.results.main_properties import MAX_LISTED, provable
 from model.results.proof import Search
-from model.results.verdict import Outcome, changed, changes_text
+from model.results.verdict import Outcome, changed
 from model.results.wording import listed
 
+if TYPE_CHECKING:
+    from gangproof.designs.prove.api import Proved
 
-def proved_text(result: Proved, *, verbose: bool = False) -> str:
-    """Return the verdict, a violation, the main properties, what is not covered, and a failed induction step.
+
+def proof_blocks(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[Block]:
+    """Yield the verdict, a violation, the main properties, what is not covered, and a failed induction step.
 
     ``verbose`` adds how each property was proved, the lemmas, and how much was compared and searched.
     """
-    family = result.family
+    family, violated = result.family, result.leading_violation
     verdict = result.outcome.name
     if result.outcome is Outcome.HOLDS and family is not None and family.full is not None:
         verdict += f" for the slice of {family.full.name}"
-    parts = [
+    opening: list[Block] = [
         heading(result.spec, changed(result.parameters, result.defaults), result.about),
-        paragraph(f"{verdict}: {finding_text(result)} ({result.seconds:.2f} s).", indent="  "),
+        Headline(f"{verdict}: {finding_text(result)} ({result.seconds:.2f} s)."),
     ]
-    if (violated := result.leading_violation) is not None:
-        parts += [*trace_text(None, violated, is_in_headline=True, verbose=verbose), *command_text(result)]
-    if violated is not None and not verbose:
-        others = others_text(result.properties, violated, "--only")
-    else:
-        parts += also_violated(result.properties, violated, "--only")
-        parts += main_text(result.main_verdicts)
-        parts += ["", properties_text(result.properties)] if verbose else _paragraphs(list(reasons(result)))
-        others = [] if verbose else others_hold_text(result.properties, result.main_verdicts)
-    parts += _paragraphs([*others, *remarks(result, verbose=verbose)])
-    if result.for_any_values and result.outcome is Outcome.HOLDS:  # not wrapped, so that it can be copied
-        parts += ["For every size and value:", f"  {result.for_any_values}"]
-    parts += slice_text(family, result.refinement) if family else []
-    parts += failure_text(result)
+    yield Lines([*opening, *(claim_sentences(violated, is_in_headline=True) if violated else ())])
+    if violated is not None:
+        yield from run_blocks(violated, verbose=verbose)
+        yield command_block(result)
+    yield from _properties(result, verbose=verbose, in_python=in_python)
+    if family is not None:
+        yield from slice_blocks(family, result.refinement)
+    yield from _failure(result, in_python=in_python)
     if verbose or result.outcome is Outcome.UNKNOWN:
-        parts += searches_text(result)
+        yield searches_block(result)
     if verbose:
-        parts += effort_text(family, result) if family else []
-        parts += [*lemmas_text(result), *stages_text(result)]
-    return "\n".join([*parts, *warnings_text(warnings_of(result)), *changes_text(result.changes)])
+        yield from _evidence(result)
+    else:
+        yield all_properties(result.properties)
+        yield Details("How it was proved", lambda: _evidence(result))
+    yield warning_lines([*result.warnings, *filter(None, [result.not_certified])])
+    yield changes_in_force(result.changes)
 
 
-def _paragraphs(sentences: Sequence[str]) -> list[str]:
-    return ["", *(paragraph(sentence, indent="  ") for sentence in sentences)] if sentences else []
+def _properties(result: Proved, *, verbose: bool, in_python: bool) -> Iterator[Block]:
+    violated = result.leading_violation
+    violations = also_violated(result.properties, violated, 'result["NAME"]' if in_python else "--only NAME")
+    closing: list[Block] = []
+    if violated is not None and not verbose:
+        closing += [violations, others_text(result.properties, in_python=in_python)]
+    else:
+        yield violations
+        yield main_table(result.main_verdicts)
+        if verbose:
+            yield properties_table(result.properties)
+        else:
+            yield Lines(list(reasons(result)))
+            closing.append(others_hold_text(result.properties, result.main_verdicts, in_python=in_python))
+    closing += remarks(result, in_python=in_python, verbose=verbose)
+    if result.for_any_values and result.outcome is Outcome.HOLDS and not in_python:
+        closing.append(Section("For every size and value:", [Code(result.for_any_values)]))
+    yield Lines(closing)
+
+
+def _failure(result: Proved, *, in_python: bool) -> Iterator[Block]:
+    """Yield where the proof fails. If none was tried, yield what the search found, and how to search further."""
+    if result.refusal is None:
+        yield from blocked_blocks(result, in_python=in_python)
+    elif result.outcome is Outcome.UNKNOWN:
+        search = result.refusal.search
+        found = f"`check` with draws was run instead, and says {search.outcome.name}: {check_finding_text(search)}."
+        yield Lines([found, Section("To search further:", [Code(result.refusal.command)])])
+
+
+def _evidence(result: Proved) -> Iterator[Block]:
+    yield Lines([effort_text(result.family, result)] if result.family else [])
+    yield from lemma_blocks(result)
+    yield from stage_blocks(result)
 
 
 def finding_text(result: Proved) -> str:
@@ -82,17 +117,6 @@ def finding_text(result: Proved) -> str:
         claim += f" (assuming {result.assumption})"
     caution = caution_text(result)
     return f"{claim}. {caution}" if caution else claim
-
-
-def failure_text(result: Proved, *, in_python: bool = False) -> Iterator[str]:
-    """Yield where the proof fails. If none was tried, yield what the search found, and how to search further."""
-    if result.refusal is None:
-        yield from blocked_text(result, in_python=in_python)
-    elif result.outcome is Outcome.UNKNOWN:
-        search = result.refusal.search
-        found = f"{search.outcome.name}: {check_finding_text(search)}"
-        yield from ("", paragraph(f"`check` with draws was run instead, and says {found}.", indent="  "))
-        yield from ("To search further:", f"  {result.refusal.command}")
 
 
 def reasons(result: Proved) -> Iterator[str]:
@@ -142,8 +166,3 @@ def _left_out_text(result: Proved) -> str:
     if not main or len(result.left_out) <= MAX_LISTED:
         return named(result.left_out, "properties")
     return listed([*main, f"{len(result.left_out) - len(main)} more"])
-
-
-def warnings_of(result: Proved) -> list[str]:
-    """Return the likely slips of the spec, and why a certificate is missing."""
-    return [*result.warnings, *filter(None, [result.not_certified])]

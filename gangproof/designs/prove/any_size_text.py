@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.designs.prove.proof_text import vacuous_text
-from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.designs.slice import left_out_table
+from gangproof.output.document import Block, Code, Lines, Section
+from gangproof.output.text import counted
 from model.results.extent import covered_text, own_values_advice
 from model.results.headline import what_happens
 from model.results.proof import AnySize, Proof
@@ -89,7 +91,7 @@ def _why_fixed(proof: Proof, *, is_brief: bool) -> Iterator[str]:
         yield f"Fixed: {why}." if why.startswith(f"{name} ") else f"Fixed: {name}, because {why}."
 
 
-def stages_text(proof: Proof) -> Iterator[str]:
+def stage_blocks(proof: Proof) -> Iterator[Block]:
     """Yield the ranks, and the facts by which a stuck state is refuted."""
     for claimed in proof.claimed:
         name = claimed.verdict.name
@@ -98,52 +100,42 @@ def stages_text(proof: Proof) -> Iterator[str]:
             f"From some point on, in a fair run that violates {name}:": claimed.deductions,
             f"A state that violates {name} leads to a contradiction:": claimed.stages,
         }
-        for title, lines in lists.items():
-            if lines:
-                yield from ("", paragraph(title, indent="  "), "")
-                yield from (paragraph(f"  {line}", indent="      ") for line in lines)
+        yield from (Section(title, [Lines(lines)]) for title, lines in lists.items() if lines)
 
 
-def slice_text(family: SpecFamily, report: SliceReport | None) -> Iterator[str]:
+def slice_blocks(family: SpecFamily, report: SliceReport | None) -> Iterator[Block]:
     """Describe the refinement check, and the parts of the spec that the slice leaves out."""
     if family.slice_ is None or family.full is None:
         return
-    given = " ".join(assignment(k, v) for k, v in family.full.parameters.items())
-    yield ""
+    name = family.full.name
+    given = " ".join(assignment(*item) for item in family.full.parameters.items())
     if report is None:
-        yield paragraph(f"The refinement check of {family.full.name} {given} did not finish in time.", indent="  ")
-        return
-    if report.first_bad is not None:
-        yield paragraph(
-            f"{family.full.name} {given} does not refine the slice, so the proof does not apply to it:", indent="  "
+        yield Lines([f"The refinement check of {name} {given} did not finish in time."])
+    elif report.first_bad is not None:
+        fault = f"{name} {given} does not refine the slice, so the proof does not apply to it:"
+        yield Lines([fault, Code(report.first_bad.text)])
+    else:
+        compared = (
+            f"The proof is about a slice (an abstraction) of {name}. At {given}, each of the {report.steps:,} steps "
+            f"from {report.states:,} states is a step of the slice or leaves it unchanged ({report.stutters:,})."
         )
-        yield report.first_bad.text
-        return
-    yield paragraph(
-        f"The proof is about a slice (an abstraction) of {family.full.name}. At {given}, each of the {report.steps:,}"
-        f" steps from {report.states:,} states is a step of the slice or leaves it unchanged ({report.stutters:,}).",
-        indent="  ",
-    )
-    names = [*(v.name for v in family.full.variables), *(a.name for a in family.full.actions)]
-    removed = family.slice_.removed
-    yield ""
-    yield table(("left out", "because"), [(n, removed[n]) for n in names if n in removed], WIDTH)
+        yield Lines([compared])
+        yield left_out_table(family.slice_, family.full)
 
 
-def effort_text(family: SpecFamily, proof: Proof) -> Iterator[str]:
-    """Yield the sizes that were compared, the sums that were tracked, and the states that were sampled."""
+def effort_text(family: SpecFamily, proof: Proof) -> str:
+    """Return the sizes that were compared, the sums that were tracked, and the states that were sampled."""
     found = proof.any_size
     if found is None:
-        return
+        return ""
     tried = "sizes and values" if family.any_values else "sizes"
     fewer = f" (at {', '.join(found.fewer)} with fewer actions)" if found.fewer else ""
     states = "; ".join(f"{count:,} with {size}" for size, count in found.explored.items())
     sums = "1 sum is" if found.counters == 1 else f"{found.counters} sums are"
-    summary = (
+    return (
         f"The spec is the same at all {found.compared} {tried} tried{fewer}. {sums} tracked by counters, with"
         f" {found.changes} proved updates. States searched for violations and lemmas: {states}."
     )
-    yield from ("", paragraph(summary, indent="  "))
 
 
 def _on_values(found: AnySize, proof: Proof) -> Iterator[str]:

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import model.prove
 from gangproof.designs.prove import rechecking
+from gangproof.designs.prove.answer import proof_blocks
+from gangproof.designs.prove.certificate import Verified
 from gangproof.designs.prove.certifying import with_certificate
+from gangproof.designs.prove.json import prove_answer
 from gangproof.designs.repeating import command_for_any_values, with_commands
 from gangproof.designs.selection import with_selection, with_warning_of_faults
 from gangproof.designs.specs import (
@@ -22,7 +25,8 @@ from gangproof.designs.specs import (
     takes_parameters,
     with_assumption,
 )
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import IN_PYTHON, Answer, Json
+from gangproof.output.document import Block
 from gangproof.runtime.arguments import StrPath, check_choice, fields_of, names_of, selection_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs
@@ -30,14 +34,14 @@ from gangproof.runtime.interrupts import answers_when_interrupted
 from gangproof.runtime.progress import Status, shows_progress
 from model.language.terms.properties import DEADLOCK_FREE
 from model.parameters.smt.solving import Deadline, OutOfTime
-from model.prove.certificate.check import Checked, tell_nobody
+from model.prove.certificate.check import tell_nobody
 from model.prove.certificate.contents import Written
 from model.prove.certificate.making import make_certificate
 from model.prove.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
 from model.prove.needs import Limits
 from model.results.main_properties import theorem_of, why_unprovable
 from model.results.proof import Claimed, EarlyVerdict, Method, Notice, Proof
-from model.results.verdict import Outcome, is_true_with_warning
+from model.results.verdict import Outcome
 from specs._support.families import SpecFamily, family_of, widest_family
 from specs._support.slices.check import SliceReport
 from specs._support.subjects import subject_of
@@ -49,7 +53,7 @@ _METHODS = {"induction": Method.INDUCTION, "spacer": Method.SPACER}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Proved(Proof, Viewed):
+class Proved(Answer, Proof):
     """A verdict for each safety property, with its lemmas or its counterexample."""
 
     certified: int = 0
@@ -73,8 +77,17 @@ class Proved(Proof, Viewed):
     assumption: str = field(default="", repr=False)
     """The text of the option ``assume``."""
 
-    def __bool__(self) -> bool:
-        return is_true_with_warning(self.outcome)
+    json_format = Json("prove", prove_answer)
+    notebook_options = IN_PYTHON
+
+    @property
+    def exit_status(self) -> int:
+        """That of the outcome."""
+        return self.outcome.exit_status
+
+    def document(self, *, verbose: bool = False, in_python: bool = False) -> Iterator[Block]:
+        """Yield the answer. ``verbose`` adds how each property was proved."""
+        return proof_blocks(self, verbose=verbose, in_python=in_python)
 
 
 @takes_parameters
@@ -307,7 +320,7 @@ def without_slice(
 
 def verify_certificate(
     file: StrPath, spec: Spec | None = None, /, *, time_limit: float | None = None, **parameters: object
-) -> Checked:
+) -> Verified:
     """Verify a certificate with a second solver, cvc5.
 
     By default ``spec`` is the bundled spec and the parameters that the certificate names. A certificate for any size

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
-from gangproof.output.text import paragraph
+from gangproof.output.document import Block, Code, Lines, Section
 from model.results.proof import Proof, Search
 from model.results.verdict import Outcome
 from model.results.wording import assignment
@@ -14,27 +12,28 @@ _MAX_LISTED = 5
 """The draws give dozens of points. The largest say most, and the JSON has all."""
 
 
-def command_text(proof: Proof) -> Iterator[str]:
-    """Yield the command that repeats the leading violation. It is not wrapped, so that it can be copied."""
+def command_block(proof: Proof) -> Block:
+    """Return the command that repeats the leading violation."""
     violated = proof.leading_violation
     if violated is not None and (command := proof[violated.name].command):
-        yield from ("", "To find this violation again:", f"  {command}")
+        return Section("To find this violation again:", [Code(command)])
+    return ""
 
 
-def searches_text(proof: Proof) -> Iterator[str]:
-    """Yield where the properties that stay unknown were searched in vain, beyond the small instances."""
+def searches_block(proof: Proof) -> Block:
+    """Return where the properties that stay unknown were searched in vain, beyond the small instances."""
     if not proof.searches or all(verdict.outcome is not Outcome.UNKNOWN for verdict in proof.properties):
-        return
+        return ""
     by_extent: dict[str, list[str]] = {}
     for search in sorted(proof.searches, key=lambda search: search.magnitude):
         point = " ".join(assignment(name, value) for name, value in search.parameters.items())
         by_extent.setdefault(_extent(search), []).append(point or "the given parameters")
-    yield ""
-    yield paragraph("A search at other parameters found no violation of the unknown properties:")
+    lines = []
     for extent, points in sorted(by_extent.items(), key=lambda item: _EXTENTS.index(item[0])):
         distinct = list(dict.fromkeys(points))
         more = f"; and {len(distinct) - _MAX_LISTED} smaller" if len(distinct) > _MAX_LISTED else ""
-        yield paragraph(f"  {extent}: {'; '.join(distinct[-_MAX_LISTED:])}{more}.", indent="    ")
+        lines.append(f"{extent}: {'; '.join(distinct[-_MAX_LISTED:])}{more}.")
+    return Section("A search at other parameters found no violation of the unknown properties:", [Lines(lines)])
 
 
 def _extent(search: Search) -> str:

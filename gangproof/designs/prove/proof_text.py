@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator, Sequence
 
-from gangproof.output.text import counted, paragraph
+from gangproof.output.document import Block, Lines, Section
+from gangproof.output.text import counted
 from model.language import PropertyKind
 from model.language.terms.properties import NO_FAULT
 from model.results.headline import what_happens
@@ -91,31 +92,28 @@ def _holding(proof: Proof) -> str:
     return "; ".join([*(proved if count else []), *(reached if goals else [])])
 
 
-def lemmas_text(proof: Proof) -> Iterator[str]:
+def lemma_blocks(proof: Proof) -> Iterator[Block]:
     """Yield the first lemmas of all proofs."""
-    found = list(dict.fromkeys(lemma.source or lemma.text for c in proof.claimed for lemma in c.lemmas))
-    if not found:
-        return
-    yield ""
-    yield paragraph("Lemmas (invariants that are inductive together):", indent="  ")
-    yield ""
-    for text in found[:_MAX_LEMMAS]:
-        yield paragraph(f"  {text}", indent="      ")
-    if len(found) > _MAX_LEMMAS:
-        yield f"  and {len(found) - _MAX_LEMMAS} more (see --json)"
+    if found := list(dict.fromkeys(lemma.source or lemma.text for c in proof.claimed for lemma in c.lemmas)):
+        yield Section("Lemmas (invariants that are inductive together):", [_first(found, _MAX_LEMMAS)])
 
 
-def blocked_text(proof: Proof, *, in_python: bool = False) -> Iterator[str]:
+def _first(lines: Sequence[str], most: int) -> Lines:
+    more = [f"and {len(lines) - most} more (see --json)"] if len(lines) > most else []
+    return Lines([*lines[:most], *more])
+
+
+def blocked_blocks(proof: Proof, *, in_python: bool = False) -> Iterator[Block]:
     """Yield the first counterexample to induction."""
     if any(verdict.name in NO_FAULT and verdict.trace is not None for verdict in proof.properties):
         return  # the faulty step is the likely cause, and a run does reach it
     blocked = [c for c in proof.claimed if c.blocked is not None or c.advice]
-    for claimed in blocked[:1]:
-        yield from _induction_failure(claimed)
+    if blocked:
+        yield from _induction_failure(blocked[0])
     if len(blocked) > 1:
         others = ", ".join(c.verdict.name for c in blocked[1:])
         option = "only=NAME" if in_python else "--only NAME"
-        yield paragraph(f"The proof also fails for {others}; {option} shows why.", indent="  ")
+        yield Lines([f"The proof also fails for {others}; {option} shows why."])
 
 
 def _advice(blocked: Blocked) -> str:
@@ -143,27 +141,18 @@ def _advice(blocked: Blocked) -> str:
     )
 
 
-def _induction_failure(claimed: Claimed) -> Iterator[str]:
+def _induction_failure(claimed: Claimed) -> Iterator[Block]:
     blocked = claimed.blocked
     name = claimed.verdict.name
-    yield ""
     if blocked is not None and not claimed.advice:
-        yield paragraph(f"Induction fails for {name} at k = {blocked.k}: {_advice(blocked)}", indent="  ")
+        yield Lines([f"Induction fails for {name} at k = {blocked.k}: {_advice(blocked)}"])
     else:
         values = " ".join(assignment(*item) for item in blocked.parameters.items()) if blocked else ""
         where = f" The state has {values}." if values else ""
-        yield paragraph(f"The proof of {name} fails. {claimed.advice}{where}", indent="  ")
-    if blocked is None or not (blocked.conditions or blocked.state):
-        return
-    yield ""
-    if blocked.conditions:
-        yield from (paragraph(f"  {condition}", indent="      ") for condition in blocked.conditions[:_MAX_CONDITIONS])
-        if len(blocked.conditions) > _MAX_CONDITIONS:
-            yield f"  and {len(blocked.conditions) - _MAX_CONDITIONS} more (see --json)"
-        return
-    cells = [f"{name} = {typed(value)}" for name, value in blocked.state.items()]
-    shown = "; ".join(cells[:_MAX_CELLS]) + (f"; and {len(cells) - _MAX_CELLS} more" if len(cells) > _MAX_CELLS else "")
-    yield paragraph(f"  {shown}", indent="    ")
-
-
-__all__ = ["assumed", "blocked_text", "lemmas_text"]
+        yield Lines([f"The proof of {name} fails. {claimed.advice}{where}"])
+    if blocked is not None and blocked.conditions:
+        yield Section("", [_first(blocked.conditions, _MAX_CONDITIONS)])
+    elif blocked is not None and blocked.state:
+        cells = [f"{name} = {typed(value)}" for name, value in blocked.state.items()]
+        more = f"; and {len(cells) - _MAX_CELLS} more" if len(cells) > _MAX_CELLS else ""
+        yield Section("", [Lines(["; ".join(cells[:_MAX_CELLS]) + more])])

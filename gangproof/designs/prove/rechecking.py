@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
+from gangproof.designs.prove.certificate import Verified
 from gangproof.designs.specs import (
     Instance,
     Spec,
@@ -15,7 +16,7 @@ from gangproof.designs.specs import (
     machine,
     takes_parameters,
 )
-from gangproof.runtime.arguments import StrPath, check_limits, value_text
+from gangproof.runtime.arguments import StrPath, check_limits, fields_of, value_text
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import Status, shows_progress
 from model.language import Machine
@@ -37,7 +38,7 @@ def verify_certificate(
     *,
     time_limit: float | None,
     progress: Tell | None = None,
-) -> Checked:
+) -> Verified:
     """`gangproof.verify_certificate` with ``progress``. There, that keyword would hide a parameter of a spec."""
     check_limits(time_limit=time_limit)
     certified = read_certificate(Path(file))
@@ -55,11 +56,11 @@ def verify_certificate(
     return _with_subject(checked, built)
 
 
-def _with_subject(checked: Checked, built: Machine) -> Checked:
+def _with_subject(checked: Checked, built: Machine) -> Verified:
     """A certificate of another spec must not get the subject of ``built``."""
-    if checked.certified.spec != built.name:
-        return checked
-    return replace(checked, about=subject_of(built))
+    if checked.certified.spec == built.name:
+        checked = replace(checked, about=subject_of(built))
+    return Verified(**fields_of(checked))
 
 
 @takes_parameters
@@ -69,7 +70,7 @@ def _instance(spec: Spec, /, **parameters: object) -> Instance:
     return instance_for(spec, "a certificate for any size")
 
 
-def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Deadline, tell: Tell) -> Checked:
+def _verify_for_any_size(certified: Certified, instance: Instance, deadline: Deadline, tell: Tell) -> Verified:
     from model.prove.any_size.certificate.check import check_certificate, open_values
 
     if certified.assumption:

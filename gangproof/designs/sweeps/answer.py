@@ -1,27 +1,44 @@
-"""A sweep as a table for a terminal of 80 columns, and as CSV."""
+"""The answer of ``sweep``, with its JSON and its CSV."""
 
 from __future__ import annotations
 
 import shlex
 from collections import Counter
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
+from gangproof.designs.sweeps.figure import heat_map
 from gangproof.designs.sweeps.grid import assignments_of
 from gangproof.designs.sweeps.points import Point
-from gangproof.designs.sweeps.run import Sweep
+from gangproof.output.document import Block, Code, Figure, Lines, Status, Table
+from gangproof.output.json_views import View
 from gangproof.output.spreadsheet import csv_lines
-from gangproof.output.text import counted, paragraph, table
+from gangproof.output.text import counted
 from model.results.verdict import with_subject
 
+if TYPE_CHECKING:
+    from gangproof.designs.sweeps.run import Sweep
 
-def sweep_text(found: Sweep, symmetry: bool = False) -> str:
-    """Return a row for each point, the totals, and the command that checks the worst point."""
+SWEEP = View(
+    "SweepAnswer",
+    "points has the sets in the order of the grid. verdict is the worst one; reused sets were read from --results.",
+    "spec worst.verdict reused points warnings only",
+)
+
+
+def sweep_blocks(found: Sweep, *, symmetry: bool) -> Iterator[Block]:
+    """Yield a row for each point, the totals, and the command that checks the worst point."""
     axes = found.grid.axes
-    rows = [[*(p.parameters[name] for name in axes), p.verdict.upper(), p.states_text, p.reason] for p in found.points]
-    lines = [table([*axes, "verdict", "states", "reason"], rows), "", *map(paragraph, headline(found))]
+    rows = [
+        [*(point.parameters[name] for name in axes), Status(point.verdict.upper()), point.states_text, point.reason]
+        for point in found.points
+    ]
+    yield Figure(f"The verdict of {found.spec} by {' and '.join(axes)}", lambda: heat_map(found))
+    yield Lines([with_subject(found.spec, found.about), Table([*axes, "verdict", "states", "reason"], rows)])
+    closing: list[Block] = [*headline(found)]
     if found.worst.verdict != "holds":
-        lines.append(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}")
-    return "\n".join([paragraph(with_subject(found.spec, found.about), indent="  "), *lines])
+        closing.append(Code(f"Details: {check_command(found.spec, found.worst, symmetry, found.only)}"))
+    yield Lines(closing)
 
 
 def headline(found: Sweep) -> Iterator[str]:

@@ -12,6 +12,7 @@ from typing import Any, Final
 from joblib import Parallel, cpu_count, delayed
 
 from gangproof.designs.specs import command_words
+from gangproof.designs.sweeps.answer import SWEEP, sweep_blocks
 from gangproof.designs.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.designs.sweeps.journal import open_journal
 from gangproof.designs.sweeps.plot import plot
@@ -25,8 +26,8 @@ from gangproof.designs.sweeps.points import (
     stored_point,
 )
 from gangproof.designs.sweeps.source import Source, source_of
-from gangproof.output.answer import to_json
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json, to_json
+from gangproof.output.document import Block
 from gangproof.runtime.backends import workers_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
@@ -39,7 +40,7 @@ _MAX_NAMED: Final = 10
 
 
 @dataclass(frozen=True, slots=True)
-class Sweep(Viewed):
+class Sweep(Answer):
     """``points`` are in the order of the grid. ``reused`` of them were read from the results file."""
 
     spec: str
@@ -50,6 +51,8 @@ class Sweep(Viewed):
     only: tuple[str, ...] = ()
     """The properties that the option ``only`` asked for."""
 
+    json_format = Json("sweep", SWEEP)
+
     @property
     def worst(self) -> Point:
         """The first of the points with the worst verdict."""
@@ -59,6 +62,15 @@ class Sweep(Viewed):
     def about(self) -> str:
         """What the spec models. A parameter such as ``edition`` makes that differ between the points."""
         return subjects_text(point.about for point in self.points)
+
+    @property
+    def exit_status(self) -> int:
+        """That of the worst verdict."""
+        return EXIT_STATUS[self.worst.verdict]
+
+    def document(self, *, symmetry: bool = False) -> Iterator[Block]:
+        """Yield the answer. ``symmetry`` is for the command that it suggests."""
+        return sweep_blocks(self, symmetry=symmetry)
 
     def to_json(self) -> dict[str, Any]:
         """Return the output of ``gangproof sweep --json``."""

@@ -11,7 +11,6 @@ import enum
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from gangproof.output.viewed import Viewed
 from model.language import Machine
 from model.lowering.lower import Program, lower, lower_as_released
 from model.parameters.smt.solving import Deadline, OutOfTime
@@ -46,7 +45,7 @@ class Answer(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Checked(Viewed):
+class Checked:
     """The result for one file. ``problem`` names the check that failed or timed out. ``passed`` of ``checks``
     succeeded."""
 

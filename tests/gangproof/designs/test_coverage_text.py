@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from gangproof.designs.check.coverage import unseen_text
-from gangproof.output.text import table
+from gangproof.designs.check.coverage import unseen_blocks
+from gangproof.output.text import table, to_text
 from model.results.coverage import Blocked, Conjunct, Taken, Unseen
 
 
 def text_of(unseen: Unseen) -> str:
-    return " ".join("\n".join(unseen_text(unseen)).split())
+    return " ".join(to_text(unseen_blocks(unseen)).split())
 
 
 def odd(name: str, count: int) -> Taken:

@@ -7,8 +7,8 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.designs.check.answer import verdict_text
 from gangproof.designs.prove import answer as proved
+from gangproof.output.text import to_text
 from gangproof.runtime.errors import UsageError
 from gangproof.testing import assert_holds
 from model.language import SpecError, after, all_
@@ -57,7 +57,7 @@ def test_each_main_property_has_its_own_verdict_after_the_counterexample():
     assert words(result) == {"within_quota": "violated", "deadlock_free": "holds", "every_gang_ends": "holds"}
     assert result.to_json()["main"][0]["sentence"] == "Pods, e.g. Spark's, fit the <quota>."
     assert "whole_gangs" not in str(result)
-    text = verdict_text(None, result, verbose=True)
+    text = to_text(result.document(verbose=True))
     assert text.index("launch(") < text.index("every_gang_ends")
     assert "<quota>" not in result._repr_html_()
 

@@ -9,7 +9,6 @@ import pytest
 
 import gangproof
 from gangproof.commands.ci.suites import of_proof
-from gangproof.designs.prove.certificate_text import certificate_text
 from model.language import Machine, Sort, by_size, require, when
 from model.lowering.lower import lower
 from model.prove.certificate.write import Invariant, certificate, text_of
@@ -101,5 +100,5 @@ def test_a_new_certificate_proves_its_ranges(tmp_path: Path) -> None:
 def test_a_stored_certificate_has_its_assumption_in_the_headline(tmp_path: Path) -> None:
     file, machine = tmp_path / "quota.smt2", gangproof.machine(counting)
     file.write_text(text_of(certificate(lower(machine), Invariant(("within_quota",), 1))))
-    text = certificate_text(gangproof.verify_certificate(file, machine))
+    text = str(gangproof.verify_certificate(file, machine))
     assert text.startswith("VERIFIED, assuming values_in_range and one_write_per_cell:")

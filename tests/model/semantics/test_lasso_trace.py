@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from gangproof.designs.check.answer import verdict_text
+import gangproof
+from gangproof.output.text import to_text
 from model.explore import explore
 from model.language import Expr, Machine, Sort, any_, each, require, strong, weak
 from model.results.trace import Trace
@@ -94,7 +95,7 @@ def test_table_and_json() -> None:
     assert (data["trace_property"], data["loop_start"], len(data["trace"])) == ("it_opens", 0, 1)
     assert json.loads(json.dumps(data)) == data
     assert {p["name"]: p["trace_length"] for p in data["properties"]}["every_job_runs_once_open"] == len(found.trace)
-    text = verdict_text(machine, verdict, shown="every_job_runs_once_open")
+    text = to_text(gangproof.check(machine).document(shown="every_job_runs_once_open"))
     assert "Expected: Jobs that wait in an open shop run at last." in " ".join(text.split())
     assert text.count("--- the loop:") == 1
 

@@ -5,7 +5,8 @@ import itertools
 import pytest
 
 import gangproof
-from gangproof.designs.prove.proof_text import blocked_text
+from gangproof.designs.prove.proof_text import blocked_blocks
+from gangproof.output.text import to_text
 from gangproof.runtime.errors import UsageError
 from model.language import Machine, Sort, all_, by_size, count_, implies, require
 from model.parameters.draws.counterexamples import Finder
@@ -210,6 +211,6 @@ def test_a_possible_deadlock_is_shown_as_a_whole_state():
 def test_check_is_advised_only_at_sizes_that_it_can_explore(sizes, is_advised):
     verdict = PropertyVerdict("fits", "always", Outcome.UNKNOWN, "not inductive")
     failed = Claimed(verdict, blocked=Blocked(1, {}, "start(j)", sizes=sizes, is_real=False))
-    words = " ".join(blocked_text(Proof("pool", {}, (failed,), (), -1, 0))).split()
+    words = to_text(blocked_blocks(Proof("pool", {}, (failed,), (), -1, 0))).split()
     assert ("check" in words) == is_advised
     assert not any("below" in word for word in words)

@@ -8,7 +8,7 @@ import pytest
 
 import gangproof
 import model.language
-from gangproof.designs.prove.proof_text import lemmas_text
+from gangproof.designs.prove.proof_text import lemma_blocks
 from model.explore import Exploration
 from model.language import Machine, Quantified, Read, Sort, require
 from model.prove.any_size.spec_source import SpecSource
@@ -84,7 +84,8 @@ def test_a_bound_name_hides_no_other():
 
 def test_the_lemmas_of_a_proof_hold_as_auxiliary_invariants(tmp_path):
     proof = gangproof.prove(admission.design, any_values=True, only="within_quota")
-    _, _, _, *lemmas = lemmas_text(proof)
+    (section,) = lemma_blocks(proof)
+    lemmas = section.blocks[0].blocks
     assert any("quota" in lemma for lemma in lemmas)
     pasted = "".join(f"@m.auxiliary\ndef lemma{n}():\n    return {lemma}\n" for n, lemma in enumerate(lemmas))
     text = inspect.getsource(admission).replace("    return m\n", textwrap.indent(f"{pasted}return m\n", "    "))

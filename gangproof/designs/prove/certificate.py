@@ -1,4 +1,4 @@
-"""The verification of a certificate as text. For example:
+"""The answer of ``verify-certificate``. For example:
 
     VERIFIED: 2 properties of pool for any number of Job (jobs), with quota=4 fixed:
       proved with 1 lemma. cvc5 1.4.2 confirms all 9 checks (0.52 s).
@@ -10,8 +10,19 @@ The headline has the verdict, what the file claims, and the evidence. Only a ver
 
 from __future__ import annotations
 
-from gangproof.designs.check.answer import with_spec_line
-from gangproof.output.text import counted, paragraph
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from gangproof.designs.blocks import (
+    spec_line,
+)
+from gangproof.output import answer as output
+from gangproof.output.document import (
+    Block,
+    Headline,
+    Lines,
+)
+from gangproof.output.text import counted
 from model.language.terms.properties import IN_RANGE
 from model.prove.certificate.check import Answer, Checked
 from model.prove.certificate.read import Certified
@@ -19,13 +30,23 @@ from model.results.extent import covered_text
 from model.results.proof import AnySize, assumptions
 
 
-def certificate_text(checked: Checked) -> str:
-    """Return the verdict, and the properties that the certificate proves."""
-    paragraphs = [f"{_headline(checked)} ({checked.seconds:.2f} s)."]
-    if checked.answer is Answer.VERIFIED:
-        paragraphs += _conclusions(checked)
-    text = "\n\n".join(paragraph(sentences, indent="  ") for sentences in paragraphs)
-    return with_spec_line(text, checked.certified.spec, checked.about)
+@dataclass(frozen=True, slots=True)
+class Verified(output.Answer, Checked):
+    """``answer`` says whether the second solver confirms the certificate, and ``problem`` why not."""
+
+    json_format = output.Json("verify-certificate", Checked.to_json)
+
+    @property
+    def exit_status(self) -> int:
+        """That of the answer."""
+        return self.answer.exit_status
+
+    def document(self) -> Iterator[Block]:
+        """Yield the verdict, and the properties that the certificate proves."""
+        yield Headline(f"{_headline(self)} ({self.seconds:.2f} s).")
+        if self.answer is Answer.VERIFIED:
+            yield from (Lines([sentences]) for sentences in _conclusions(self))
+        yield spec_line(self.certified.spec, self.about)
 
 
 def _headline(checked: Checked) -> str:

@@ -1,0 +1,112 @@
+"""The blocks that several answers about a spec share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from gangproof.output.document import Block, Details, Lines, Section, Status, Table
+from gangproof.output.text import counted
+from model.results.trace_blocks import TraceBlock
+from model.results.verdict import BUILT_IN_CLAIMS, MainVerdict, Outcome, PropertyVerdict, with_subject
+from model.results.wording import assignment
+from specs._support.design_rules import description
+
+
+def heading(spec: str, parameters: Mapping[str, object], subject: str) -> str:
+    """Return the first line of an answer, which says what it is about."""
+    return with_subject(instance_text(spec, parameters), subject)
+
+
+def spec_line(spec: str, subject: str) -> Lines:
+    """Say what an answer is about, if its first line is the verdict."""
+    return Lines([with_subject(f"spec: {spec}", subject)])
+
+
+def instance_text(spec: str, parameters: Mapping[str, object]) -> str:
+    """Return ``SPEC NAME=VALUE ...``, as on a command line."""
+    return " ".join([spec, *(assignment(name, value) for name, value in parameters.items())])
+
+
+def claim_sentences(of: PropertyVerdict, *, is_in_headline: bool = False) -> list[str]:
+    """Return what a property with a trace expects. With ``is_in_headline``, the line above has named it."""
+    if of.trace is None:
+        return [f"{of.name}: there is no trace; {of.how}"]
+    claim, *cited = description(of.doc, of.file, is_varied=of.is_varied) or [of.trace.claim]
+    if is_in_headline:
+        return [f"Expected: {claim}", *cited] if claim and of.name not in BUILT_IN_CLAIMS else cited
+    verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
+    return [f"This run {verb} {of.name}{f': {claim}' if claim else ''}", *cited]
+
+
+def run_blocks(of: PropertyVerdict, *, verbose: bool = False) -> Iterator[Block]:
+    """Yield the trace of a property, if it has one. ``verbose`` adds the table of all steps to a story."""
+    if of.trace is None:
+        return
+    verb = "violates" if of.outcome is Outcome.VIOLATED else "reaches"
+    yield TraceBlock(of.trace, title=f"A run that {verb} {of.name}")
+    if verbose and of.trace.story:
+        yield TraceBlock(of.trace, as_table=True)
+    if of.note is not None:
+        yield f"Note on this trace: {of.note}."
+
+
+def main_table(main: Sequence[MainVerdict]) -> Table:
+    """Return a row for each main property."""
+    return Table((), [(verdict.name, Status(verdict.word), verdict.sentence) for verdict in main])
+
+
+def properties_table(properties: Iterable[PropertyVerdict]) -> Table:
+    """Return the verdict of each property."""
+    rows = [(result.name, result.kind, Status(result.outcome.value), result.how) for result in properties]
+    return Table(("property", "kind", "verdict", "because"), rows)
+
+
+def all_properties(properties: Sequence[PropertyVerdict]) -> Details:
+    """Return the same table, folded away."""
+    return Details(counted(len(properties), "property", "properties"), lambda: [properties_table(properties)])
+
+
+def also_violated(properties: Sequence[PropertyVerdict], told: PropertyVerdict | None, option: str) -> str:
+    """Name the violated properties other than ``told``. ``option`` shows the trace of one."""
+    others = [p.name for p in properties if p.outcome is Outcome.VIOLATED and (told is None or p.name != told.name)]
+    return f"Also violated: {', '.join(others)}; {option} shows the trace." if others else ""
+
+
+def others_text(properties: Sequence[PropertyVerdict], *, in_python: bool) -> str:
+    """Count the properties that are not violated."""
+    counts = []
+    for outcome in (Outcome.HOLDS, Outcome.UNKNOWN, Outcome.VACUOUS):
+        names = [result.name for result in properties if result.outcome is outcome]
+        if names and outcome is Outcome.HOLDS:
+            counts.append(counted(len(names), "property holds", "properties hold"))
+        elif names:
+            subject = " and ".join(names) if len(names) <= 2 else f"{len(names)}{'' if counts else ' properties'}"
+            counts.append(f"{subject} {'is' if len(names) == 1 else 'are'} {outcome.value}")
+    return _with_pointer(", ".join(counts), in_python) if counts else ""
+
+
+def others_hold_text(properties: Iterable[PropertyVerdict], main: Sequence[MainVerdict], *, in_python: bool) -> str:
+    """Count the properties that hold and have no row among the ``main`` ones."""
+    listed = {verdict.name for verdict in main}
+    count = sum(result.outcome is Outcome.HOLDS and result.name not in listed for result in properties)
+    other = "other " if listed else ""
+    holding = counted(count, f"{other}property holds", f"{other}properties hold")
+    return _with_pointer(holding, in_python) if count else ""
+
+
+def _with_pointer(counts: str, in_python: bool) -> str:
+    return f"{counts}." if in_python else f"{counts}; --verbose lists them all."
+
+
+def warning_lines(warnings: Iterable[str]) -> Lines:
+    """Return each warning."""
+    return Lines([f"warning: {warning}" for warning in warnings])
+
+
+def changes_in_force(changes: Sequence[str]) -> Block:
+    """Return the changes that the cells of a notebook have made to a machine, if there are any."""
+    title = (
+        "Changes in force. If no cell shows one of them any more, run the cell that creates the machine again, "
+        "and the cells below it."
+    )
+    return Section(title, [Lines(changes)]) if changes else ""
