@@ -10,6 +10,10 @@ import numpy as np
 
 from model.difference.result import MostCalls
 from model.difference.sides import Side
+from model.explore.graph import WORK_BYTES
+
+_ACTIONS_AT_ONCE = WORK_BYTES // 4
+"""A pass over the graph waits mostly for memory, so it counts as many actions as the explorer has left room for."""
 
 
 def most_calls(old: Side, new: Side) -> dict[str, MostCalls]:
@@ -20,9 +24,11 @@ def most_calls(old: Side, new: Side) -> dict[str, MostCalls]:
 
 def _most_calls(side: Side) -> dict[str, int | None]:
     components = side.graph.components(np.ones(side.steps.count, np.uint8), side.budget.part())
-    found = {}
-    for action in side.semantics.machine.actions:
+    names = [action.name for action in side.semantics.machine.actions]
+    actions = np.array([names.index(instance.action.name) for instance in side.semantics.instances], np.int64)
+    figures = []
+    for first in range(0, len(names), _ACTIONS_AT_ONCE):
         side.budget.check_time()
-        counted = np.array([instance.action is action for instance in side.semantics.instances], np.uint8)
-        found[action.name] = side.graph.most_steps(components, counted)
-    return found
+        some = range(len(names))[first : first + _ACTIONS_AT_ONCE]
+        figures += side.graph.most_steps(components, side.starts, actions, some)
+    return dict(zip(names, figures, strict=True))

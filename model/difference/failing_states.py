@@ -8,7 +8,7 @@ from typing import Final
 
 import numpy as np
 
-from model.difference.graphs import Mask, ending_at, graph_of, has_no_edge, leaving, mask_of, reached, reaching
+from model.difference.graphs import Mask, ending_at, graph_of, leaving, mask_of, reached, reaching
 from model.difference.sides import FAILED, Side
 from model.explore.traces.steps import Numbers
 from model.lowering.ground import Node
@@ -51,7 +51,7 @@ def failing_states(side: Side, name: str) -> FailingStates:
     """Return where ``side`` violates the property ``name``. If a step does, the result has another graph."""
     program = side.explored.program
     terminal = side.where(program.terminal)
-    stuck = has_no_edge(side.graph) & ~terminal
+    stuck = (side.graph.degrees == 0) & ~terminal
     if (goal := dict(program.possible).get(name)) is not None:
         failed = ~reaching(side.graph, side.where(goal), side.budget)
         return FailingStates(side, failed, failed, stuck, blames_a_step=False)

@@ -47,11 +47,6 @@ def leaving(graph: Graph, nodes: Numbers) -> tuple[Numbers, Numbers]:
     return edges, np.repeat(np.arange(len(nodes)), degrees)
 
 
-def has_no_edge(graph: Graph) -> Mask:
-    """Return the nodes that no edge leaves."""
-    return np.asarray(graph.spans & (1 << DEGREE_BITS) - 1 == 0)
-
-
 def ending_at(graph: Graph, ends: Mask) -> Graph:
     """Return ``graph`` without the edges that leave the ``ends``. The others keep their numbers."""
     return replace(graph, spans=np.where(ends, 0, graph.spans))

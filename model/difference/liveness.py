@@ -21,7 +21,7 @@ from typing import Final
 import numpy as np
 
 from model.difference.fair_loops import FairLoops, FollowerSteps
-from model.difference.graphs import Mask, Path, ending_at, has_no_edge, mask_of, reached, reaching, shortest_path
+from model.difference.graphs import Mask, Path, ending_at, mask_of, reached, reaching, shortest_path
 from model.difference.safety import NewRun
 from model.difference.sides import Side
 from model.difference.together import Together
@@ -53,7 +53,7 @@ class _Follower:
         self.ends: Final = self.stays | (self.owed & (runs.fair != 0))
         self.hopeless: Final = self.owed & ~reaching(graph, ~within, budget) & (not runs.is_recurrent)
         """Every run from these fails, so no run of the leader can be worse."""
-        stuck = has_no_edge(graph) & ~side.where(side.explored.program.terminal)
+        stuck = (graph.degrees == 0) & ~side.where(side.explored.program.terminal)
         self.sound: Final = ~reaching(graph, self.ends | stuck, budget)
 
 

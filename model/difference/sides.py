@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final, TypeAlias
@@ -27,6 +28,7 @@ SILENT: Final = 0
 FOREIGN, FAILED, _FIRST_CLASS = range(3)
 """The class of the new states with a value that the old spec cannot hold, and of the state after a failing step."""
 _LABEL_BITS, _CLASS_BITS = 22, 27
+_MULTIPLIER: Final = np.uint64(0x9E3779B97F4A7C15)  # of Fibonacci hashing
 
 Check: TypeAlias = Callable[[int], None]
 """Gets the number of pairs of states so far, and may raise OutOfBudget."""
@@ -82,16 +84,23 @@ def sides_of(old: Exploration, new: Exploration, observed: Observer, check: Chec
 
     def side(name: str, explored: Exploration, classes: NDArray[np.int32]) -> Side:
         semantics, budget = Semantics(explored.program.machine), explored.budget.part()
-        unused = np.zeros(len(semantics.instances) + 1, np.uint64)
-        graph = Graphs(explored.search, unused, budget, with_idle_steps=True).whole
-        if graph is None:
-            raise OutOfMemory
         actions = () if observed.is_refinement else semantics.machine.actions
         calls = labels_of(semantics, {action.name: range(len(action.parameters)) for action in actions}, labels)
-        return Side(name, explored, semantics, Steps(explored.search), budget, graph, calls, classes)
+        return Side(name, explored, semantics, Steps(explored.search), budget, _graph(explored, budget), calls, classes)
 
     old_classes, new_classes = _classes(old, new, observed, check)
     return side("old", old, old_classes), side("new", new, new_classes)
+
+
+def _graph(explored: Exploration, budget: Budget) -> Graph:
+    """The check of liveness has built a graph already. It serves unless some steps change nothing or are faults."""
+    graph = explored.liveness.graphs.whole if explored.program.live else None
+    if graph is None or graph.degrees.sum() < explored.search.transitions:
+        no_fairness = np.zeros(len(Semantics(explored.program.machine).instances) + 1, np.uint64)
+        graph = Graphs(explored.search, no_fairness, budget, with_idle_steps=True).whole
+    if graph is None:
+        raise OutOfMemory
+    return graph
 
 
 def labels_of(semantics: Semantics, compared: Mapping[str, Sequence[int]], known: dict[object, int]) -> Numbers:
@@ -121,27 +130,53 @@ def step_keys(positions: Numbers, labels: Numbers | int, classes: NDArray[np.int
 
 
 def _classes(old: Exploration, new: Exploration, observed: Observer, check: Check) -> list[NDArray[np.int32]]:
-    """Pack what is observed of each state as the old machine packs it. One sort then brings equal states together."""
+    """Pack what is observed of each state as the old machine packs it, and number the results."""
     layout, count = old.program.layout, old.search.count
     fields = [layout.fields[cell] for cell in observed.cells]
     words = np.zeros((layout.words, count + new.search.count), np.uint64)
-    packed = Steps(old.search).packed(np.arange(count))
-    for number in range(layout.words):
-        words[number, :count] = packed[:, number] & np.uint64(sum(f.mask for f in fields if f.word == number))
+    masks = np.array([sum(f.mask for f in fields if f.word == word) for word in range(layout.words)], np.uint64)
+    steps = Steps(old.search)
+    for states in chunks(count, check):
+        words[:, states[0] : states[-1] + 1] = (steps.packed(states) & masks).T
     is_foreign = np.zeros(words.shape[1], np.bool_)
     steps = Steps(new.search)
     for states in chunks(steps.count, check):
         here, raw = slice(count + states[0], count + states[-1] + 1), steps.raw(states)
         for field, read in zip(fields, observed.readers, strict=True):
             is_foreign[here] |= _pack(read(raw), field, words[field.word, here])
-    order = np.lexsort(words)
-    differs = np.zeros(len(order), np.bool_)
-    for word in words:
-        differs[1:] |= np.diff(word[order]) != 0
-    classes = np.empty(len(order), np.int32)
-    classes[order] = np.cumsum(differs, dtype=np.int32) + _FIRST_CLASS
+    classes = _numbered(words) + _FIRST_CLASS
     classes[is_foreign] = FOREIGN
     return np.split(classes, [count])
+
+
+def _numbered(words: NDArray[np.uint64]) -> NDArray[np.int32]:
+    """Give equal columns of ``words`` equal numbers, and others different ones.
+
+    Sorting by a hash is several times faster than sorting by all words. After a collision, another hash is tried.
+    """
+    for seed in itertools.count():
+        order, is_next = _sorted_by_hash(words, seed)
+        if not any((_changes(word, order) & ~is_next).any() for word in words):
+            break
+    numbers = np.zeros(len(order), np.int32)
+    numbers[order[1:]] = np.cumsum(is_next, dtype=np.int32)
+    return numbers
+
+
+def _sorted_by_hash(words: NDArray[np.uint64], seed: int) -> tuple[Numbers, Mask]:
+    """Return the order of the columns, and where their hash changes."""
+    hashes = np.full(words.shape[1], seed, np.uint64)
+    for word in words:
+        hashes ^= word
+        hashes *= _MULTIPLIER
+        hashes ^= hashes >> np.uint64(32)
+    order = np.argsort(hashes)
+    return order, _changes(hashes, order)
+
+
+def _changes(values: NDArray[np.uint64], order: Numbers) -> Mask:
+    ordered = values[order]
+    return np.asarray(ordered[1:] != ordered[:-1])
 
 
 def _pack(values: Column, field: Field, word: NDArray[np.uint64]) -> Mask:

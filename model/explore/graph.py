@@ -114,17 +114,32 @@ class Graph:
         """Also flag the states of ``components`` that can reach a flagged state."""
         analysis_kernel(analyses.spread_back)(*self.arguments, *components.arguments, flags.ctypes.data)
 
-    def most_steps(self, components: Components, counted: Flags) -> int | None:
-        """The most edges of the ``counted`` instances on a path, or None if a cycle has one.
+    def most_steps(self, components: Components, starts: Numbers, kinds: Numbers, wanted: range) -> list[int | None]:
+        """For each ``wanted`` kind of instance, its most edges on a path from ``starts``, or None if a cycle has one.
 
-        The ``components`` cover all states.
+        ``kinds`` has the kind of each instance. The ``components`` cover all states.
         """
-        most = np.zeros(len(self.spans), np.int32)
-        instances = self.instances.ctypes.data, self.instances.itemsize
-        found = analysis_kernel(analyses.most_steps)(
-            *self.arguments, *instances, *components.arguments, counted.ctypes.data, most.ctypes.data
+        width = len(wanted)
+        columns = np.where(np.isin(kinds, wanted), kinds - wanted.start, width).astype(np.int32)
+        most = np.zeros((analyses.EXCLUDED - int(components.marks.min()), width), np.int32)
+        in_cycle = np.zeros(width + 1, np.uint8)
+        analysis_kernel(analyses.most_steps)(
+            *self.arguments,
+            self.instances.ctypes.data,
+            self.instances.itemsize,
+            *components.arguments,
+            columns.ctypes.data,
+            width,
+            most.ctypes.data,
+            in_cycle.ctypes.data,
         )
-        return None if found < 0 else found
+        figures = most[analyses.EXCLUDED - 1 - components.marks[starts]].max(axis=0)
+        return [None if in_cycle[column] else int(figures[column]) for column in range(width)]
+
+    @property
+    def degrees(self) -> Numbers:
+        """The number of edges of each state."""
+        return self.spans & (1 << analyses.DEGREE_BITS) - 1
 
     def reachable(self, starts: Flags, inside: Flags, budget: Budget) -> Flags:
         """The states that paths through ``inside`` reach from ``starts``, which are inside."""

@@ -194,28 +194,28 @@ def most_steps(
     marks: U32,
     order: I32,
     size: int,
-    counted: U8,
+    columns: I32,
+    width: int,
     most: I32,
-) -> int:
-    """The most edges of ``counted`` instances on a path, or -1 if a cycle has one.
+    in_cycle: U8,
+) -> None:
+    """Count the edges of ``width`` kinds on the paths from each component. ``columns`` has the kind of each instance.
 
-    ``order`` has all nodes. ``most`` is zero at first, and receives the figure of the paths from each node.
+    ``most`` has a row of zeros for each component, and receives the largest counts. ``in_cycle`` receives a flag for
+    each kind that a cycle has. Edges of the kind ``width`` do not count. ``order`` has all nodes.
     """
-    first, overall = 0, 0
-    while first < size:
-        last, best = component_end(marks, order, size, first), 0
-        for place in range(first, last):
-            prefetch_edges(spans, targets, order, size, place)
-            node = order[place]
-            for edge in range(first_edge(spans[node]), end_edge(spans[node])):
-                target, gain = targets[edge], counted[load_sized(instances, instance_bytes, edge)]
-                if gain and marks[target] == marks[node]:
-                    return -1
-                best = max(best, most[target] + gain)
-        for place in range(first, last):
-            most[order[place]] = best
-        first, overall = last, max(overall, best)
-    return overall
+    for place in range(size):
+        prefetch_edges(spans, targets, order, size, place)
+        node = order[place]
+        own = most + (EXCLUDED - 1 - marks[node]) * width
+        for edge in range(first_edge(spans[node]), end_edge(spans[node])):
+            mark, column = marks[targets[edge]], columns[load_sized(instances, instance_bytes, edge)]
+            if mark == marks[node]:
+                in_cycle[column] = 1
+                continue
+            after = most + (EXCLUDED - 1 - mark) * width
+            for kind in range(width):
+                own[kind] = max(own[kind], after[kind] + (kind == column))
 
 
 def visit(spans: I64, targets: I32, unvisited: U8, queue: I32, size: int) -> None:
