@@ -70,7 +70,7 @@ from .placements.public import TopologyConstraint as TopologyConstraint
 from .placements.public import User as User
 from .placements.public import by_score as by_score
 from .placements.rankings.api import rank as rank
-from .placements.scenario.api import scenario as scenario
+from .placements.scenario import scenario as scenario
 from .placements.schedule.api import schedule as schedule
 from .placements.simulate.api import simulate_cluster as simulate_cluster
 from .placements.worst_case.api import worst_case as worst_case

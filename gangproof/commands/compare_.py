@@ -22,10 +22,10 @@ from gangproof.commands.options import (
     without_default_limits,
 )
 from gangproof.commands.terminal import Bar, print_result
+from gangproof.output.answer import as_view
+from gangproof.output.html import to_page
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
-
-UNPROVED = 3
 
 
 @click.command("compare")
@@ -125,26 +125,20 @@ def command(
         if placements or page:
             raise UsageError("--placements and --html cannot be combined with --worst-case; use them on its file")
         return _search_worst_case(paths, output, as_json, **options)
-    from gangproof.placements.compare.answer.screen import shown_warnings
-    from gangproof.placements.compare.report import ComparisonReport
+    from gangproof.placements.compare.answer.document import shown_warnings
+    from gangproof.placements.compare.result import ComparisonReport
 
     check_outputs((page, OutputKind.PAGE))
     shows_witness = verbose or (not placements and (as_json or page is not None))
     result = gangproof.compare(paths, **options, witness=shows_witness)
     if page is not None:
-        from gangproof.designs.page import result_page
-
-        write_text(page, result_page(result, "Greedy against optimal"), OutputKind.PAGE)
+        write_text(page, to_page("Greedy against optimal", as_view(result)), OutputKind.PAGE)
     if isinstance(result, ComparisonReport):
         warnings = None if as_json else shown_warnings(result, verbose=verbose)
         print_result(result, as_json, warnings=warnings, with_placements=placements, verbose=verbose)
-        is_proved = not result.doubts and all(policy.standing.proven for policy in result.comparison.policies)
     else:
         print_result(result, as_json)
-        is_proved = all(row.proven and not row.doubts for row in result.rows)
-    if result.all_refusals:
-        return 1
-    return 0 if is_proved else UNPROVED
+    return result.exit_status
 
 
 def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: bool, **options: Any) -> int:
@@ -157,13 +151,9 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
             paths, **options, progress=lambda done, total, things: bar.show(f"{done:,} of {total:,} {things}")
         )
     if page is not None:
-        from gangproof.designs.page import result_page
-
-        write_text(page, result_page(result, "Policies against the optimum"), OutputKind.PAGE)
+        write_text(page, to_page("Policies against the optimum", as_view(result)), OutputKind.PAGE)
     print_result(result, as_json, verbose=verbose)
-    if any(policy.failure for policy in result.policies):
-        return 1
-    return UNPROVED if result.ended_by else 0
+    return result.exit_status
 
 
 def _search_worst_case(
@@ -186,4 +176,4 @@ def _search_worst_case(
     if not as_json:
         how = f", with --objective amount --resource {result.resource}," if result.resource else ""
         click.echo(f"\nWrote {file}. Compare the policy on it{how} to see the decisions that lose.")
-    return 0
+    return result.exit_status

@@ -11,8 +11,6 @@ import gangproof
 from gangproof.commands.options import Seconds, gang_seed_option, policy_options, single_option, system_option
 from gangproof.commands.terminal import print_result
 
-UNKNOWN = 3
-
 
 @click.command("explain-pending")
 @click.argument("paths", nargs=-1, metavar="INPUT...")
@@ -43,7 +41,7 @@ def command(paths: tuple[str, ...], gang: str | None, as_json: bool, verbose: bo
         paths, gang = (*paths, gang), None
     report = gangproof.explain_pending(paths, gang, **options)
     print_result(report, as_json, verbose=verbose)
-    return 0 if report.is_decided else UNKNOWN
+    return report.exit_status
 
 
 def _is_input(last: str, others: tuple[str, ...], system: str | None) -> bool:

@@ -14,7 +14,7 @@ import click
 
 import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options, single_option, tested_option
-from gangproof.commands.terminal import Bar, print_answer, print_result, warn
+from gangproof.commands.terminal import Bar, print_result, warn
 from gangproof.runtime.errors import FileError, UsageError
 
 _STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
@@ -121,7 +121,6 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
 
 
 def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
-    from gangproof.placements.fuzz.answer import fuzz_text
     from gangproof.placements.fuzz.api import contents, saved
     from gangproof.placements.policy_grid import one_setting
 
@@ -133,11 +132,8 @@ def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
             result = saved(result, _unused_name(functools.partial(contents, result)))
         except FileError as error:
             warn([error])
-    if as_json:
-        print_answer(result)
-    else:
-        click.echo(fuzz_text(result, options["options"], options["properties"]))
-    return _STATUS[result.outcome]
+    print_result(result, as_json, options=options["options"], properties=options["properties"])
+    return result.exit_status
 
 
 def _unused_name(contents: Callable[[Path], Mapping[Path, str]]) -> Path:

@@ -25,8 +25,6 @@ from gangproof.commands.terminal import Bar, Interrupts, print_result
 if TYPE_CHECKING:
     from gangproof.placements.place.api import Placed
 
-UNPROVED = 3
-
 
 @click.command("place")
 @cluster_input
@@ -66,13 +64,9 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits, or in
     doubt.
     """
-    from solver_placement import Status
-
     result = _place(paths, options)
     print_result(result, as_json)
-    if result.refusals:
-        return 1
-    return 0 if result.status is Status.OPTIMAL and not result.doubts else UNPROVED
+    return result.exit_status
 
 
 def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:

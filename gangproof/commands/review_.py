@@ -19,10 +19,8 @@ from gangproof.commands.options import (
     system_option,
     without_default_limits,
 )
-from gangproof.commands.terminal import print_answer, warn
+from gangproof.commands.terminal import print_result
 from gangproof.output.text import paragraph
-
-UNDECIDED = 3
 
 
 @click.command("review")
@@ -106,11 +104,8 @@ def command(
         output = Path("report.html")
     result = gangproof.review_cluster(*paths, output=output, **without_default_limits(options))
     review, changed = result.review, result.changes
-    warn(result.warnings, review.caveats)
-    if as_json:
-        print_answer(result)
-    else:
-        click.echo(result.text(verbose=verbose, with_fixes=bool(fixes)))
+    print_result(result, as_json, verbose=verbose)
+    if not as_json:
         hint = " No fix is proposed." if fixes else ""
         if fixes and review.fixes and (review.placed.plan or any(each.offered for each in review.fixes.problems)):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
@@ -119,7 +114,4 @@ def command(
         from gangproof.commands.ci.suites import of_changes
 
         reports.write(lambda: of_changes(changed))
-    warn(result.all_refusals)
-    if result.all_refusals or (fail_on_regression and changed and changed.regressions):
-        return 1
-    return 0 if all(each.decided for each in result.reviews) else UNDECIDED
+    return result.exit_status

@@ -25,4 +25,4 @@ def command(files: tuple[str, ...], as_json: bool, reports: Reports) -> int:
     result = gangproof.scenario(*files)
     print_result(result, as_json)
     reports.write(lambda: of_scenarios(files, result.outcomes))
-    return 0 if result.passed else 1
+    return result.exit_status

@@ -48,8 +48,8 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     from gangproof.placements.schedule.api import Scheduled
 
     result = gangproof.schedule(paths, **options)
-    if not isinstance(result, Scheduled):
+    if isinstance(result, Scheduled):
+        print_result(result, as_json, edition=options["options"].get("edition"))
+    else:
         print_result(result, as_json)
-        return 0
-    print_result(result, as_json, edition=options["options"].get("edition"))
-    return 1 if result.refusals or result.violations else 0
+    return result.exit_status

@@ -21,6 +21,8 @@ from gangproof.designs.json import trace_answer
 from gangproof.output.answer import Answer, Json
 from gangproof.output.json import WRITERS, writer
 from gangproof.output.json_views import At, Key, View, Writer
+from gangproof.placements.launches.api import LaunchComparison
+from gangproof.placements.schedule.ray_answer import Autoscaled
 from model.results.trace import Trace
 from reference.cluster import Effect, Resources
 
@@ -56,7 +58,7 @@ def answer_types() -> list[type[Answer]]:
     """Return the type of every result."""
     for name in dir(gangproof):
         getattr(gangproof, name)  # imports its module
-    found = Answer.__subclasses__()
+    found = [*Answer.__subclasses__(), Autoscaled, LaunchComparison]  # only Ray's input loads these two
     for kind in found:
         found += kind.__subclasses__()
     # A dataclass with slots replaces the class that was written, which may live on.

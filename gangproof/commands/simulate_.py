@@ -17,7 +17,6 @@ from specs.registry import SHIPPED
 if TYPE_CHECKING:
     from gangproof.placements.policy_grid import Setting
 
-_UNKNOWN = 3
 _OF_WALKS = ("walks", "steps", "shown")
 _OF_COMPARISONS = ("seeds", "backend", "workers", "address")
 _OF_CLUSTERS: tuple[str, ...] = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
@@ -149,9 +148,7 @@ def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **o
             paths, setting[0], **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} jobs")
         )
     print_result(result, as_json)
-    if result.violations:
-        return 1
-    return _UNKNOWN if result.status == "feasible" or result.doubts else 0
+    return result.exit_status
 
 
 def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: bool, **options: Any) -> int:
@@ -163,9 +160,7 @@ def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: 
             paths, policies or None, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} runs")
         )
     print_result(result, as_json)
-    if result.violations:
-        return 1
-    return _UNKNOWN if result.status == "feasible" or result.doubts else 0
+    return result.exit_status
 
 
 def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:

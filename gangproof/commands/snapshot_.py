@@ -11,8 +11,8 @@ import click
 
 import gangproof
 from gangproof.commands.options import Count
-from gangproof.commands.terminal import warn
-from gangproof.output.text import paragraph, table
+from gangproof.commands.terminal import print_result, warn
+from gangproof.output.text import paragraph
 
 if TYPE_CHECKING:
     from gangproof.review.snapshots.snapshot_ray import RaySnapshot
@@ -59,14 +59,13 @@ def command(output: Path, ray: str | None, **options: Any) -> int:
     snapshot = gangproof.snapshot(None if to_stdout else output, ray=ray, **options)
     if isinstance(snapshot, RaySnapshot):
         return _ray(snapshot, output)
-    warn(snapshot.warnings)
     if to_stdout:
+        warn(snapshot.warnings)
         sys.stdout.buffer.writelines(line.encode() for line in snapshot.lines())
         return 0
-    counts = {resource: len(listed) for resource, listed in snapshot.objects.items() if listed}
-    click.echo(table(["resource", "objects"], list(counts.items())))
+    print_result(snapshot, as_json=False)
     names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
-    click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels {names}.")
+    click.echo(f"\nWrote {sum(map(len, snapshot.objects.values()))} objects. Names and labels {names}.")
     click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
     return 0
 

@@ -11,8 +11,6 @@ import gangproof
 from gangproof.commands.options import Seconds, cluster_input, system_option, without_default_limits
 from gangproof.commands.terminal import print_result
 
-UNKNOWN = 3
-
 
 @click.command("what-if")
 @cluster_input
@@ -66,5 +64,4 @@ def command(
     counts = {name: sum(count for count, own in add_nodes if own == name) for _, name in add_nodes}
     result = gangproof.what_if(*paths, add_nodes=counts, **without_default_limits(options))
     print_result(result, as_json, verbose=verbose)
-    is_acceptable = result.is_acceptable()
-    return UNKNOWN if is_acceptable is None else int(not is_acceptable)
+    return result.exit_status

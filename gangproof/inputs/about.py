@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.inputs.built_cluster import name_warnings
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer
 from gangproof.systems import release_of
 from gangproof.systems.releases import Release
 from reference.cluster import Cluster
@@ -27,7 +27,7 @@ def as_modelled_by(release: Release | None, policies: Collection[str]) -> Releas
     return replace(release, modelled=f"the {DESIGN}")
 
 
-class AboutCluster(Viewed):
+class AboutCluster(Answer):
     """An answer about ``snapshot``."""
 
     __slots__ = ()

@@ -66,7 +66,7 @@ class Answer:
     def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
         from gangproof.output.html import to_html
 
-        blocks = without_times(with_notices(self, **self.notebook_options))
+        blocks = as_view(self)
         return {"text/html": to_html(blocks), "text/plain": to_text(blocks)}
 
     def _repr_html_(self) -> str:
@@ -104,6 +104,11 @@ def with_notices(result: Answer, **options: Any) -> list[Block]:
     if slips := slips_of(result):
         blocks.insert(1 if alarm_of(result) else 0, _warnings(slips))
     return [*blocks, *_with_owners(result, [_warnings(unsaid(result, to_text(blocks)))])]
+
+
+def as_view(result: Answer) -> list[Block]:
+    """Return what a notebook or a page shows."""
+    return without_times(with_notices(result, **result.notebook_options))
 
 
 def first_that_fits(result: Answer, documents: Iterable[Iterable[Block]], lines: int) -> list[Block]:

@@ -13,8 +13,8 @@ from dataclasses import dataclass, replace
 from typing import Final, TypeAlias
 
 _TONES: Final = {
-    **dict.fromkeys(("holds", "passed", "optimal", "valid", "verified", "better"), "holds"),
-    **dict.fromkeys(("violated", "failed", "invalid", "refused", "stuck", "never", "worse"), "violated"),
+    **dict.fromkeys(("holds", "passed", "optimal", "valid", "verified", "better", "fits"), "holds"),
+    **dict.fromkeys(("violated", "failed", "invalid", "refused", "stuck", "never", "worse", "blocked"), "violated"),
     **dict.fromkeys(("unknown", "feasible", "vacuous", "no worse", "no case"), "unknown"),
 }
 

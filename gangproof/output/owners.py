@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import re
-from collections.abc import Callable, Iterator, Mapping
-from contextvars import ContextVar
+from collections.abc import Callable, Mapping
 from typing import Final
 
 # "PodGroup ml/podgroup-1" names the object itself.
@@ -14,32 +12,12 @@ _NAME: Final = re.compile(r"(?<![\w./-])(?<!PodGroup )(?<!Workload )[\w-]++/[\w.
 _AFTER_SLASH: Final = re.compile(r"/(?<!</)([\w.-]*\w)")
 # Volcano's pods without a role are a task group with the name of their PodGroup.
 _TASK_GROUP: Final = re.compile(r"(\bgroup (?:'|&#39;)?|\bpods? (?:of|for) |[\w-]/[\w.-]+/)(podgroup-[\w-]+)")
-_names: ContextVar[Mapping[str, str]] = ContextVar("owners")
-
-
-@contextlib.contextmanager
-def showing_owners(names: Mapping[str, str]) -> Iterator[None]:
-    """Within this context, paragraphs and tables replace these gangs. Reasons mention gangs inside their text."""
-    token = _names.set(_with_bare_names(names))
-    try:
-        yield
-    finally:
-        _names.reset(token)
-
-
-def with_owners(text: str) -> str:
-    """Return ``text`` with the names of the current context."""
-    return _replaced(_names.get({}), text)
 
 
 def owner_names(names: Mapping[str, str]) -> Callable[[str], str]:
     """Return the function that replaces these gangs in a text. Reasons mention gangs inside their text."""
-    return functools.partial(_replaced, _with_bare_names(names))
-
-
-def _with_bare_names(names: Mapping[str, str]) -> dict[str, str]:
     bare = {gang.partition("/")[2]: owner.partition("/")[2] for gang, owner in names.items()}
-    return {**bare, **names}
+    return functools.partial(_replaced, {**bare, **names})
 
 
 def _replaced(names: Mapping[str, str], text: str) -> str:

@@ -10,19 +10,7 @@ from gangproof.output.text import paragraph
 
 TEXTS: Final = {
     # By result type. Names keep the other commands' engines unloaded.
-    "gangproof.placements.compare.report.ComparisonReport": "gangproof.placements.compare.answer.screen:comparison_text",  # noqa: E501
-    "gangproof.placements.launches.api.LaunchComparison": "gangproof.placements.launches.answer:comparison_text",
-    "gangproof.placements.over_time.result.ComparedOverTime": "gangproof.placements.over_time.answer:over_time_text",
-    "gangproof.placements.worst_case.api.WorstCase": "gangproof.placements.worst_case.answer:worst_case_text",
     "gangproof.designs.drivers.api.FuzzedDriver": "gangproof.designs.drivers.text:driver_text",
-    "gangproof.review.pending.api.PendingReport": "gangproof.review.pending.answer:pending_text",
-    "gangproof.placements.place.api.Placed": "gangproof.placements.place.answer:place_text",
-    "gangproof.placements.rankings.results.Ranking": "gangproof.placements.rankings.text:ranking_text",
-    "gangproof.placements.scenario.api.ScenarioReport": "gangproof.placements.scenario.answer:report_text",
-    "gangproof.placements.schedule.api.Autoscaled": "gangproof.placements.schedule.ray_answer:autoscaled_text",
-    "gangproof.placements.schedule.api.Scheduled": "gangproof.placements.schedule.answer:schedule_text",
-    "gangproof.placements.simulate.api.Simulated": "gangproof.placements.simulate.answer:cluster_simulation_text",
-    "gangproof.review.whatif.results.WhatIf": "gangproof.review.whatif.text:what_if_text",
 }
 
 

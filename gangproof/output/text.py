@@ -8,7 +8,6 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from gangproof.output.document import Block, Bullets, Code, Embedded, Heading, Headline, Labelled, Lines, Section, Table
-from gangproof.output.owners import with_owners
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -69,7 +68,7 @@ def first_rows(long: Table) -> list[Block]:
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:
     """Return a table whose last column is wrapped. An entry too long for the first column gets a line of its own."""
-    cells = [[with_owners(str(x)) for x in row] for row in rows]
+    cells = [list(map(str, row)) for row in rows]
     widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
     beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
     room = width - beside - min(_MIN_WIDTH_OF_TWO if len(head) == 2 else _MIN_WIDTH, widths[-1])
@@ -90,7 +89,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
     """Wrap ``text``, and indent all lines but the first."""
-    return "\n".join(_wrap(with_owners(text), width, indent))
+    return "\n".join(_wrap(text, width, indent))
 
 
 def _wrap(text: str, width: int, indent: str = "") -> list[str]:

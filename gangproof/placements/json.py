@@ -9,6 +9,7 @@ from typing import Any, TypedDict
 from gangproof.output.json_views import At, View, each
 from reference.cluster import Caveat, Cluster, Placement, Reason
 from reference.cluster.progress import BelowMinimum, PartlyPlaced, below_minimum, partly_placed
+from reference.manifests.native.write import to_native
 
 
 class PendingJson(TypedDict):
@@ -78,3 +79,20 @@ _PARTLY_PLACED = View(
     gang="status.name",
 )
 SNAPSHOT = View("Snapshot", "", ..., partly_placed=each("partly_placed", _PARTLY_PLACED))
+
+
+SOLUTION = View(
+    "Solution",
+    "",
+    "bound gap is_valid nodes_bound status method seconds",
+    At("placement", PLACEMENT),
+    objective="objective.weight",
+    nodes_used="objective.nodes",
+)
+PHASE = View("Phase", "One objective. sense is maximise or minimise.", "name sense value bound proven")
+MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", "to": "target"})
+
+
+def native_cluster(cluster: Cluster) -> Mapping[str, Any]:
+    """Write a cluster in the native format, so that it can be an input."""
+    return to_native(cluster)

@@ -4,92 +4,31 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from gangproof.analysis.verification.budget import DefaultLimit, chosen_total, time_share, total_limit
 from gangproof.inputs.loading import RAY, check_system, paths_of, policy_name
 from gangproof.inputs.setups import without_config
-from gangproof.output.owners import showing_owners
-from gangproof.output.results import with_warnings
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import one_setting, setting_text
-from gangproof.placements.wording.placement import release_text
-from gangproof.review.build import Budget, Review, build, with_fixes
-from gangproof.review.difference import Changes, compare_reviews
+from gangproof.review.build import Budget, build, with_fixes
+from gangproof.review.difference import compare_reviews
 from gangproof.review.fixes.report import write_fixes
 from gangproof.review.page import render
+from gangproof.review.result import Reviewed
 from gangproof.review.subject import Subject, read, read_one_or_two
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import FileError, UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, make_directory, write_text
 from gangproof.runtime.progress import shows_progress
-from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.manifests import System
 from reference.parsing.pipes import pipes_read_once
 
 TIME_LIMIT = DefaultLimit(60)
 CHECK_TIME_LIMIT = DefaultLimit(30)
-
-
-@dataclass(frozen=True, slots=True)
-class Reviewed:
-    """The ``review`` of the input. For two inputs it is that of AFTER, and ``changes`` has the differences."""
-
-    review: Review
-    changes: Changes | None = None
-
-    @property
-    def reviews(self) -> tuple[Review, ...]:
-        """The review of each input."""
-        return (self.changes.before, self.review) if self.changes else (self.review,)
-
-    @property
-    def warnings(self) -> tuple[str, ...]:
-        """Those from reading each input."""
-        return tuple(dict.fromkeys(str(warning) for review in self.reviews for warning in review.subject.warnings))
-
-    @property
-    def caveats(self) -> tuple[Caveat, ...]:
-        """What is not modelled."""
-        return self.review.caveats
-
-    @property
-    def all_refusals(self) -> list[str]:
-        """The rules that any placement breaks."""
-        return [refusal for review in self.reviews for refusal in review.placed.refusals]
-
-    def text(self, *, verbose: bool = False, with_fixes: bool = False) -> str:
-        """Return what ``gangproof review`` prints. For two inputs, that is the differences, unless more is wanted."""
-        from gangproof.review.summary import changes_text
-        from gangproof.review.terminal import review_text
-
-        subject = self.review.subject
-        with showing_owners(subject.display_names):
-            parts = [changes_text(self.changes, verbose=verbose)] if self.changes else []
-            if not self.changes or verbose or with_fixes:
-                parts.append(review_text(self.review, verbose=verbose))
-            elif self.changes.regressions and isinstance(subject.question, Cluster):
-                parts.append("To search for fixes, add --fixes DIR.")
-            return "\n\n".join(parts) + release_text(subject.release)
-
-    def __str__(self) -> str:
-        return with_warnings(self, self.text(with_fixes=bool(self.review.fixes)))
-
-    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(str(self))
-
-    def _repr_html_(self) -> str:
-        from gangproof.output.blocks import caveats, to_html, warnings
-        from gangproof.review.problems import problems
-        from gangproof.review.summary import headline
-
-        opening = "" if self.changes else to_html([headline(self.review, len(problems(self.review)))])
-        notices = to_html([*caveats(self.caveats), warnings(self, "")])
-        return opening + (self.changes or self.review)._repr_html_() + notices
 
 
 @with_checked_limits
@@ -114,7 +53,8 @@ def review_cluster(
 ) -> Reviewed:
     """Verify a cluster, compare its scheduler with the optimum, and lint it. The page is written only with ``output``.
 
-    Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else.
+    Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else,
+    and makes the result false if there is a regression, as ``--fail-on-regression`` does.
     With ``fixes``, the ``gangs`` come first, and ``skip_waiting`` leaves out other gangs that only have to wait.
     ``total_time_limit`` is for the whole call. By default it is 180 s, or none if you set another limit.
     """
@@ -147,7 +87,7 @@ def review_cluster(
         write_fixes(review.fixes, Path(fixes), review.placed.plan)
     if output is not None:
         write_text(Path(output), render(review, changed), OutputKind.PAGE)
-    return Reviewed(review, changed)
+    return Reviewed(review, changed, fails_on_regression=require_pair)
 
 
 def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:

@@ -12,7 +12,6 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Verdict, Violation, verify
 from gangproof.analysis.verification.budget import current_deadline, time_share
 from gangproof.analysis.verification.inventory import Inventory
-from gangproof.output.notebook import Displayed
 from gangproof.placements.wording.amounts import show_limit
 from gangproof.placements.wording.witness import members
 from gangproof.review.build import Review
@@ -30,7 +29,7 @@ _RECHECK_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Changes(Displayed):
+class Changes:
     """``settings`` are the differences of the inputs, ``effects`` those of the answers, regressions first."""
 
     before: Review
@@ -45,8 +44,6 @@ class Changes(Displayed):
 
     def __repr__(self) -> str:
         return f"<Changes: {len(self.effects)}, of which regressions: {len(self.regressions)}>"
-
-    _renderer = "gangproof.review.page:changes_fragment"
 
 
 def changes(before: Review, after: Review) -> Changes:

@@ -1,19 +1,27 @@
-"""The effects of a change as text, for ``what-if`` and for a review of two inputs."""
+"""The effects of a change, for ``what-if`` and for a review of two inputs."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question
-from gangproof.output.text import counted, paragraph
-from gangproof.placements.wording.placement import caveats_text
+from gangproof.output.document import (
+    Details,
+    Lines,
+    Status,
+    Table,
+)
+from gangproof.output.text import counted
+from gangproof.placements.wording.placement import caveat_list
 from gangproof.review.causes import about, cause_key
 from gangproof.review.change import Change
-from gangproof.review.difference import Changes
 from reference.cluster import Reason
 from reference.errors import one_line, series
+
+if TYPE_CHECKING:
+    from gangproof.review.difference import Changes
 
 _SHOWN: Final = 8
 _STATES: Final = {
@@ -26,7 +34,7 @@ _STATES: Final = {
 """The states of a gang whose names in JSON do not explain themselves."""
 
 
-def effects_text(changed: Changes, *, verbose: bool = False) -> str:
+def effect_list(changed: Changes, *, verbose: bool = False) -> Lines:
     """Return the effects, regressions first. Gangs that change alike for one cause share a line, unless ``verbose``."""
     groups: dict[Hashable, list[Change]] = {}
     for number, each in enumerate(changed.effects):
@@ -37,7 +45,21 @@ def effects_text(changed: Changes, *, verbose: bool = False) -> str:
     if rest := [each for own in list(groups.values())[len(shown) :] for each in own]:
         worse = counted(sum(each.regression for each in rest), "regression")
         lines.append(f"... and {counted(len(rest), 'more effect')} ({worse}); --verbose lists all")
-    return _wrapped(lines)
+    return Lines([*map(one_line, lines), Details("Every effect", lambda: [_effect_table(changed)])])
+
+
+def _effect_table(changed: Changes) -> Table:
+    rows = [
+        (
+            f"{effect.kind} {effect.name}",
+            effect.before,
+            effect.after,
+            Status("worse") if effect.regression else "",
+            effect.why,
+        )
+        for effect in changed.effects
+    ]
+    return Table(("effect on", "before", "after", "", "detail"), rows, may_be_cut=True)
 
 
 def _key(change: Change) -> Hashable:
@@ -61,7 +83,7 @@ def _effect(alike: Sequence[Change]) -> str:
     return f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}: {first.why}"
 
 
-def doubts_text(changed: Changes, caveat_limit: int | None = None) -> str:
+def doubt_list(changed: Changes, caveat_limit: int | None = None) -> Lines:
     """Return what may hide other effects."""
     sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
@@ -70,8 +92,4 @@ def doubts_text(changed: Changes, caveat_limit: int | None = None) -> str:
             sides.setdefault(caution, []).append(side)
     lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]
     lines += [f"not checked: {each.summary}" for each in changed.after.not_checked[:1]]
-    return "\n".join(filter(None, (_wrapped(lines), caveats_text(changed.after.caveats, caveat_limit))))
-
-
-def _wrapped(lines: Sequence[str]) -> str:
-    return "\n".join(paragraph(one_line(line), indent="  ") for line in lines)
+    return Lines([*map(one_line, lines), caveat_list(changed.after.caveats, caveat_limit)])

@@ -4,15 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.output.json_views import At, View, each, plain
+from gangproof.output.json_views import At, View, each
 from gangproof.placements.compare.new_nodes import Launches
 from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stranded
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.review.actions import Action, actions
-from gangproof.review.api import Reviewed
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.difference import Change, Changes
@@ -228,20 +227,3 @@ REVIEW = View(
     At("review", _REVIEW),
     At("changes", View("Changes", "", before=At("before", _REVIEW), changes=_changes)),
 )
-
-
-def fixes_json(fixes: Fixes) -> list[dict[str, Any]]:
-    """Return the JSON of each problem."""
-    return [plain(_PROBLEM(each)) for each in _named(fixes)]
-
-
-def review_json(review: Review) -> dict[str, Any]:
-    """Return the JSON of one review."""
-    answer: dict[str, Any] = plain(_REVIEW(review))
-    return answer
-
-
-def changes_json(changed: Changes) -> dict[str, Any]:
-    """Return the JSON of a comparison of two reviews."""
-    answer: dict[str, Any] = plain(REVIEW(Reviewed(changed.after, changed)))
-    return answer

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from gangproof.analysis.eviction_loops import EvictionLoop
-from gangproof.output.text import counted, paragraph
+from gangproof.output.document import Lines
+from gangproof.output.text import counted
 from reference.errors import series
 
 _NAMED_LOOPS: Final = 3
@@ -39,6 +40,6 @@ def loop_ending(loop: EvictionLoop) -> str:
     return f"To {'end' if loop.is_present else 'avoid'} the loop, {loop.ends_with}."
 
 
-def loop_paragraphs(loops: Sequence[EvictionLoop]) -> Iterator[str]:
-    """Yield a paragraph for each loop."""
-    return (paragraph(f"{loop_title(each)}. {loop_ending(each)}", indent="  ") for each in loops)
+def loop_paragraphs(loops: Sequence[EvictionLoop]) -> Lines:
+    """Return a paragraph for each loop."""
+    return Lines([f"{loop_title(loop)}. {loop_ending(loop)}" for loop in loops])

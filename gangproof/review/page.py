@@ -11,7 +11,7 @@ import html
 from functools import partial
 from pathlib import Path
 
-from gangproof.output.owners import showing_owners, with_owners
+from gangproof.output.owners import owner_names
 from gangproof.output.text import percent
 from gangproof.placements.compare.answer.moves import HOW_TO_RUN, MOVE_COLUMNS, move_rows
 from gangproof.placements.wording.amounts import show_resources
@@ -27,7 +27,7 @@ from gangproof.review.lint.rules import SOURCES
 from gangproof.review.overview import pools, queue_bars, queue_resource
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.problems import Problem, open_questions, problems, remedies
-from gangproof.review.summary import answers, lasting_summary, placement_summary, problem_count, system_name
+from gangproof.review.summary import lasting_summary, placement_summary, problem_count, system_name, verdict_rows
 from gangproof.runtime.version import __version__
 from model.results.display import environment
 from reference.cluster import Cluster, Placement
@@ -59,63 +59,52 @@ def render(review: Review, changed: Changes | None = None) -> str:
     )
     found = problems(review)
     script = (Path(__file__).with_name("templates") / "report.js").read_text(encoding="utf-8")
-    return _filled(
-        "report.html.j2",
-        review,
-        changed,
-        system=system_name(review),
-        colours=colours,
-        problems=found,
-        open_questions=open_questions(review, found),
-        samples=list(samples_in_words(review.samples)),
-        costs=_costs(review, found),
-        remedies=remedies(found, review.fixes),
-        problem_count=problem_count(review, len(found)),
-        placement_summary=placement_summary(review),
-        caveats=[each for each in review.caveats if each.code not in PROBLEM_CAVEATS],
-        inventory=inventory,
-        queue_resource=queue_resource(snapshot),
-        queue_bars=queue_bars(snapshot),
-        pools=pools(snapshot),
-        lasting_summary=lasting_summary(review),
-        partly_placed=partly_placed(cluster),
-        below_minimum=below_minimum(cluster, placed.greedy),
-        greedy_and_optimal=beside(greedy, (best.cluster, best.placement)),
-        before_and_after=beside(before[0], greedy) if before else {},
-        script=script,
-        script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
-        version=__version__,
-        SOURCES=SOURCES,
-        MAX_EXPLAINED=MAX_EXPLAINED,
-        HOW_TO_RUN=HOW_TO_RUN,
-        MOVE_COLUMNS=MOVE_COLUMNS,
-        move_rows=move_rows,
-        **{f.__name__: f for f in (percent, reasons, sample, describe)},
-        **{
-            f.__name__: partial(f, system=cluster.system)
-            for f in (show_resources, whole_request, free, lacking, resource_name)
-        },
+    page = (
+        environment("gangproof.review")
+        .get_template("report.html.j2")
+        .render(
+            r=review,
+            changed=changed,
+            answers=list(verdict_rows(review)),
+            ROWS=ROWS,
+            system=system_name(review),
+            colours=colours,
+            problems=found,
+            open_questions=open_questions(review, found),
+            samples=list(samples_in_words(review.samples)),
+            costs=_costs(review, found),
+            remedies=remedies(found, review.fixes),
+            problem_count=problem_count(review, len(found)),
+            placement_summary=placement_summary(review),
+            caveats=[each for each in review.caveats if each.code not in PROBLEM_CAVEATS],
+            inventory=inventory,
+            queue_resource=queue_resource(snapshot),
+            queue_bars=queue_bars(snapshot),
+            pools=pools(snapshot),
+            lasting_summary=lasting_summary(review),
+            partly_placed=partly_placed(cluster),
+            below_minimum=below_minimum(cluster, placed.greedy),
+            greedy_and_optimal=beside(greedy, (best.cluster, best.placement)),
+            before_and_after=beside(before[0], greedy) if before else {},
+            script=script,
+            script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
+            version=__version__,
+            SOURCES=SOURCES,
+            MAX_EXPLAINED=MAX_EXPLAINED,
+            HOW_TO_RUN=HOW_TO_RUN,
+            MOVE_COLUMNS=MOVE_COLUMNS,
+            move_rows=move_rows,
+            **{f.__name__: f for f in (percent, reasons, sample, describe)},
+            **{
+                f.__name__: partial(f, system=cluster.system)
+                for f in (show_resources, whole_request, free, lacking, resource_name)
+            },
+        )
     )
+    return owner_names({gang: html.escape(owner) for gang, owner in review.subject.display_names.items()})(page)
 
 
 def _costs(review: Review, found: list[Problem]) -> list[str]:
     """Say what each problem leaves idle, where that is known for just its gangs."""
     costs = {(each.question, frozenset(each.gangs)): each.cost for each in actions(review)}
     return [costs.get((next(iter(each.questions), None), frozenset(each.gangs)), "") for each in found]
-
-
-def fragment(review: Review, changed: Changes | None = None) -> str:
-    """For a notebook: the verdict table or, with ``changed``, what differs."""
-    return _filled("fragment.html.j2", review, changed)
-
-
-def changes_fragment(changed: Changes) -> str:
-    """For a notebook: the differences between two reviews."""
-    return fragment(changed.after, changed)
-
-
-def _filled(name: str, review: Review, changed: Changes | None, **more: object) -> str:
-    template = environment("gangproof.review").get_template(name)
-    page = template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)
-    with showing_owners({gang: html.escape(owner) for gang, owner in review.subject.display_names.items()}):
-        return with_owners(page)

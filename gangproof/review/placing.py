@@ -14,7 +14,7 @@ from gangproof.placements.compare.answer.losses import loss_clause, loss_lines
 from gangproof.placements.compare.answer.questions import answer
 from gangproof.placements.compare.api import compare_policies
 from gangproof.placements.compare.dropped_rules import DroppedRule
-from gangproof.placements.compare.report import Compared
+from gangproof.placements.compare.result import Compared
 from gangproof.placements.launches import answer as launches
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster, Placement
@@ -78,7 +78,7 @@ class Placed:
     @property
     def gap_text(self) -> str:
         """The gap in words, with the idle GPUs and CPUs."""
-        if self.ray:
+        if self.ray is not None:
             return f"{launches.summary(self.ray, 'Ray')} {launches.basis(self.ray)}"
         return gap_text(self.result) if self.result else ""
 
@@ -116,7 +116,7 @@ class Placed:
     @property
     def proviso(self) -> str:
         """Why the real scheduler may do worse than this placement, as a clause. Empty if it cannot."""
-        if self.ray:
+        if self.ray is not None:
             return launches.proviso(self.ray)
         if (result := self.result) is None or result.refusals:
             return ""

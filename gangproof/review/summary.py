@@ -2,45 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Verdict
-from gangproof.output.text import counted, paragraph, percent, table
-from gangproof.placements.compare.answer.moves import plan_details
+from gangproof.output.text import counted, percent
 from gangproof.placements.launches.answer import shortfall_text
 from gangproof.placements.launches.answer import summary as launch_summary
-from gangproof.placements.wording.placement import snapshot_text
 from gangproof.review.build import Review
-from gangproof.review.difference import Changes
-from gangproof.review.effects import doubts_text, effects_text
 from gangproof.review.lint.rules import Rule
 from gangproof.review.loops import loops_clause
-from gangproof.review.messages import evidence
 from gangproof.review.placing import Placed
 from gangproof.review.problems import open_questions
 from model.results.verdict import Outcome
 from reference.cluster import EvictionRule
 from reference.errors import series
 from reference.manifests import System
-from reference.manifests.assembly.gangs import WEIGHT
 from solver_placement import Status
 
-LINES = 10
-"""The most gangs or changes that the terminal lists."""
 _SYSTEMS = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
-_SHORT = 80
-"""A reason up to this long is repeated instead of referred to."""
-_TERMS = (
-    f"The weight counts admitted gangs, each as 1 unless it has the annotation {WEIGHT}. "
-    "The gap is the distance to the bound, which no placement can beat. The best placement ignores queue order and "
-    "fair shares."
-)
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class VerdictRow:
     """A row of the verdict table. ``tone`` sets its colour, and ``anchor`` links to the details."""
 
     question: str
@@ -50,14 +35,14 @@ class Answer:
     anchor: str
 
 
-def answers(review: Review) -> Iterator[Answer]:
+def verdict_rows(review: Review) -> Iterator[VerdictRow]:
     """Yield the rows for the checks, the scheduler, the optimum and lint."""
     for number, check in enumerate(review.checks, 1):
         caveats = len({each.text for each in check.result.caveats})
         more = check.summary + (f" ({counted(caveats, 'caveat')})" if caveats else "")
-        yield Answer(check.title, check.outcome.name, more, check.outcome, f"check-{number}")
+        yield VerdictRow(check.title, check.outcome.name, more, check.outcome, f"check-{number}")
     for each in review.not_checked:
-        yield Answer(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
+        yield VerdictRow(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
     placed, best = review.placed, review.placed.shown_solution
     gangs, on_hold = counted(len(placed.cluster.applications), "gang"), len(placed.cluster.on_hold())
     where = f" in {phase}" if (phase := _open_phase(placed)) else ""
@@ -71,9 +56,9 @@ def answers(review: Review) -> Iterator[Answer]:
     text = f"{'' if placed.proven else 'up to '}{percent(placed.gap)} short of the best possible{where}"
     if not placed.gap:
         text = "a placement with fewer nodes exists" if placed.falls_short else "no placement does better"
-        if placed.ray and placed.falls_short:
+        if placed.ray is not None and placed.falls_short:
             text = f"it {shortfall_text(placed.ray)}"
-        elif placed.ray and not placed.ray.proven:
+        elif placed.ray is not None and not placed.ray.proven:
             text = "no better placement was found"
     if proviso := placed.proviso:
         text += f", {proviso}"
@@ -82,22 +67,28 @@ def answers(review: Review) -> Iterator[Answer]:
     if on_hold:
         text += f"; not counted: {counted(on_hold, 'gang')} on hold"
     more = detail("its placement failed validation" if placed.refusals else text, placed.weight, placed.launched)
-    tone = Outcome.UNKNOWN if placed.gap or proviso or (placed.ray and not placed.ray.proven) else Outcome.HOLDS
+    tone = (
+        Outcome.UNKNOWN
+        if placed.gap or proviso or (placed.ray is not None and not placed.ray.proven)
+        else Outcome.HOLDS
+    )
     if placed.loss_clause:
         tone = Outcome.UNKNOWN
     if placed.falls_short or placed.refusals:
         tone = Outcome.VIOLATED
-    yield Answer(f"greedy ({placed.policy})", f"{len(placed.greedy.admitted):,} of {gangs}", more, tone, "placements")
+    yield VerdictRow(
+        f"greedy ({placed.policy})", f"{len(placed.greedy.admitted):,} of {gangs}", more, tone, "placements"
+    )
     name, doubt, text = "optimal", None, "the best possible, proved by the solver"
     if best.status is not Status.OPTIMAL:
         most = f"a weight of {best.bound}" if is_weighted else counted(best.bound, "gang")
         name, doubt, text = "best found", Outcome.UNKNOWN, f"not proved best; no placement admits more than {most}"
     more = detail(text, best.objective.weight, best.launched)
-    yield Answer(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
+    yield VerdictRow(name, f"{len(best.placement.admitted):,} of {gangs}", more, doubt, "placements")
     findings = review.subject.findings
     rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
     tone = Outcome.VIOLATED if findings else Outcome.HOLDS
-    yield Answer("lint", counted(len(findings), "finding"), rules, tone, "lint")
+    yield VerdictRow("lint", counted(len(findings), "finding"), rules, tone, "lint")
 
 
 def _open_phase(placed: Placed) -> str:
@@ -169,7 +160,7 @@ def _admission_summary(review: Review) -> str:
     if not placed.cluster.applications:
         return "The scheduler has nothing to place."
     who = "The scheduler" if review.is_own else placed.policy
-    if placed.ray:
+    if placed.ray is not None:
         return launch_summary(placed.ray, who)
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
     if placed.cluster.on_hold():
@@ -207,80 +198,3 @@ def _advantage(placed: Placed) -> str:
         return " on fewer nodes"
     phase = _open_phase(placed) or "weight"
     return f" and serves gangs of {phase} better" if phase.startswith("priority ") else f" and does better in {phase}"
-
-
-def details_text(review: Review) -> str:
-    """Return the reason for each verdict, and the evidence."""
-    head = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
-    head += ["", paragraph(text)] if (text := lasting_summary(review)) else []
-    return "\n".join(head) + _details(review)
-
-
-def _details(review: Review) -> str:
-    """Return the evidence of each violation, the pending gangs and the caveats."""
-    placed, parts = review.placed, [""]
-    is_last: dict[str, bool] = {}
-    caveats = [each for each in review.caveats if each.text not in review.cautions]
-    causes = {**placed.greedy.pending, **{w.gang.name: w.diagnosis.reason for w in review.waiting if w.diagnosis}}
-
-    def line(gang: str, why: str) -> str:
-        """Print the scheduler's reason for a gang only once, unless another has been printed since."""
-        cause = causes.get(gang, "")
-        was_last, is_last[gang] = is_last.get(gang), len(cause) > _SHORT and cause in why
-        return f"- {gang}: {why.replace(cause, 'cause as above') if was_last and is_last[gang] else why}"
-
-    for number, check in enumerate(review.checks):
-        if earlier := check.repeats(review.checks[:number]):
-            parts += ["", f"Violation of '{check.title}': as for '{earlier.title}'."]
-            continue
-        violations = check.result.violations
-        reasons = [pair for each in violations for pair in each.reasons.items()]
-        lines = [line(*pair) if i < LINES else "" for i, pair in enumerate(reasons)]
-        lines += [f"- {each.summary}" for each in violations if not each.reasons]
-        parts += ["", f"Violation of '{check.title}':", *_first_lines(lines)] if lines else []
-    return "\n".join([*parts, *_pending_and_notes(review, line)]) + snapshot_text(
-        placed.cluster, placed.greedy, caveats
-    )
-
-
-def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[str]:
-    placed, parts = review.placed, list[str]()
-    pending = [
-        f"{line(each.gang.name, now.reason)}. Will waiting help? {now.advice}"
-        + "".join(f" {text}" for text in evidence(now) if _is_reported(now))
-        if (now := each.diagnosis)
-        else line(each.gang.name, each.greedy)
-        for each in review.waiting
-        if each.gang.name not in placed.greedy.admitted
-        or (each.diagnosis and (placed.run is None or _is_reported(each.diagnosis)))
-    ]
-    parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
-    parts += ["", *_first_lines(placed.loss_lines)] if placed.loss_lines else []
-    for text in plan_details(placed.plan):
-        parts += ["", text]
-    notes = [f"{placed.gap_text} {_TERMS}"] if placed.gap and placed.result else []
-    notes += [placed.gap_text] if not placed.gap and placed.may_lose else []
-    notes += [placed.gap_text] if placed.ray and placed.falls_short else []
-    notes += [f"caution: {each}" for each in review.cautions]
-    notes += [f"advisory for {each}" for each in review.advisories]
-    parts += ["", *_first_lines(notes)] if notes else []
-    return parts
-
-
-def changes_text(changed: Changes, *, verbose: bool = False) -> str:
-    """Return the changed settings, their effects, and what may hide others."""
-    parts = [f"{counted(len(changed.settings), 'difference')} in the input"]
-    if changed.after.loops:
-        parts[0] = paragraph(f"{parts[0]} (afterwards, {loops_clause(changed.after.loops)})")
-    parts += _first_lines([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
-    return "\n".join(filter(None, (*parts, effects_text(changed, verbose=verbose), doubts_text(changed))))
-
-
-def _first_lines(lines: list[str]) -> list[str]:
-    rest = [f"... and {len(lines) - LINES} more; --json has them all"] if len(lines) > LINES else []
-    return [paragraph(line, indent="  ") for line in lines[:LINES]] + rest
-
-
-def _is_reported(gang: Diagnosis) -> bool:
-    """Without an answer of ours, the real scheduler's message is the best evidence."""
-    return gang.outlook is Outlook.UNKNOWN and bool(gang.message)

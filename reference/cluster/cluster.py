@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from gangproof.output.viewed import Viewed
 from reference.cluster.budgets import DisruptionBudget
 from reference.cluster.controller import Controller, ResourceQuota
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
@@ -23,6 +22,7 @@ from reference.cluster.resources import Resources, total
 from reference.cluster.settings import Settings
 from reference.cluster.status import GangState, GangStatus, Lifetime, required_pods
 from reference.cluster.topology import Topology
+from reference.cluster.view import ClusterView
 
 MAX_LEVELS: Final = 50
 """The maximum nesting depth of composite groups."""
@@ -77,7 +77,7 @@ class RunningPod:
 
 
 @dataclass(frozen=True, slots=True)
-class Cluster(Viewed, has_full_repr=True):
+class Cluster:
     """Nodes, queues, waiting gangs and bound pods. ``problems`` checks that names are unique and references resolve.
 
     ``node_types`` are nodes that may be launched. ``namespace_weights`` are sorted pairs, and the default weight is 1.
@@ -126,6 +126,12 @@ class Cluster(Viewed, has_full_repr=True):
     """The context in which ``gangproof snapshot`` collected the input, if the snapshot records it."""
 
     _repr_pretty_ = print_without_defaults
+
+    def _repr_mimebundle_(self, **_: object) -> dict[str, str]:
+        return ClusterView(self)._repr_mimebundle_()
+
+    def _repr_html_(self) -> str:
+        return ClusterView(self)._repr_html_()
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

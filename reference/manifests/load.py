@@ -7,9 +7,9 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.output.viewed import Viewed
 from reference.cluster.cluster import Cluster
 from reference.cluster.resources import Resources, total
+from reference.cluster.view import ClusterView
 from reference.errors import InputError, InputWarning
 from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import Collection
@@ -31,14 +31,13 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class LoadResult(Viewed):
+class LoadResult(ClusterView):
     """A loaded cluster.
 
     ``warnings`` are in reading order. ``sources`` are the files that were read, ``places`` locate queues and gangs in
     them, and ``system`` is the scheduler that they describe.
     """
 
-    cluster: Cluster
     warnings: tuple[InputWarning, ...] = ()
     sources: tuple[str, ...] = ()
     places: Mapping[tuple[PlaceOf, str], Place] = field(default_factory=dict)

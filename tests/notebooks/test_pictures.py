@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 import pytest
 
 import gangproof
-from gangproof.placements.figures import gaps
+from gangproof.placements.figures.placements import gaps
 from model.explain.evidence import with_evidence
 from model.export.itf import itf
 from model.language import Machine, Sort, SpecError, Variation, all_, require, sum_

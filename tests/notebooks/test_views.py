@@ -156,7 +156,7 @@ def test_without_matplotlib_the_tables_and_placements_remain(monkeypatch):
     assert "gangproof[plots]" in html
     html = gangproof.schedule(CLUSTER, "first-fit")._repr_html_()
     assert "3 of 4" in texts(figures(html)[0])
-    assert "/w × 3" in html
+    assert "/w\N{NO-BREAK SPACE}x3" in html
 
 
 def test_the_timeline_agrees_with_the_metrics():

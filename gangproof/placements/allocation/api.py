@@ -5,16 +5,16 @@ from __future__ import annotations
 
 import bisect
 import random
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from fractions import Fraction
 from itertools import accumulate
 
 from gangproof.inputs.loading import Input, load, paths_of, policy_name, reading
-from gangproof.output.viewed import Viewed
+from gangproof.placements.allocation.answer import AllocationCurves
 from gangproof.placements.compare.contenders import Row, with_common_rules
 from gangproof.placements.compare.workloads import Shapes, at_most, draw_shapes
-from gangproof.placements.place.api import Placed, place
+from gangproof.placements.place.api import place
 from gangproof.runtime.arguments import check_limits, names_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
@@ -31,29 +31,6 @@ _IN_ORDER = (*PAPER_POLICIES, "first-fit", "best-fit", "dot-product")
 """These decide about one request after another. As in its paper, fgd knows the mix of all requests."""
 _FEW_GANGS = 200
 """Up to here, a run for each point of a curve takes a few seconds in all."""
-
-
-@dataclass(frozen=True, slots=True)
-class AllocationCurves(Viewed):
-    """``curves[policy][i][p]`` is the percentage of GPUs allocated under ``seeds[i]`` once p % have been requested."""
-
-    seeds: tuple[int, ...]
-    curves: Mapping[str, tuple[tuple[float, ...], ...]] = field(repr=False)
-    optima: tuple[Placed, ...] = field(repr=False)
-    """By seed, the best choice among all the requests. Weights are thousandths of a GPU. Empty without ``optimum``."""
-    capacity: int
-    """All GPUs, in thousandths."""
-    caveats: tuple[Caveat, ...]
-    warnings: tuple[str, ...]
-
-    def allocated(self, policy: str) -> list[float]:
-        """Return the final percentage of each seed, under a policy, for ``optimal``, or for its ``bound``."""
-        if policy in ("optimal", "bound"):
-            return [
-                100 * (each.bound if policy == "bound" else each.objective.weight) / self.capacity
-                for each in self.optima
-            ]
-        return [curve[-1] for curve in self.curves[policy]]
 
 
 @shows_progress()

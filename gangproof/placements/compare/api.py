@@ -13,7 +13,7 @@ from gangproof.inputs.loading import RAY, Input, JobTable, asks_ray, paths_of, r
 from gangproof.inputs.setups import Setups
 from gangproof.placements.compare.contenders import chosen_policies, listed_policies, ray_configs, rows_of
 from gangproof.placements.compare.lineup import Lineup, choose_lineup
-from gangproof.placements.compare.report import Compared, ComparisonReport
+from gangproof.placements.compare.result import Compared, ComparisonReport
 from gangproof.placements.compare.running import compare_rows, with_settings_tried
 from gangproof.placements.compare.tie_outcomes import BRIEF, THOROUGH
 from gangproof.placements.place.api import objectives_of

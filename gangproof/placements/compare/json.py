@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
 from gangproof.output.json_views import At, View, each
 from gangproof.placements.compare.answer.gap import gap_json
@@ -12,17 +12,16 @@ from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stra
 from gangproof.placements.json import (
     PLACEMENT,
     SNAPSHOT,
+    SOLUTION,
     SnapshotSummary,
+    native_cluster,
     summarise,
 )
-from gangproof.placements.place.json import SOLUTION
-from reference.cluster import Cluster
-from reference.manifests.native.write import to_native
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.regrets import Regret
 
 if TYPE_CHECKING:
-    from gangproof.placements.compare.report import ComparisonReport
+    from gangproof.placements.compare.result import ComparisonReport
 
 
 class _Policy(NamedTuple):
@@ -62,10 +61,6 @@ def _decisions(policy: _Policy) -> list[_Decision]:
 
 def _compared_snapshot(report: ComparisonReport) -> SnapshotSummary:
     return summarise(report.snapshot, report.comparison.policies[0].placement, report.caveats)
-
-
-def _native(cluster: Cluster) -> Mapping[str, Any]:
-    return to_native(cluster)
 
 
 _REGRET = View(
@@ -126,7 +121,7 @@ _WITNESS = View(
     "A small input on which a policy falls short. cluster is in the native format, so it can be an INPUT.",
     "policy sentence minimal weight",
     optimal_weight="solution.objective.weight",
-    cluster=At("cluster", _native),
+    cluster=At("cluster", native_cluster),
 )
 _AFTER_MOVES = View(
     "AfterMoves",
@@ -144,13 +139,4 @@ COMPARE = View(
     witness=At("comparison.witness", _WITNESS),
     packing_witness=At("comparison.packing_witness", _WITNESS),
     after_moves=At("comparison.moves", _AFTER_MOVES),
-)
-WORST_CASE = View(
-    "WorstCaseAnswer",
-    """The worst workload found. Its gangs all fit, and have this weight, of which the policy leaves out loss.
-    mean_loss is over samples random workloads. cluster is in the native format, so it can be an INPUT.
-    Under the objective amount, all three are amounts of resource, with GPUs and CPUs in thousandths.
-    If tie_seed is set, the policy needs it as an option to repeat the loss.""",
-    "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed caveats warnings release",
-    cluster=At("cluster", _native),
 )

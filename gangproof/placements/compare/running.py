@@ -14,7 +14,7 @@ from gangproof.placements.compare.decision_order import decision_order
 from gangproof.placements.compare.dropped_rules import dropped_for_all
 from gangproof.placements.compare.helpful_setting import SettingTrials, try_settings
 from gangproof.placements.compare.pod_replay import PodReplay, replay_running_pods
-from gangproof.placements.compare.report import Compared
+from gangproof.placements.compare.result import Compared
 from gangproof.placements.compare.tie_outcomes import TieBudget, TieSearch
 from gangproof.systems import default_policy, run_scheduler, scheduler_of, system_of
 from gangproof.systems.moves.results import AdvisedPlan

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from typing import Final
 
-from gangproof.output.owners import with_owners
+from gangproof.output.owners import owner_names
 from gangproof.output.text import counted
 from gangproof.placements.figures.units import unit_of
 from model.results.display import drawing
@@ -23,8 +23,10 @@ _Pods = dict[str, list[Segment]]
 """By node."""
 
 
-def before_and_after(cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str) -> str:
-    """The ``gangs`` have one colour, and the moved pods another."""
+def before_and_after(
+    cluster: Cluster, placement: Placement, gangs: Collection[str], resource: str, owners: Mapping[str, str]
+) -> str:
+    """The ``gangs`` have one colour, and the moved pods another. ``owners`` are shown in place of gangs."""
     before, after = _pods(cluster, placement, gangs, resource)
     freed = dict.fromkeys(cell.node for cell in placement.assignments if cell.application in gangs)
     freed |= dict.fromkeys(move.source for move in placement.moves)
@@ -43,7 +45,7 @@ def before_and_after(cluster: Cluster, placement: Placement, gangs: Collection[s
                 found.append(Text(f"and {len(names) - _MAX_NODES:,} more"))
         return found
 
-    name = with_owners(series(sorted(gangs), 2))
+    name = owner_names(owners)(series(sorted(gangs), 2))
     panels = [
         Panel("before", [f"no room for {name}"], parts(before)),
         Panel(f"with {counted(len(placement.moves), 'move')}", [f"room for {name}"], parts(after)),

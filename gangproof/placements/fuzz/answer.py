@@ -1,26 +1,31 @@
-"""The result of ``fuzz`` as text."""
+"""The answer of ``fuzz``."""
 
 from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
-from gangproof.output.text import counted, paragraph, percent
-from gangproof.placements.fuzz.api import Fuzzed
+from gangproof.output.document import Block, Code, Details, Headline, Labelled, Lines, Section, Table
+from gangproof.output.text import counted, percent
 from gangproof.placements.wording.amounts import amount_text
-from gangproof.placements.wording.cluster import cluster_tables
-from gangproof.placements.wording.placement import cut
-from reference.cluster import Cluster, Placement
+from gangproof.placements.wording.cluster import cluster_tables, node_text
+from gangproof.placements.wording.nodes import folded_nodes, node_figure
+from reference.cluster import Placement
 from reference.cluster.features import Feature
 from reference.errors import series
 from reference.framework.findings import Check
 from reference.framework.registry import is_external
 from reference.strategies.small import DESCRIPTION
 from reference.validate import Rule
+from solver_placement.comparison.witness import Witness
 from solver_placement.fuzzing.gap import Gap
 from solver_placement.fuzzing.packing import Packing, PackingWitness
 from solver_placement.fuzzing.trial import Trial
+
+if TYPE_CHECKING:
+    from gangproof.placements.fuzz.api import Fuzzed
 
 _EVENTS = {
     "arrive": "arrives",
@@ -35,7 +40,65 @@ _EVENTS = {
 _BEYOND_RESOURCES = {rule.value for rule in (Rule.QUEUE_MAXIMUM, Rule.MAX_APPLICATIONS, Rule.NODE_CONSTRAINT)}
 
 
-def headline(result: Fuzzed) -> str:
+def fuzz_document(
+    result: Fuzzed, *, options: Mapping[str, object] | None = None, properties: Sequence[str] = ()
+) -> Iterator[Block]:
+    """Yield the outcome, and the failing cluster or the worst gap. The arguments complete the command to reproduce."""
+    first, _, log = _headline(result).partition("\n")
+    yield Lines([Headline(first), Code(log.rstrip("\n"))])
+    if result.failure is None:
+        yield from _losses(result)
+        yield from _notes(result)
+        return
+    yield from _failure(result, result.failure)
+    if result.file and (result.trace_file or not result.trace):
+        files = " and ".join(filter(None, (result.file, result.trace_file)))
+        yield Section(f"It is saved in {files}. To reproduce:", [Code(_command(result, options or {}, properties))])
+
+
+def _failure(result: Fuzzed, failure: Trial) -> Iterator[Block]:
+    yield from (Labelled("Also", message) for message in failure.messages[1:4])
+    what = "history" if failure.trace else "input"
+    yield f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
+    yield from _failure_tables(failure)
+    if failure.placement:
+        yield node_figure(failure.cluster, {result.policy: failure.placement})
+        yield _placements({"the policy": failure.placement})
+    if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
+        yield "To test the packing without such rules, add --resources-only."
+
+
+def _losses(result: Fuzzed) -> Iterator[Block]:
+    """A terminal shows one cluster: that of the packing loss, unless the one with the worst gap was saved."""
+    smallest = result.packing.witness if result.packing else None
+    if result.packing and result.packing.compared:
+        yield Lines([_packing_sentence(result.packing), _packing_witness_sentence(smallest) if smallest else ""])
+    if smallest:
+        placements = {result.policy: smallest.placement, "better packing": smallest.repacked}
+        yield from cluster_tables(smallest.cluster)
+        yield node_figure(smallest.cluster, placements)
+        yield folded_nodes(placements)
+    if result.gap is None:
+        return
+    witness = result.gap.witness
+    if witness and smallest and not result.file:
+        yield f"{_gap_sentence(result.gap)} -o FILE shows and saves the cluster with that gap."
+        yield Details("The cluster with the worst gap", lambda: _worst_gap(witness))
+        return
+    yield _gap_sentence(result.gap)
+    if witness:
+        yield from _worst_gap(witness)
+        yield f"This cluster is saved in {result.file}." if result.file else ""
+
+
+def _worst_gap(witness: Witness) -> Iterator[Block]:
+    yield witness.sentence
+    yield from cluster_tables(witness.cluster)
+    yield node_figure(witness.cluster, {witness.policy: witness.placement, "optimal": witness.solution.placement})
+    yield _placements({"the policy": witness.placement, "the optimum": witness.solution.placement})
+
+
+def _headline(result: Fuzzed) -> str:
     """Return the outcome in a sentence."""
     histories = f" and {counted(result.histories, 'history', 'histories')}" if result.histories else ""
     clusters = counted(result.clusters, "cluster") + histories
@@ -54,7 +117,7 @@ def headline(result: Fuzzed) -> str:
     return f"PASSED: {result.policy} keeps the rules in {inputs}."
 
 
-def gap_sentence(gap: Gap) -> str:
+def _gap_sentence(gap: Gap) -> str:
     """Return how often and how far the policy is below the optimum."""
     if not gap.compared:
         return "No cluster was compared with the optimum."
@@ -67,7 +130,7 @@ def gap_sentence(gap: Gap) -> str:
     )
 
 
-def packing_sentence(packing: Packing) -> str:
+def _packing_sentence(packing: Packing) -> str:
     """Return how often better packing would start more, or other gangs."""
     assumed = ", if it takes gangs in order of submission" if packing.is_order_assumed else ""
     return (
@@ -76,7 +139,7 @@ def packing_sentence(packing: Packing) -> str:
     )
 
 
-def packing_witness_sentence(witness: PackingWitness) -> str:
+def _packing_witness_sentence(witness: PackingWitness) -> str:
     """Introduce the cluster that loses by packing alone."""
     loss = witness.loss
 
@@ -91,7 +154,7 @@ def packing_witness_sentence(witness: PackingWitness) -> str:
     )
 
 
-def notes(result: Fuzzed) -> Iterator[str]:
+def _notes(result: Fuzzed) -> Iterator[str]:
     """Yield what a pass does not cover."""
     if result.declared_partial:
         clusters = counted(result.declared_partial, "cluster")
@@ -114,42 +177,8 @@ def notes(result: Fuzzed) -> Iterator[str]:
         yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."
 
 
-def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str] = ()) -> str:
-    """Return the outcome, and the failing cluster or the witness of the worst gap."""
-    first, *log = headline(result).splitlines()
-    parts = ["\n".join([paragraph(first, indent="  "), *log])]
-    if failure := result.failure:
-        parts += [paragraph(f"Also: {each}", indent="  ") for each in failure.messages[1:4]]
-        what = "history" if failure.trace else "input"
-        title = f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
-        parts += [title, *(cut(head, rows) for head, rows in failure_tables(failure))]
-        if failure.placement:
-            parts.append(_placements({"the policy": failure.placement}))
-        if failure.kind in _BEYOND_RESOURCES and not result.exhaustive:
-            parts.append("To test the packing without such rules, add --resources-only.")
-        if result.file and (result.trace_file or not result.trace):
-            files = " and ".join(filter(None, (result.file, result.trace_file)))
-            parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")
-        return "\n\n".join(parts)
-    smallest = result.packing.witness if result.packing else None
-    if result.packing and result.packing.compared:
-        sentences = [packing_sentence(result.packing), *([packing_witness_sentence(smallest)] if smallest else [])]
-        parts.append("\n".join(map(paragraph, sentences)))
-    if smallest:
-        parts.append(_cluster(smallest.cluster))
-    if result.gap:
-        parts.append(paragraph(gap_sentence(result.gap)))
-        if result.gap.witness and smallest and not result.file:
-            parts[-1] = paragraph(f"{gap_sentence(result.gap)} -o FILE shows and saves the cluster with that gap.")
-        elif witness := result.gap.witness:
-            parts += [paragraph(witness.sentence), _cluster(witness.cluster)]
-            parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))
-            parts += [f"This cluster is saved in {result.file}."] if result.file else []
-    return "\n\n".join([*parts, *map(paragraph, notes(result))])
-
-
-def failure_tables(failure: Trial) -> Iterator[tuple[Sequence[str], Sequence[Sequence[object]]]]:
-    """Yield the head and the rows of the failing cluster, and of what happened in a history."""
+def _failure_tables(failure: Trial) -> Iterator[Table]:
+    """Yield the failing cluster, and what happened in a history."""
     if failure.trace is None:
         yield from cluster_tables(failure.cluster)
         return
@@ -159,13 +188,12 @@ def failure_tables(failure: Trial) -> Iterator[tuple[Sequence[str], Sequence[Seq
         rows = []
         for event in timeline.events:
             text = f"{event.name} {_EVENTS[event.kind]}"
-            if node := added.get((event.time_ms, event.name)):
-                _, ((_, has),) = cluster_tables(Cluster((node,), failure.cluster.queues, ()))[0]
-                if node not in failure.cluster.nodes:
-                    text += f": {has}"
+            node = added.get((event.time_ms, event.name))
+            if node and node not in failure.cluster.nodes:
+                text += f": {node_text(node)}"
             if event.kind != "add_node" or node:
                 rows.append((_seconds(event.time_ms), text))
-        yield ("time", "event"), [*rows, (_seconds(timeline.now_ms), "last cycle")]
+        yield Table(("time", "event"), [*rows, (_seconds(timeline.now_ms), "last cycle")], may_be_cut=True)
 
 
 def _seconds(ms: int) -> str:
@@ -187,11 +215,7 @@ def _value(value: object) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _cluster(cluster: Cluster) -> str:
-    return "\n\n".join(cut(head, rows) for head, rows in cluster_tables(cluster))
-
-
-def _placements(placements: Mapping[str, Placement]) -> str:
+def _placements(placements: Mapping[str, Placement]) -> Table:
     def text(placement: Placement) -> str:
         pods = [
             f"{a.application}/{a.task_group} x{a.count} on {a.node}"
@@ -201,4 +225,4 @@ def _placements(placements: Mapping[str, Placement]) -> str:
         pods += [f"moves {each.pod} to {each.target}" for each in placement.moves]
         return ", ".join(pods) or "nothing"
 
-    return cut(["placed by", "pods"], [(name, text(each)) for name, each in placements.items()])
+    return Table(["placed by", "pods"], [(name, text(each)) for name, each in placements.items()])

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import math
-import pkgutil
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
@@ -12,8 +11,10 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof.inputs.loading import RAY
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
 from gangproof.placements.compare.decision_order import decision_order
+from gangproof.placements.fuzz.answer import fuzz_document
+from gangproof.placements.fuzz.json import FUZZ
 from gangproof.placements.policy_grid import one_setting
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
@@ -40,7 +41,7 @@ DEFAULT_CLUSTERS = 3000
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Fuzzed(Viewed):
+class Fuzzed(Answer):
     """The ``failure`` of a policy, or else its ``gap`` to the optimum, after ``clusters`` clusters."""
 
     policy: str
@@ -75,15 +76,14 @@ class Fuzzed(Viewed):
     resources_only: bool = False
     """Whether the clusters had no rule but the resources of their nodes."""
 
-    def __bool__(self) -> bool:
-        """True only for a pass, so that ``assert fuzz(policy)`` is a test."""
-        return self.outcome == "passed"
+    document = fuzz_document
+    json_format = Json("fuzz", FUZZ)
+    __repr__ = Answer.__str__  # so that a failed ``assert fuzz(policy)`` shows the cluster
 
-    def __repr__(self) -> str:
-        text: str = pkgutil.resolve_name("gangproof.placements.fuzz.answer:fuzz_text")(self, {})
-        return text
-
-    __str__ = __repr__
+    @property
+    def exit_status(self) -> int:
+        """That of the ``outcome``."""
+        return {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}[self.outcome]
 
     @property
     def outcome(self) -> str:

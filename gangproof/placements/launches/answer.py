@@ -1,14 +1,15 @@
-"""The nodes that Ray's autoscaler and the optimum launch, as text."""
+"""The nodes that Ray's autoscaler and the optimum launch."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
-from gangproof.output.text import counted, paragraph, percent, table
-from gangproof.placements.wording.placement import caveats_text, placement_text, release_text
+from gangproof.output.document import Block, Headline, Lines, Table
+from gangproof.output.text import counted, percent
+from gangproof.placements.wording.placement import caveat_list, release_line
 from reference.cluster import MEMORY, VCORE, Caveat
 from reference.cluster.amounts import show
 from reference.errors import sample
@@ -18,43 +19,40 @@ if TYPE_CHECKING:
     from gangproof.placements.launches.api import LaunchComparison
     from gangproof.placements.place.api import Placed
 
-Rows = tuple[list[str], list[list[str]]]
-"""The head and the rows of a table."""
 _SIZES: Final = {"gpu": "GPUs", VCORE: "CPUs", MEMORY: "memory"}
 
 
-def comparison_text(result: LaunchComparison) -> str:
-    """Return a row for Ray and one for the optimum, their resources, and the difference in words."""
-    parts = [table(*side_rows(result))]
+def launches_document(result: LaunchComparison) -> Iterator[Block]:
+    """Yield a row for Ray and one for the optimum, their resources, and the difference in words."""
+    yield _side_table(result)
     for row in result.rows:
-        head, amounts = resource_rows(sides(row))
-        parts += [paragraph(f"Under {row.name}:")] if result.others else []
-        parts += [table(head, amounts)] if amounts else []
-        parts.append(paragraph(f"{summary(row, 'Ray')} {basis(row)}"))
+        if result.others:
+            yield f"Under {row.name}:"
+        yield _resource_table(_sides(row))
+        yield f"{summary(row, 'Ray')} {basis(row)}"
     if any(row.placement.pending for row in result.rows):
-        parts.append("To see why demand is pending, run gangproof explain-pending.")
-    if notes := notes_of(result):
-        parts.append("\n".join(paragraph(note, indent="  ") for note in notes))
-    if result.caveats:
-        parts.append(caveats_text(result.caveats))
-    return "\n\n".join(parts) + release_text(result.release)
+        yield "To see why demand is pending, run gangproof explain-pending."
+    yield Lines(_notes(result))
+    yield caveat_list(result.caveats)
+    yield release_line(result.release)
 
 
-def notes_of(result: LaunchComparison) -> list[str]:
+def _notes(result: LaunchComparison) -> list[str]:
     """Return the doubts that no caveat states, and the cautions."""
     notes = []
     for row in result.rows:
-        own = [*_doubt_notes(row.doubts, result.caveats), *(f"caution: {text}" for text in row.cautions)]
+        own = [*doubt_notes(row.doubts, result.caveats), *(f"caution: {text}" for text in row.cautions)]
         notes += [f"{note} (under {row.name})" if result.others else note for note in own]
     return notes
 
 
-def _doubt_notes(doubts: Mapping[str, str], caveats: Sequence[Caveat]) -> list[str]:
+def doubt_notes(doubts: Mapping[str, str], caveats: Sequence[Caveat]) -> list[str]:
+    """Return a note for each doubt that no caveat states."""
     stated = {caveat.text for caveat in caveats}
     return [f"unknown: {subject}: {why}" for subject, why in doubts.items() if why not in stated]
 
 
-def sides(result: LaunchComparison) -> dict[str, Launches]:
+def _sides(result: LaunchComparison) -> dict[str, Launches]:
     """Return the launches under the names of their rows."""
     return {
         "ray": result.launches,
@@ -62,57 +60,44 @@ def sides(result: LaunchComparison) -> dict[str, Launches]:
     }
 
 
-def side_rows(result: LaunchComparison) -> Rows:
+def _side_table(result: LaunchComparison) -> Table:
     """Return the admitted gangs, the cost and the new nodes of each side."""
     has_costs = any(row.launches.cost is not None for row in result.rows)
     rows = []
     for row in result.rows:
-        _, best = sides(row)
+        _, best = _sides(row)
         names = (row.name, best if row is result else f"{best} for {row.name}")
         placements = (row.placement, row.solution.placement)
-        for name, launches, placement in zip(names, sides(row).values(), placements, strict=True):
+        for name, launches, placement in zip(names, _sides(row).values(), placements, strict=True):
             gangs = f"{len(placement.admitted):,} of {len(row.cluster.applications):,}"
             cost = "-" if launches.cost is None else _number(launches.cost)
             rows.append([name, gangs, *[cost] * has_costs, _nodes(launches) or "none"])
-    return ["policy", "gangs", *["cost"] * has_costs, "launches"], rows
+    return Table(["policy", "gangs", *["cost"] * has_costs, "launches"], rows)
 
 
-def resource_rows(launches: Mapping[str, Launches]) -> Rows:
+def _resource_table(launches: Mapping[str, Launches]) -> Table:
     """Return the launched and the idle amount of each resource, for each side."""
     head = ["resource", *(f"{side} {column}".strip() for side in launches for column in ("launched", "idle"))]
     rows = []
     for name in dict.fromkeys(name for own in launches.values() for name in own.resources):
         amounts = (part.get(name, Fraction(0)) for own in launches.values() for part in (own.resources, own.idle))
         rows.append([name, *(_amount(name, amount) for amount in amounts)])
-    return head, rows
+    return Table(head, rows)
 
 
-def placed_headline(result: Placed) -> str:
-    """Return the status of ``place``, and what is admitted."""
-    gangs = counted(len(result.cluster.applications), "gang")
-    head = (
-        f"{'UNKNOWN' if result.doubts else result.status.value}: {len(result.placement.admitted):,} of {gangs} admitted"
-    )
+def best_launches_summary(result: Placed, launches: Launches) -> Iterator[Block]:
+    """Yield how the answer of ``place`` begins: what is admitted, the new nodes and their resources."""
+    status = "UNKNOWN" if result.doubts else result.status.value
+    admitted = f"{len(result.placement.admitted):,} of {counted(len(result.cluster.applications), 'gang')} admitted"
     if not result.weight_proven:
-        head += f", and at most {result.bound:,} can be"
-    return f"{head} ({result.method}, {result.seconds:.2f} s)"
-
-
-def placed_text(result: Placed, launches: Launches) -> str:
-    """Return the answer of ``place``: the new nodes, their resources, and the demand on each node."""
-    parts = [paragraph(placed_headline(result))]
-    parts[0] += "\n" + paragraph(f"To launch: {_nodes(launches) or 'none'}")
+        admitted += f", and at most {result.bound:,} can be"
+    lines = [f"To launch: {_nodes(launches) or 'none'}"]
     if launches.cost is not None:
-        parts[0] += f"\nCost: {_number(launches.cost)}"
+        lines.append(f"Cost: {_number(launches.cost)}")
     if unproved := [phase.name for phase in result.phases if not phase.proven]:
-        parts[0] += "\n" + paragraph(f"Not proved to be the best in: {', '.join(unproved)}")
-    if launches.resources:
-        parts.append(table(*resource_rows({"": launches})))
-    parts.append(placement_text(result.cluster, result.placement))
-    parts += [paragraph(note, indent="  ") for note in _doubt_notes(result.doubts, result.cluster.caveats)]
-    if result.cluster.caveats:
-        parts.append(caveats_text(result.cluster.caveats))
-    return "\n\n".join(filter(None, parts)) + release_text(result.release)
+        lines.append(f"Not proved to be the best in: {', '.join(unproved)}")
+    yield Lines([Headline(f"{status}: {admitted} ({result.method}, {result.seconds:.2f} s)"), *lines])
+    yield _resource_table({"": launches})
 
 
 def summary(result: LaunchComparison, who: str) -> str:

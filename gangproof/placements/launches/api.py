@@ -10,8 +10,10 @@ from fractions import Fraction
 from typing import Any, Final
 
 from gangproof.inputs.loading import RAY
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
 from gangproof.placements.compare.new_nodes import Launches
+from gangproof.placements.launches.answer import launches_document
+from gangproof.placements.launches.json import COMPARE_RAY
 from gangproof.systems import release_of
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.releases import Release
@@ -41,7 +43,7 @@ class Shortfall:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class LaunchComparison(Viewed):
+class LaunchComparison(Answer):
     """One decision of Ray's autoscaler, whose ``placement`` is on ``cluster``, beside the best ``solution``."""
 
     cluster: Cluster = field(repr=False)
@@ -63,6 +65,16 @@ class LaunchComparison(Viewed):
     """The policy with its options, as on the command line."""
     others: tuple[LaunchComparison, ...] = ()
     """The further rows, each with another configuration and with an optimum of its own."""
+
+    document = launches_document
+    json_format = Json("compare_ray", COMPARE_RAY)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a placement fails validation, and 3 if an optimum is not proved or is in doubt."""
+        if self.all_refusals:
+            return 1
+        return 0 if all(row.proven and not row.doubts for row in self.rows) else 3
 
     @property
     def rows(self) -> tuple[LaunchComparison, ...]:

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from gangproof.output.json_views import At, View, each
-from gangproof.placements.json import PLACEMENT
-from gangproof.placements.launches.api import LaunchComparison
-from gangproof.placements.place.json import PHASE, SOLUTION
+from gangproof.placements.json import PHASE, PLACEMENT, SOLUTION
+
+if TYPE_CHECKING:
+    from gangproof.placements.launches.api import LaunchComparison
 
 
 def _weight(result: LaunchComparison) -> int:
@@ -14,10 +17,6 @@ def _weight(result: LaunchComparison) -> int:
 
 def _nodes_used(result: LaunchComparison) -> int:
     return result.placement.nodes_used()
-
-
-def _as_policies(result: LaunchComparison) -> list[LaunchComparison]:
-    return list(result.rows)
 
 
 _OPTIMUM = View(
@@ -45,6 +44,6 @@ COMPARE_RAY = View(
     "RayCompareAnswer",
     "One decision of Ray's autoscaler beside the optimum.",
     "objectives assumptions cautions caveats warnings release",
-    policies=each(_as_policies, _RAY),
+    policies=each("rows", _RAY),
     optimal=_OPTIMUM,
 )

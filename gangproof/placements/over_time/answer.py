@@ -1,35 +1,42 @@
-"""A comparison of policies over time as text."""
+"""The answer of a comparison of policies over time."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import WIDTH, counted, paragraph, table
-from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime
+from gangproof.output.document import Block, Figure, Headline, Lines, Table
+from gangproof.output.text import WIDTH, counted
 from gangproof.placements.simulate.answer import span, unit_for
-from gangproof.placements.wording.placement import caveats_text, release_text, unknown_text
+from gangproof.placements.wording.placement import caveat_list, release_line, unknown_text
 from reference.errors import series
 from reference.simulation.estimates import Estimate
 from reference.simulation.jobs import JobState
 
+if TYPE_CHECKING:
+    from gangproof.placements.over_time.result import ComparedOverTime, PolicyOverTime
+
 _MAX_LABEL = 24
-_LAST_COLUMN = 16
-"""The room that ``table`` keeps for wrapping its last column."""
 
 
-def over_time_text(result: ComparedOverTime) -> str:
-    """Return the table, what it means, and the caveats."""
-    with showing_owners(result.display_names):
-        figures = "\n\n".join(_tables(*columns(result)))
-        parts = [paragraph(headline(result)), figures, "\n".join(map(paragraph, notes(result)))]
-        parts.append(caveats_text(result.caveats) if result.caveats else "")
-        return "\n\n".join(filter(None, parts)) + release_text(result.release)
+def over_time_document(result: ComparedOverTime) -> Iterator[Block]:
+    """Yield the table, what it means, the timelines and waits of the first seed, and the caveats."""
+    from gangproof.placements.figures.over_time import timelines, waits
+
+    yield Headline(_headline(result))
+    yield from _tables(*columns(result))
+    yield Lines(list(notes(result)))
+    runs = [(row.label, row.first.run.jobs) for row in result.rows]
+    seed = f", seed {result.seeds[0]}" if len(result.seeds) > 1 else ""
+    yield Figure("The jobs that wait and run under each policy", lambda: timelines(runs, seed))
+    yield Figure("The share of the jobs that have started after each wait", lambda: waits(runs, seed))
+    yield caveat_list(result.caveats)
+    yield release_line(result.release)
 
 
-def _tables(head: list[str], rows: list[list[str]]) -> Iterator[str]:
+def _tables(head: list[str], rows: list[list[str]]) -> Iterator[Table]:
     """Yield the table, and another with the columns that do not fit. A very long label gets a line of its own."""
     widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
     first, room = list(range(1, len(head))), WIDTH - min(widths[0], _MAX_LABEL)
@@ -38,11 +45,10 @@ def _tables(head: list[str], rows: list[list[str]]) -> Iterator[str]:
             first = [i for i in first if not head[i].startswith(name)]
     for kept in filter(None, (first, [i for i in range(1, len(head)) if i not in first])):
         titles, *cells = ([row[i] for i in (0, *kept)] for row in (head, *rows))
-        # The last column holds figures, which need no room for wrapping.
-        yield table(titles, cells, WIDTH + max(_LAST_COLUMN - widths[kept[-1]], 0))
+        yield Table(titles, cells)
 
 
-def headline(result: ComparedOverTime) -> str:
+def _headline(result: ComparedOverTime) -> str:
     """Return what was simulated."""
     jobs, seeds = result.rows[0].samples[0].metrics.submitted, result.seeds
     which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"

@@ -10,8 +10,11 @@ from typing import Literal
 from gangproof.analysis.input_doubts import doubts_over_time
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.simulation_input import SimulationInput
+from gangproof.output.answer import Json
 from gangproof.placements.compare.dropped_rules import DroppedRule, dropped_for_one
+from gangproof.placements.over_time.answer import over_time_document
 from gangproof.placements.simulate.api import Simulated
+from gangproof.placements.simulate.json import OVER_TIME
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import RULES, Feature, features
 from reference.simulation import Metrics
@@ -85,6 +88,16 @@ class ComparedOverTime(AboutCluster):
     warnings: tuple[str, ...]
     skipped_rows: int
 
+    document = over_time_document
+    json_format = Json("simulate_comparison", OVER_TIME)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a user's policy fails a check, and 3 if ``optimal`` is not proved or the input is in doubt."""
+        if self.violations:
+            return 1
+        return 3 if self.status == "feasible" or self.doubts else 0
+
     @property
     def doubts(self) -> dict[str, str]:
         """The jobs or parts of the input that we could not read in full, each with the reason."""
@@ -122,7 +135,7 @@ def compared(
 
     ``inputs`` has the input of each policy, by default ``read``. A gap is to the optimum of the same problem.
     """
-    runs = [(first, [sample for sample, _ in results]) for results in by_policy if (first := results[0][1])]
+    runs = [(first, [sample for sample, _ in results]) for results in by_policy if (first := results[0][1]) is not None]
     inputs = inputs or [read] * len(runs)
     optima = [(own, run) for own, run in zip(inputs, runs, strict=True) if run[0].status]
     rows = []

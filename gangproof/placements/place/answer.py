@@ -1,56 +1,60 @@
-"""The solver's placement as text."""
+"""The answer of ``place``, and its JSON."""
 
 from __future__ import annotations
 
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import paragraph, percent
-from gangproof.placements.place.api import Placed
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from gangproof.output.document import Block, Details, Headline, Lines, Table
+from gangproof.output.json_views import At, View, each
+from gangproof.output.text import percent
+from gangproof.placements.json import MOVE, PHASE, SNAPSHOT, SOLUTION, SnapshotSummary, owned_pending, summarise
+from gangproof.placements.launches.answer import best_launches_summary, doubt_notes
 from gangproof.placements.wording.amounts import amount_text
-from gangproof.placements.wording.placement import placement_text, release_text, snapshot_text
+from gangproof.placements.wording.nodes import node_figure
+from gangproof.placements.wording.placement import caveat_list, incomplete_gangs, placement_tables, release_line
 from reference.errors import plural, sample
-from solver_placement import Solution
 from solver_placement.answer import Phase
 from solver_placement.objectives.amount import AMOUNT, without_resource
 from solver_placement.solve import DEFAULT
 
-
-def place_text(result: Placed) -> str:
-    """Return the text of ``place``: the nodes that Ray would launch, or the placement."""
-    if result.launches is not None:
-        from gangproof.placements.launches.answer import placed_text
-
-        return placed_text(result, result.launches)
-    with showing_owners(result.display_names):
-        rest = snapshot_text(result.snapshot, result.placement, result.cluster.caveats)
-    return solution_text(result) + rest + release_text(result.release)
+if TYPE_CHECKING:
+    from gangproof.placements.place.api import Placed
 
 
-def headline(result: Placed) -> str:
-    """Return the status, and what is admitted."""
+def place_document(result: Placed) -> Iterator[Block]:
+    """Yield the status and the bounds, or for Ray the new nodes, and then the placement."""
     if result.launches is None:
-        return _bounds(result)
-    from gangproof.placements.launches.answer import placed_headline
+        yield Lines([Headline(_headline(result)), *_objectives(result)])
+    else:
+        yield from best_launches_summary(result, result.launches)
+    yield node_figure(result.cluster, {"the solver": result.placement}, result.snapshot)
+    yield from placement_tables(result.cluster, result.placement)
+    yield from incomplete_gangs(result.snapshot, result.placement)
+    yield Lines(doubt_notes(result.doubts, result.caveats))
+    yield caveat_list(result.caveats)
+    phases = [(phase.name, phase.value, phase.bound) for phase in result.phases]
+    yield Details("The objectives and their bounds", lambda: [Table(("objective", "value", "bound"), phases)])
+    yield release_line(result.release)
 
-    return placed_headline(result)
 
-
-def _bounds(solution: Solution) -> str:
-    most = f" of at most {solution.bound}" if any(phase.counts_weight for phase in solution.phases) else ""
-    started = f"weight {solution.objective.weight}{most}"
-    counted = next((phase for phase in solution.phases if phase.counts_starts), None)
+def _headline(result: Placed) -> str:
+    most = f" of at most {result.bound}" if any(phase.counts_weight for phase in result.phases) else ""
+    started = f"weight {result.objective.weight}{most}"
+    counted = next((phase for phase in result.phases if phase.counts_starts), None)
     if counted and counted.resource:
         started = f"{_figure(counted, counted.value)} of at most {_figure(counted, counted.bound)}"
-    least = f" of at least {solution.nodes_bound}" if any(phase.name == "nodes" for phase in solution.phases) else ""
-    nodes = solution.objective.nodes
-    gangs = len(solution.placement.admitted) + len(solution.placement.pending)
-    opening = f"{solution.status.value if solution.is_valid else 'INVALID'}:"
-    if solution.is_valid and isinstance(solution, Placed) and solution.doubts:
-        opening = f"UNKNOWN: the input says too little to place {sample(list(solution.doubts), 3)}. As it was read:"
+    least = f" of at least {result.nodes_bound}" if any(phase.name == "nodes" for phase in result.phases) else ""
+    nodes = result.objective.nodes
+    gangs = len(result.placement.admitted) + len(result.placement.pending)
+    opening = f"{result.status.value if result.is_valid else 'INVALID'}:"
+    if result.is_valid and result.doubts:
+        opening = f"UNKNOWN: the input says too little to place {sample(list(result.doubts), 3)}. As it was read:"
     return (
         f"{opening} {started} "
-        f"(gap {percent(solution.gap)}), {nodes} {plural('node', nodes)}{least}; "
-        f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
-        f"({solution.method}, {solution.seconds:.2f} s)"
+        f"(gap {percent(result.gap)}), {nodes} {plural('node', nodes)}{least}; "
+        f"{len(result.placement.admitted)} of {gangs} gangs admitted "
+        f"({result.method}, {result.seconds:.2f} s)"
     )
 
 
@@ -58,20 +62,34 @@ def _figure(phase: Phase, value: int) -> str:
     return amount_text(phase.resource, value) if phase.resource else str(value)
 
 
-def solution_text(solution: Solution) -> str:
-    """Return the status, the bounds and the placement."""
-    parts = [paragraph(_bounds(solution))]
-    if not solution.phases:
-        parts.append("All placements of this cluster are equally good under these objectives.")
-    elif without_resource([phase.name for phase in solution.phases]) not in (DEFAULT, (AMOUNT, "nodes")):
+def _objectives(result: Placed) -> Iterator[str]:
+    """Yield what the headline leaves out."""
+    if not result.phases:
+        yield "All placements of this cluster are equally good under these objectives."
+    elif without_resource([phase.name for phase in result.phases]) not in (DEFAULT, (AMOUNT, "nodes")):
         shown = (
             f"{AMOUNT if p.resource else p.name} {_figure(p, p.value)} "
             f"({'at most' if p.sense == 'maximise' else 'at least'} {_figure(p, p.bound)})"
-            for p in solution.phases
+            for p in result.phases
         )
-        parts.append(paragraph(f"Objectives in order: {', '.join(shown)}"))
-    if solution.launched:
-        launched = ", ".join(f"{count} {kind}" for kind, count in solution.launched.items())
-        parts.append(paragraph(f"To launch: {launched}"))
-    with showing_owners(solution.cluster.display_names()):
-        return "\n".join(parts) + "\n\n" + placement_text(solution.cluster, solution.placement)
+        yield f"Objectives in order: {', '.join(shown)}"
+    if result.launched:
+        yield "To launch: " + ", ".join(f"{count} {kind}" for kind, count in result.launched.items())
+
+
+def _placed_snapshot(result: Placed) -> SnapshotSummary:
+    return summarise(result.snapshot, result.placement, result.cluster.caveats)
+
+
+PLACE = View(
+    "PlaceAnswer",
+    """objective and bound are weights of admitted gangs, and gap is (bound - objective) / bound.
+    phases are the objectives in order, and launched the new nodes by type. launches is for Ray.
+    With doubts, status holds only for the input as it was read.""",
+    SOLUTION,
+    "launched launches doubts refusals warnings release owners",
+    At(_placed_snapshot, SNAPSHOT),
+    pending=owned_pending,
+    phases=each("phases", PHASE),
+    moves=each("placement.moves", MOVE),
+)

@@ -13,7 +13,9 @@ from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
 from gangproof.inputs.job_table import Nodes, Table, objectives_for, with_table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, reading
+from gangproof.output.answer import Json
 from gangproof.placements.compare.new_nodes import Launches
+from gangproof.placements.place.answer import PLACE, place_document
 from gangproof.runtime.arguments import check_choice, check_limits, fields_of, names_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
@@ -70,6 +72,16 @@ class Placed(solver_placement.Solution, AboutCluster):
     """For Ray, the resources and the cost of the new nodes."""
     doubts: Mapping[str, str] = field(default_factory=dict)
     """The gangs, or Ray's node types, about which the input says too little, each with the reason."""
+
+    document = place_document
+    json_format = Json("place", PLACE)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if the placement fails validation, and 3 if it is not proved optimal or is in doubt."""
+        if self.refusals:
+            return 1
+        return 0 if self.status is solver_placement.Status.OPTIMAL and not self.doubts else 3
 
     @property
     def caveats(self) -> tuple[Caveat, ...]:

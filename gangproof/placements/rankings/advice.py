@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from gangproof.placements.rankings.results import RankedPolicy, Ranking, is_clearly_positive
+from reference.simulation.estimates import Estimate
+
+if TYPE_CHECKING:
+    from gangproof.placements.rankings.result import RankedPolicy, Ranking
+
 
 _PACKING: Final = re.compile(r"\+pack(-gpus|-strong|-no-spread)*$")
 _MANY_COPIES: Final = 5
@@ -52,3 +57,9 @@ def shown_policies(ranking: Ranking) -> list[RankedPolicy]:
     }
     advice = advised(ranking)
     return [policy for policy in ranking.policies if policy is advice or policy.name not in hidden]
+
+
+def is_clearly_positive(differences: Sequence[Fraction]) -> bool:
+    """Return whether the 95 % interval of the mean is above zero."""
+    estimate = Estimate.of(differences)
+    return estimate.margin is not None and estimate.mean > estimate.margin

@@ -17,7 +17,7 @@ from gangproof.inputs.simulation_input import input_files
 from gangproof.placements.compare.contenders import Row, chosen_policies
 from gangproof.placements.policy_grid import PolicyWithOptions
 from gangproof.placements.rankings.lineup import line_up
-from gangproof.placements.rankings.results import Ending, RankedPolicy, Ranking, SampleLoss, with_ranks
+from gangproof.placements.rankings.result import Ending, RankedPolicy, Ranking, SampleLoss, with_ranks
 from gangproof.placements.rankings.sampling import NO_TIME_LIMIT, Sampler, Stopped
 from gangproof.placements.rankings.scoring import Disqualified, Scorer
 from gangproof.placements.rankings.worst_inputs import search_worst, worst_files, write_worst

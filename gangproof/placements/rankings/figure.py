@@ -12,7 +12,7 @@ from typing import Final
 from gangproof.output.text import percent
 from gangproof.placements.compare.plots import COLOURS, WIDTH, svg_document
 from gangproof.placements.rankings.advice import shown_policies
-from gangproof.placements.rankings.results import RankedPolicy, Ranking
+from gangproof.placements.rankings.result import RankedPolicy, Ranking
 from gangproof.placements.wording.amounts import resource_noun
 from reference.errors import one_line
 

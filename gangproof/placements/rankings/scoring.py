@@ -9,7 +9,7 @@ from typing import Final
 
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.tie_outcomes import draws_ties
-from gangproof.placements.rankings.results import SampleLoss
+from gangproof.placements.rankings.result import SampleLoss
 from gangproof.placements.rankings.sampling import Sample, Sampler
 from gangproof.systems import scheduler_of
 from reference.cluster import Caveat, Cluster, Placement, ReasonCode

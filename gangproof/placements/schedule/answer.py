@@ -1,27 +1,47 @@
-"""A scheduler's placement as text."""
+"""The answer of ``schedule``, and its JSON."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import counted, paragraph
-from gangproof.placements.schedule.api import Scheduled
-from gangproof.placements.schedule.usage import usage_text
-from gangproof.placements.wording.placement import cut, placement_text, release_text, snapshot_text
+from gangproof.output.document import Block, Headline, Lines, Table
+from gangproof.output.json_views import At, View
+from gangproof.output.text import counted
+from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, owned_pending, summarise
+from gangproof.placements.wording.amounts import show_resources
+from gangproof.placements.wording.nodes import node_figure
+from gangproof.placements.wording.placement import (
+    caveat_list,
+    incomplete_gangs,
+    placement_tables,
+    release_line,
+)
+from reference.cluster import total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 
-
-def schedule_text(result: Scheduled, edition: object = None) -> str:
-    """Return the placement, Volcano's shares of namespaces, the incomplete gangs and the caveats."""
-    with showing_owners(result.display_names):
-        return _text(result, edition) + release_text(result.release)
+if TYPE_CHECKING:
+    from gangproof.placements.schedule.api import Scheduled
 
 
-def headline(result: Scheduled, edition: object = None) -> Iterator[str]:
+def schedule_document(result: Scheduled, *, edition: object = None) -> Iterator[Block]:
+    """Yield the placement, Volcano's shares of namespaces, the incomplete gangs and the caveats."""
+    yield Lines(list(_headline(result, edition)))
+    yield node_figure(result.cluster, {result.policy: result.placement}, result.snapshot)
+    yield from placement_tables(result.snapshot, result.placement)
+    if not result.refusals:
+        yield Table(("left pending", "because"), list(_left_over(result)), may_be_cut=True)
+    if result.policy == "volcano":
+        yield from _fair_shares(result)
+    yield from incomplete_gangs(result.snapshot, result.placement)
+    yield caveat_list(result.caveats)
+    yield release_line(result.release)
+
+
+def _headline(result: Scheduled, edition: object) -> Iterator[Block]:
     """Yield how many gangs are admitted, and which of them may not start now."""
     cluster, placement = result.snapshot, result.placement
     policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
@@ -30,30 +50,31 @@ def headline(result: Scheduled, edition: object = None) -> Iterator[str]:
         summary = f"{admitted} on {counted(placement.nodes_used(), 'node')}"
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
-    yield (f"{policy}: {summary} ({result.seconds:.2f} s)")
+    yield Headline(f"{policy}: {summary} ({result.seconds:.2f} s)")
     if result.doubts:
         gangs = list(result.doubts)
         cause = result.doubts[gangs[0]]
         ending = "; see the caveats" if any(caveat.text == cause for caveat in result.caveats) else f": {cause}"
-        yield (f"It is unknown whether {sample(gangs, 3)} can start now{ending}.")
+        yield f"It is unknown whether {sample(gangs, 3)} can start now{ending}."
     failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
         kinds = " or ".join(sorted({DEADLINE if each in failing else "placeholder timeout" for each in earlier}))
-        yield (f"{gang} starts only after the {kinds} of {sample(list(earlier))}.")
+        yield f"{gang} starts only after the {kinds} of {sample(list(earlier))}."
 
 
-def _text(result: Scheduled, edition: object) -> str:
-    cluster = result.snapshot
-    placement = result.placement
-    text = "\n".join(map(paragraph, headline(result, edition)))
-    text += "\n\n" + placement_text(cluster, placement)
-    if not result.refusals and (rows := list(_left_over(result))):
-        text += "\n\n" + cut(["left pending", "because"], rows)
-    if result.policy == "volcano":
-        shares = result.usage
-        if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:
-            text += "\n\n" + usage_text(shares, cluster.system)
-    return text + snapshot_text(cluster, placement, result.caveats)
+def _fair_shares(result: Scheduled) -> Iterator[Table]:
+    """Yield the resources of each namespace, if they share a queue. The first row of each queue has its total."""
+    shares, system = result.usage, result.snapshot.system
+    queues = {share.queue for share in shares}
+    if len(queues) == len(shares) and not result.snapshot.namespace_weights:
+        return
+    left = {queue: total(share.allocated for share in shares if share.queue == queue) for queue in queues}
+    rows = []
+    for share in shares:
+        queue = (share.queue, show_resources(left.pop(share.queue), system)) if share.queue in left else ("", "")
+        amounts = show_resources(share.requested, system), show_resources(share.allocated, system)
+        rows.append((*queue, share.namespace, *amounts))
+    yield Table(("queue", "total", "namespace", "requested", "allocated"), rows, may_be_cut=True)
 
 
 def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
@@ -66,3 +87,21 @@ def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
             if (left := group.max_pods - placed[app.name, group.name]) > 0:
                 why = f"{left} of {counted(group.max_pods, 'pod')} not placed; the scheduler's minimum is met"
                 yield f"{app.name}/{group.name}", why
+
+
+def _snapshot(result: Scheduled) -> SnapshotSummary:
+    return summarise(result.snapshot, result.placement, result.caveats)
+
+
+SCHEDULE = View(
+    "ScheduleAnswer",
+    """The placement of a reference scheduler. refusals are the validator's objections to it, and violations
+    are the other checks that a user's policy has failed.
+    after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.
+    doubts has the gangs of which it is unknown whether they start now, with the reason.""",
+    "policy",
+    At("placement", PLACEMENT),
+    At(_snapshot, SNAPSHOT),
+    "usage refusals seconds warnings after_timeouts doubts release owners violations",
+    pending=owned_pending,
+)

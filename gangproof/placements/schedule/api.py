@@ -16,13 +16,13 @@ from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.inputs.usage import Usage, usage
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Json
 from gangproof.placements.policy_grid import one_setting
+from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
 from gangproof.systems import default_policy, release_of, run_scheduler, scheduler_of
-from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
@@ -32,7 +32,7 @@ from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
 
 if TYPE_CHECKING:
-    from reference.schedulers.ray import SchedulingReply
+    from gangproof.placements.schedule.ray_answer import Autoscaled
 
 _DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "strict"})
 
@@ -53,6 +53,14 @@ class Scheduled(ScheduleResult, AboutCluster):
     doubts: Mapping[str, str] = field(default_factory=dict)
     """The gangs of which it is unknown whether they start now, whatever ``placement`` says, with the reason."""
 
+    document = schedule_document
+    json_format = Json("schedule", SCHEDULE)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if the placement fails validation or a check."""
+        return 1 if self.refusals or self.violations else 0
+
     @property
     def violations(self) -> tuple[str, ...]:
         """The checks that a user's policy has failed, although its placement is valid."""
@@ -67,17 +75,6 @@ class Scheduled(ScheduleResult, AboutCluster):
     def rows(self) -> list[dict[str, object]]:
         """One row for each waiting gang, for ``pandas.DataFrame``."""
         return gang_rows(self.snapshot, self.placement)
-
-
-@dataclass(frozen=True, slots=True)
-class Autoscaled(Viewed):
-    """One decision of Ray's autoscaler."""
-
-    reply: SchedulingReply
-    seconds: float
-    warnings: tuple[str, ...]
-    caveats: tuple[Caveat, ...]
-    release: Release | None = None
 
 
 @overload
@@ -166,6 +163,7 @@ def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | N
 
 
 def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Autoscaled:
+    from gangproof.placements.schedule.ray_answer import Autoscaled
     from gangproof.systems.ray.releases import release_caveats
     from reference.schedulers import ray
     from reference.schedulers.ray.read import load_request

@@ -1,63 +1,100 @@
-"""One decision of Ray's autoscaler as text."""
+"""One decision of Ray's autoscaler, and its JSON."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Final, Literal
 
-from gangproof.output.text import paragraph
-from gangproof.placements.schedule.api import Autoscaled
-from gangproof.placements.wording.placement import caveats_text, cut, release_text
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block, Headline, Table
+from gangproof.placements.wording.placement import caveat_list, release_line
+from gangproof.systems.releases import Release
+from reference.cluster import Caveat
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.dynamics import request_name
+from reference.schedulers.ray.reply import ReplyJson, reply_json
 from reference.schedulers.ray.request import Counted, ResourceRequest
 
 _CHOICE: Final = (
     "Ray chooses among the types that fit by labels, by sparing GPUs, and by the kinds of resource that are requested. "
     "Then the least used resource decides: a type loses if it leaves one wholly unused."
 )
+_NAMES: Final = {
+    NodeStatus.TO_LAUNCH: "new",
+    NodeStatus.SCHEDULABLE: "existing",
+    NodeStatus.TO_TERMINATE: "not launched",
+}
 
 
-def autoscaled_text(result: Autoscaled) -> str:
-    """Return the text of ``schedule`` for Ray."""
-    return ray_text(result) + release_text(result.release)
+class RayAnswer(ReplyJson):
+    """One decision of Ray's autoscaler."""
+
+    policy: Literal["ray"]
+    seconds: float
+    warnings: Sequence[str]
+    caveats: Sequence[Caveat]
+    release: Release | None
 
 
-def ray_text(result: Autoscaled) -> str:
-    """Return the nodes to launch and to terminate, the infeasible demand and the caveats."""
-    reply, seconds = result.reply, result.seconds
-    launched = sum(reply.to_launch.values())
-    head = f"ray: {launched} to launch, {len(reply.to_terminate)} to terminate ({seconds:.2f} s)"
-    rows = [
-        (node.instance or NAMES[node.status], node.node_type, _listed(node.scheduled[Source.PENDING_DEMAND], reply))
+def _json(result: Autoscaled) -> RayAnswer:
+    return {
+        "policy": "ray",
+        **reply_json(result.reply),
+        "seconds": round(result.seconds, 3),
+        "warnings": result.warnings,
+        "caveats": result.caveats,
+        "release": result.release,
+    }
+
+
+@dataclass(frozen=True, slots=True)
+class Autoscaled(Answer):
+    """One decision of Ray's autoscaler."""
+
+    reply: SchedulingReply
+    seconds: float
+    warnings: tuple[str, ...]
+    caveats: tuple[Caveat, ...]
+    release: Release | None = None
+
+    json_format = Json("schedule_ray", _json)
+
+    def document(self) -> Iterator[Block]:
+        """Yield the nodes to launch and to terminate, the infeasible demand and the caveats."""
+        reply = self.reply
+        launched = sum(reply.to_launch.values())
+        yield Headline(f"ray: {launched} to launch, {len(reply.to_terminate)} to terminate ({self.seconds:.2f} s)")
+        yield Table(("node", "type", "demand"), _node_rows(reply), may_be_cut=True)
+        if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
+            yield _CHOICE
+        gone = [(n.instance or "not launched", n.node_type, n.cause.value) for n in reply.to_terminate if n.cause]
+        yield Table(("terminated", "type", "because"), gone, may_be_cut=True)
+        if infeasible := list(_infeasible(reply)):
+            yield Table(("infeasible", "demand"), infeasible, may_be_cut=True)
+            yield "To see why, run gangproof explain-pending."
+        yield caveat_list(self.caveats)
+        yield release_line(self.release)
+
+
+def _node_rows(reply: SchedulingReply) -> list[tuple[str, ...]]:
+    """New nodes of one type with the same demand share a row."""
+    rows = Counter(
+        (node.instance or _NAMES[node.status], node.node_type, _listed(node.scheduled[Source.PENDING_DEMAND], reply))
         for node in reply.nodes
         if any(node.scheduled) or node.status is NodeStatus.TO_LAUNCH
-    ]
-    alike = [(f"{count} {name}" if name == "new" else name, *rest) for (name, *rest), count in Counter(rows).items()]
-    parts = [paragraph(head)]
-    if alike:
-        parts += ["", cut(["node", "type", "demand"], alike)]
-    if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
-        parts += ["", paragraph(_CHOICE)]
-    if reply.to_terminate:
-        gone = [(n.instance or "not launched", n.node_type, n.cause.value) for n in reply.to_terminate if n.cause]
-        parts += ["", cut(["terminated", "type", "because"], gone)]
-    infeasible = [("request", _listed([counted], reply)) for counted in reply.infeasible_requests]
-    infeasible += [
-        (f"gang {gang.details}", _listed(((each, 1) for each in gang.requests), reply))
-        for gang in reply.infeasible_gangs
-    ]
+    )
+    return [(f"{count} {name}" if name == "new" else name, *rest) for (name, *rest), count in rows.items()]
+
+
+def _infeasible(reply: SchedulingReply) -> Iterator[tuple[str, str]]:
+    for counted in reply.infeasible_requests:
+        yield "request", _listed([counted], reply)
+    for gang in reply.infeasible_gangs:
+        yield f"gang {gang.details}", _listed(((request, 1) for request in gang.requests), reply)
     if not reply.constraint_is_met:
-        infeasible.append(("constraint", "the resources of request_resources()"))
-    if infeasible:
-        parts += ["", cut(["infeasible", "demand"], infeasible), "", "To see why, run gangproof explain-pending."]
-    if result.caveats:
-        parts += ["", caveats_text(result.caveats)]
-    return "\n".join(parts)
-
-
-NAMES = {NodeStatus.TO_LAUNCH: "new", NodeStatus.SCHEDULABLE: "existing", NodeStatus.TO_TERMINATE: "not launched"}
+        yield "constraint", "the resources of request_resources()"
 
 
 def _listed(scheduled: Iterable[Counted], reply: SchedulingReply) -> str:

@@ -1,29 +1,57 @@
-"""A simulation of a cluster as text."""
+"""The answer of a simulation of a cluster."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
 from gangproof.inputs.about import DESIGN_POLICY
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import counted, paragraph, percent, table
-from gangproof.placements.simulate.api import Simulated
-from gangproof.placements.wording.placement import caveats_text, cut, release_text, unknown_text
+from gangproof.output.document import Block, Figure, Headline, Lines, Table
+from gangproof.output.text import counted, percent
+from gangproof.placements.wording.placement import (
+    caveat_list,
+    release_line,
+    unknown_text,
+)
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.jobs import JobState
 from reference.simulation.metrics import Times
 
+if TYPE_CHECKING:
+    from gangproof.placements.simulate.api import Simulated
+
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
 
 
-def cluster_simulation_text(result: Simulated) -> str:
-    """Return the metrics, the unfinished gangs and the caveats."""
-    with showing_owners(result.display_names):
-        return _text(result) + release_text(result.release)
+def simulation_document(result: Simulated) -> Iterator[Block]:
+    """Yield the outcome, the timeline, the metrics, the unfinished gangs and the caveats."""
+    metrics, jobs = result.run.metrics, result.run.jobs
+    yield Lines(list(_outcome(result)))
+    yield Figure("When each job waits and runs, and the allocated share of each resource", lambda: _timeline(result))
+    yield _metrics_table(metrics, result.cluster.system or "kubernetes")
+    yield _times_table(metrics)
+    if len(metrics.queues) > 1:
+        queues = [
+            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait))
+            for q in metrics.queues
+        ]
+        yield Table(("queue", "admitted", "dominant share", "mean wait"), queues, may_be_cut=True)
+    lost = [(job.name, f"{job.state.value}: {job.reason}") for job in jobs if job.state.is_over and job.reason]
+    lost += [(job.name, job.why_unfinished) for job in jobs if not job.state.is_over]
+    yield Table(("gang", "not finished because"), lost, may_be_cut=True)
+    yield caveat_list(result.caveats)
+    yield release_line(result.release)
 
 
-def _text(result: Simulated) -> str:
+def _timeline(result: Simulated) -> str | None:
+    from gangproof.placements.figures.timelines import timeline
+
+    return timeline(result.run.log, result.cluster.system)
+
+
+def _outcome(result: Simulated) -> Iterator[Block]:
     cluster, run = result.cluster, result.run
     m = run.metrics
     nodes = counted(len(cluster.nodes), "node")
@@ -41,24 +69,12 @@ def _text(result: Simulated) -> str:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:
         others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
-    parts = [paragraph(unknown_text(result.doubts) + head, indent="  ")]
-    if others:
-        parts.append(paragraph(", ".join(others)))
+    yield Headline(unknown_text(result.doubts) + head)
+    yield ", ".join(others)
     if m.killed:
-        parts.append(paragraph(_killed_text(result)))
+        yield _killed_text(result)
     if result.completion_bound is not None:
-        parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
-    parts += ["", _metrics_text(m, cluster.system or "kubernetes"), "", _times_text(m)]
-    if len(m.queues) > 1:
-        shown = [
-            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait)) for q in m.queues
-        ]
-        parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
-    lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
-    lost += [(job.name, job.why_unfinished) for job in run.jobs if not job.state.is_over]
-    if lost:
-        parts += ["", cut(["gang", "not finished because"], lost)]
-    return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+        yield _bound_text(result.completion_bound, result.gap)
 
 
 def _killed_text(result: Simulated) -> str:
@@ -74,7 +90,7 @@ def _killed_text(result: Simulated) -> str:
     )
 
 
-def _metrics_text(m: Metrics, system: str) -> str:
+def _metrics_table(m: Metrics, system: str) -> Table:
     rows: list[tuple[str, str]] = [("admission rate", percent(m.admission_rate))]
     if m.weighted_admission_rate is not None:
         rows.append(("weighted", percent(m.weighted_admission_rate)))
@@ -96,7 +112,7 @@ def _metrics_text(m: Metrics, system: str) -> str:
     rows.append(("cost", f"{float(m.cost):,.2f} for {float(hours):,.2f} node-hours"))
     if m.jain is not None:
         rows.append(("Jain's index", f"{float(m.jain):.3f} of {counted(len(m.queues), 'queue')}"))
-    return table(["metric", "value"], rows)
+    return Table(["metric", "value"], rows)
 
 
 def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
@@ -109,7 +125,7 @@ def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
     )
 
 
-def _times_text(m: Metrics) -> str:
+def _times_table(m: Metrics) -> Block:
     head = ["time", "mean", "median", "p90", "p99", "max"]
     queued = None if m.queued == m.wait else m.queued
     rows = [
@@ -122,7 +138,7 @@ def _times_text(m: Metrics) -> str:
         for name, times in (("wait", m.wait), ("total queued", queued), ("completion", m.completion))
         if times is not None
     ]
-    return table(head, rows) if rows else "No gang was admitted."
+    return Table(head, rows) if rows else "No gang was admitted."
 
 
 def _mean(times: Times | None) -> str:

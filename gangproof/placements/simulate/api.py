@@ -20,8 +20,11 @@ from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import unread_settings, without_config
 from gangproof.inputs.simulation_input import SimulationInput, input_files, read_input, trace_warnings
+from gangproof.output.answer import Json
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.policy_grid import one_setting
+from gangproof.placements.simulate.answer import simulation_document
+from gangproof.placements.simulate.json import SIMULATION
 from gangproof.runtime.arguments import StrPath, value_text, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -84,6 +87,16 @@ class Simulated(AboutCluster):
     """The checks that a user's policy has failed."""
     options: Mapping[str, str] = field(default_factory=dict)
     """The options that the policy was given, as on the command line."""
+
+    document = simulation_document
+    json_format = Json("simulate_cluster", SIMULATION)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a user's policy fails a check, and 3 if ``optimal`` is not proved or the input is in doubt."""
+        if self.violations:
+            return 1
+        return 3 if self.status == "feasible" or self.doubts else 0
 
     @property
     def snapshot(self) -> Cluster:  # type: ignore[override]

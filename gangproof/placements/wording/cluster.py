@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from typing import Final
 
+from gangproof.inputs.built_cluster import normalised
+from gangproof.output.document import Block, Details, Headline, Table
+from gangproof.output.text import counted
+from gangproof.placements.wording.placement import caveat_list
 from gangproof.placements.wording.witness import constraints_text, requirement_text, topology_text
 from reference.cluster import (
     NOBODY,
@@ -20,23 +25,42 @@ from reference.cluster.amounts import exact, resource_name
 from reference.cluster.node import taint_text
 from reference.cluster.spreading import NO_PEERS
 
-Table = tuple[tuple[str, ...], list[tuple[str, ...]]]
-"""A head and rows."""
+_MAX_OPEN_ROWS: Final = 8
 
 
-def cluster_tables(cluster: Cluster) -> list[Table]:
-    """Return the nodes, the queues with limits, the waiting gangs and the bound pods. Empty tables are left out."""
-    queues = [(queue.name, _join(_limits(queue, cluster))) for queue in cluster.queues]
-    tables: list[Table] = [
-        (("node", "has"), [(node.name, _join(_node(node))) for node in cluster.nodes]),
-        (("queue", "limits"), [row for row in queues if row[1]]),
-        (("gang", "queue", "needs"), [(a.name, a.queue, _join(_gang(a))) for a in cluster.applications]),
-        (
-            ("bound pod", "node", "holds"),
-            [(p.name, p.node, _join(_pod(p))) for p in (*cluster.running, *cluster.foreign)],
-        ),
+def cluster_document(cluster: Cluster, *, folded: bool = False) -> Iterator[Block]:
+    """Yield what a `Cluster` shows of itself. Long tables are ``folded`` in a notebook."""
+    cluster = normalised(cluster)
+    sizes = [
+        counted(len(cluster.nodes), "node"),
+        counted(len(cluster.applications), "waiting gang"),
+        counted(len(cluster.running) + len(cluster.foreign), "bound pod"),
     ]
-    return [each for each in tables if each[1]]
+    yield Headline(f"{cluster.system or 'Cluster'}: {', '.join(sizes)}")
+    for table in cluster_tables(cluster):
+        yield _folded(table) if folded and len(table.rows) > _MAX_OPEN_ROWS else table
+    yield Table(("on hold", "because"), list(cluster.on_hold().items()), may_be_cut=True)
+    yield caveat_list(cluster.caveats)
+
+
+def _folded(table: Table) -> Details:
+    return Details(counted(len(table.rows), table.head[0]), lambda: [table])
+
+
+def cluster_tables(cluster: Cluster) -> Iterator[Table]:
+    """Yield the nodes, the queues with limits, the waiting gangs and the bound pods."""
+    yield Table(("node", "has"), [(node.name, node_text(node)) for node in cluster.nodes], may_be_cut=True)
+    queues = [(queue.name, limits) for queue in cluster.queues if (limits := _join(_limits(queue, cluster)))]
+    yield Table(("queue", "limits"), queues, may_be_cut=True)
+    gangs = [(gang.name, gang.queue, _join(_gang(gang))) for gang in cluster.applications]
+    yield Table(("gang", "queue", "needs"), gangs, may_be_cut=True)
+    pods = [(pod.name, pod.node, _join(_pod(pod))) for pod in (*cluster.running, *cluster.foreign)]
+    yield Table(("bound pod", "node", "holds"), pods, may_be_cut=True)
+
+
+def node_text(node: Node) -> str:
+    """Return the resources, labels and taints of a node."""
+    return _join(_node(node))
 
 
 def _join(parts: Iterable[str]) -> str:

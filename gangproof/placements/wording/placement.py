@@ -1,46 +1,37 @@
-"""A placement as text."""
+"""The blocks that the answers about a placement share."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from gangproof.output.text import WIDTH, counted, paragraph, table
+from gangproof.output.document import Block, Labelled, Lines, Table
+from gangproof.output.text import MAX_ROWS, NO_BREAK, WIDTH, counted
 from gangproof.placements.wording.amounts import show_resources
 from gangproof.systems.releases import Release
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.cluster.reasons import Effect
 from reference.errors import one_line, sample
-from reference.validate import Violation
-
-_NO_BREAK = "\N{NO-BREAK SPACE}"
-LONG = 40
-"""The maximum number of rows in a table. ``--json`` has them all."""
 
 
-def placement_text(cluster: Cluster, placement: Placement) -> str:
-    """Return the pods on each node, the moves and evictions, and why gangs are pending."""
+def placement_tables(cluster: Cluster, placement: Placement) -> Iterator[Block]:
+    """Yield the pods on each node, the moves and evictions, and why gangs are pending."""
     by_node: dict[str, list[str]] = {}
     for a in (*placement.assignments, *placement.partial):
-        by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group}{_NO_BREAK}x{a.count}")
-    rows = [(n.name, ", ".join(by_node[n.name])) for n in cluster.nodes if n.name in by_node]
-    parts = (
-        [cut(["node", "pods"], rows).replace(_NO_BREAK, " ")]
-        if rows
-        else ["No gang is placed." if placement.pending else "Nothing is waiting."]
-    )
-    if placement.moves:
-        parts = [cut(["first move", "from", "to"], [(m.pod, m.source, m.target) for m in placement.moves]), "", *parts]
-    if placement.evictions:
-        parts += ["", cut(["evicted", "rule", "for"], [(e.victim, e.rule, e.preemptor) for e in placement.evictions])]
+        by_node.setdefault(a.node, []).append(f"{a.application}/{a.task_group}{NO_BREAK}x{a.count}")
+    moves = [(move.pod, move.source, move.target) for move in placement.moves]
+    yield Table(("first move", "from", "to"), moves, may_be_cut=True)
+    if rows := [(node.name, ", ".join(by_node[node.name])) for node in cluster.nodes if node.name in by_node]:
+        yield Table(("node", "pods"), rows, may_be_cut=True)
+    else:
+        yield "No gang is placed." if placement.pending else "Nothing is waiting."
+    evictions = [(eviction.victim, eviction.rule, eviction.preemptor) for eviction in placement.evictions]
+    yield Table(("evicted", "rule", "for"), evictions, may_be_cut=True)
     if placement.released:
-        parts += ["", paragraph(f"Workloads that lose their quota: {sample(list(placement.released), LONG)}")]
-    if placement.flavors:
-        flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
-        parts += ["", cut(["pod set", "flavor"], list(flavors))]
-    if placement.pending:
-        parts += ["", cut(["pending", "because"], _pending_rows(placement.pending))]
-    return "\n".join(parts)
+        yield f"Workloads that lose their quota: {sample(list(placement.released), MAX_ROWS)}"
+    flavors = dict.fromkeys((f"{f.application}/{f.pod_set}", f.flavor) for f in placement.flavors)
+    yield Table(("pod set", "flavor"), list(flavors), may_be_cut=True)
+    yield Table(("pending", "because"), _pending_rows(placement.pending), may_be_cut=True)
 
 
 def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
@@ -55,26 +46,17 @@ def _pending_rows(pending: Mapping[str, str]) -> list[tuple[str, str]]:
     ]
 
 
-def snapshot_text(cluster: Cluster, placement: Placement, caveats: Sequence[Caveat]) -> str:
-    """Return the incomplete gangs and the caveats, each table after an empty line."""
-    parts: list[str] = []
+def incomplete_gangs(cluster: Cluster, placement: Placement) -> Iterator[Block]:
+    """Yield the gangs that are partly placed in the snapshot, and those that evictions leave below their minimum."""
     if partial := partly_placed(cluster):
         bound = cluster.pods_by_gang()
         rows = [
             (p.status.name, f"{p.bound}/{p.status.minimum}", _holding(p, bound[p.status.name], cluster.system))
             for p in partial
         ]
-        parts.append(cut(["partly placed", "bound/min", "in the snapshot"], rows))
-    if short := below_minimum(cluster, placement):
-        parts.append(
-            cut(
-                ["left below minimum", "running/min", "evicted"],
-                [(s.gang, f"{s.pods}/{s.minimum}", s.evicted) for s in short],
-            )
-        )
-    if caveats:
-        parts.append(caveats_text(caveats))
-    return "".join("\n\n" + each for each in parts)
+        yield Table(("partly placed", "bound/min", "in the snapshot"), rows, may_be_cut=True)
+    short = [(gang.gang, f"{gang.pods}/{gang.minimum}", gang.evicted) for gang in below_minimum(cluster, placement)]
+    yield Table(("left below minimum", "running/min", "evicted"), short, may_be_cut=True)
 
 
 def _holding(gang: PartlyPlaced, pods: Sequence[RunningPod], system: str) -> str:
@@ -117,12 +99,12 @@ def _caveat_line(alike: Sequence[Caveat]) -> str:
     return f"caveat for {sample(names)}: {opening}{text}" if all(names) else f"caveat: {text}"
 
 
-def caveats_text(caveats: Sequence[Caveat], limit: int | None = None) -> str:
+def caveat_list(caveats: Sequence[Caveat], limit: int | None = None) -> Lines:
     """Return one paragraph for each caveat. With a ``limit``, those that can change an answer come first."""
     lines = caveat_lines(doubts_first(caveats) if limit else caveats)
-    left = len(lines) - (limit := limit or LONG)
+    left = len(lines) - (limit := limit or MAX_ROWS)
     rest = [f"... and {counted(left, 'more caveat')}; --json lists all"] if left > 0 else []
-    return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:limit]), *rest])
+    return Lines([*map(one_line, lines[:limit]), *rest])
 
 
 def unknown_text(doubts: Mapping[str, str]) -> str:
@@ -137,18 +119,6 @@ def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
     return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))
 
 
-def cut(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:
-    """Return a table of the first ``LONG`` rows, and the number of the others."""
-    shown = table(head, rows[:LONG])
-    left = len(rows) - LONG
-    return shown if left <= 0 else f"{shown}\n... and {left:,} more; --json lists all"
-
-
-def refusals_text(refusals: Sequence[Violation]) -> str:
-    """Return a line for each rule that a placement breaks."""
-    return "\n".join(paragraph(f"placement validation failed: {v.where}: {v.message}", indent="  ") for v in refusals)
-
-
-def release_text(release: Release | None) -> str:
+def release_line(release: Release | None) -> Block:
     """Return a last paragraph that names the running and the modelled release."""
-    return "\n\n" + paragraph(f"release: {release}", indent="  ") if release else ""
+    return Labelled("release", str(release)) if release else ""

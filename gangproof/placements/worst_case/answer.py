@@ -1,27 +1,36 @@
-"""The worst workload of a policy as text."""
+"""The worst workload of a policy, and its JSON."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
-from gangproof.output.text import counted, paragraph, percent, table
+from gangproof.output.document import Block, Table
+from gangproof.output.json_views import At, View
+from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.regrets import weight_text
+from gangproof.placements.json import native_cluster
 from gangproof.placements.wording.amounts import amount_text, resource_noun
-from gangproof.placements.wording.placement import caveats_text
-from gangproof.placements.worst_case.api import WorstCase
+from gangproof.placements.wording.nodes import folded_nodes, node_figure
+from gangproof.placements.wording.placement import caveat_list
 
-SHAPE_COLUMNS = ("shape", "gangs", "left out")
-
-
-def worst_case_text(result: WorstCase) -> str:
-    """Return the losses, and the gangs of each shape."""
-    parts = [*map(paragraph, worst_case_sentences(result)), table(SHAPE_COLUMNS, shape_rows(result))]
-    return "\n\n".join(filter(None, [*parts, caveats_text(result.caveats)]))
+if TYPE_CHECKING:
+    from gangproof.placements.worst_case.api import WorstCase
 
 
-def worst_case_sentences(result: WorstCase) -> Iterator[str]:
+def worst_case_document(result: WorstCase) -> Iterator[Block]:
+    """Yield the losses, the gangs of each shape, and both placements."""
+    placements = {result.policy: result.placement, "optimal": result.planted}
+    yield from _sentences(result)
+    yield Table(("shape", "gangs", "left out"), _shape_rows(result))
+    yield node_figure(result.cluster, placements)
+    yield folded_nodes(placements)
+    yield caveat_list(result.caveats)
+
+
+def _sentences(result: WorstCase) -> Iterator[str]:
     """Yield the worst loss beside the mean, and what the search does not show."""
     gangs = counted(len(result.cluster.applications), "gang")
     if result.loss:
@@ -46,8 +55,19 @@ def worst_case_sentences(result: WorstCase) -> Iterator[str]:
     yield f"The search tried {tried} with seed {result.seed}{ending}. A worse one may exist."
 
 
-def shape_rows(result: WorstCase) -> list[tuple[str, int, int]]:
+def _shape_rows(result: WorstCase) -> list[tuple[str, int, int]]:
     """Return how many gangs of each shape there are, and how many the policy leaves out."""
     shapes = {gang.name: gang.name.partition("-")[2] for gang in result.cluster.applications}
     admitted = Counter(shapes[name] for name in result.placement.admitted)
     return [(shape, count, count - admitted[shape]) for shape, count in Counter(shapes.values()).items()]
+
+
+WORST_CASE = View(
+    "WorstCaseAnswer",
+    """The worst workload found. Its gangs all fit, and have this weight, of which the policy leaves out loss.
+    mean_loss is over samples random workloads. cluster is in the native format, so it can be an INPUT.
+    Under the objective amount, all three are amounts of resource, with GPUs and CPUs in thousandths.
+    If tie_seed is set, the policy needs it as an option to repeat the loss.""",
+    "policy resource loss weight mean_loss samples steps is_out_of_time seed tie_seed caveats warnings release",
+    cluster=At("cluster", native_cluster),
+)

@@ -13,10 +13,12 @@ from gangproof.inputs.job_table import Nodes, Table, objectives_for, policy_for,
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups, unread_settings, without_config
 from gangproof.inputs.simulation_input import input_files
+from gangproof.output.answer import Json
 from gangproof.placements.compare.contenders import chosen_policies, rows_of
 from gangproof.placements.compare.tie_outcomes import draws_ties
 from gangproof.placements.place.api import objectives_of
 from gangproof.placements.policy_grid import PolicyWithOptions
+from gangproof.placements.worst_case.answer import WORST_CASE, worst_case_document
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -59,6 +61,9 @@ class WorstCase(AboutCluster):
     """Under the objective ``amount``, the losses and ``weight`` are amounts of this resource, in base units."""
     tie_seed: int | None = None
     """The policy's option that repeats the loss. None if ties by name lose as much."""
+
+    document = worst_case_document
+    json_format = Json("compare_worst_case", WORST_CASE)
 
     @property
     def weight(self) -> int:

@@ -14,7 +14,7 @@ from gangproof.analysis.conditions import provided_that
 from gangproof.analysis.editing.shell import block
 from gangproof.analysis.editing.steps import Attachment
 from gangproof.analysis.verification import Result, Verdict
-from gangproof.output.text import counted, paragraph
+from gangproof.output.text import counted, paragraph, to_text
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.runtime.files import write_text
@@ -153,7 +153,7 @@ def without_fix(problem: Problem) -> str:
     return one_line(f"No remedy for this cause passes verification. If you {change}, {reason.removesuffix('.')}.")
 
 
-def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> str:
+def fix_lines(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> list[str]:
     """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
     texts: dict[object, tuple[str, list[str]]] = {}
     for each in (each for each in (fixes.problems if among is None else among) if not each.only_waits):
@@ -164,8 +164,7 @@ def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose:
         f"{'No fix' if key == text else 'Fix'} for {series(names, 3)}: {text}" for key, (text, names) in texts.items()
     ]
     rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
-    shown = (*lines[:_MAX_FIXES], *rest, *_about_waiting(fixes))
-    return "\n".join(paragraph(one_line(each), indent="   ") for each in shown)
+    return [*map(one_line, lines[:_MAX_FIXES]), *rest, *map(one_line, _about_waiting(fixes))]
 
 
 def _about_waiting(fixes: Fixes) -> list[str]:
@@ -185,7 +184,7 @@ def write_fixes(fixes: Fixes, directory: Path, plan: AdvisedPlan | None = None) 
     lines = [paragraph(_HOW_TO_APPLY) if fixes.problems or plan else "No fix is proposed."]
     if plan:
         lines += ["", f"== Move running pods for {one_line(plan.gang)}"]
-        lines.append("\n\n".join([paragraph(plan_text(plan)), *plan_details(plan)]))
+        lines.append(to_text([plan_text(plan), *plan_details(plan)]))
     first: dict[tuple[str, ...], str] = {}
     skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.offered)]
     for number, problem in enumerate(fixes.problems, 1):

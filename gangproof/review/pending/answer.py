@@ -1,24 +1,28 @@
-"""The terminal output of ``explain-pending``."""
+"""The answer of ``explain-pending``."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.inputs.loading import RAY
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import counted, paragraph
-from gangproof.placements.wording.placement import caveats_text, cut, release_text
+from gangproof.output.answer import first_that_fits
+from gangproof.output.document import Block, Bullets, Details, Headline, Labelled, Lines, Section, Table
+from gangproof.output.document import Status as Tag
+from gangproof.output.text import counted
+from gangproof.placements.wording.placement import caveat_list, release_line
 from gangproof.review.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
-from gangproof.review.pending.api import PendingReport
 from reference.cluster import ReasonCode
 from reference.errors import sample, series
 from solver_placement.explain import Explanation, Kind, Status
+
+if TYPE_CHECKING:
+    from gangproof.review.pending.api import PendingReport
 
 _MAX_LINES: Final = 48
 """The release follows."""
@@ -44,43 +48,55 @@ _SIZES: Final = (
 )
 
 
-def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
-    """Render the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
-    with showing_owners(report.display_names):
-        for size in [_Size(None, None, None)] if verbose or report.explanation else _SIZES:
-            if (text := _text(report, size, verbose)).count("\n") < _MAX_LINES:
-                break
-        return text + release_text(report.release)
+def pending_document(report: PendingReport, *, verbose: bool = False) -> Iterator[Block]:
+    """Yield the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
+    sizes = [_Size(None, None, None)] if verbose or report.explanation else _SIZES
+    yield from first_that_fits(report, (_of_size(report, size, verbose) for size in sizes), _MAX_LINES)
+    if not report.explanation:
+        yield Details("Every pending gang and caveat", lambda: _tables(report))
+    yield release_line(report.release)
 
 
-def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
-    parts = list(_one(report, report.explanation, verbose) if report.explanation else _summary(report, size))
-    if report.loops:
-        if report.explanation:
-            parts[0] = paragraph(f"{' '.join(parts[0].split()).removesuffix('.')} ({loops_clause(report.loops)}).")
-        parts.insert(1, "\n".join(loop_paragraphs(report.loops)))
-    if samples := list(samples_in_words(report.samples)):
-        parts.append("\n".join(paragraph(each, indent="  ") for each in samples))
+def _of_size(report: PendingReport, size: _Size, verbose: bool) -> Iterator[Block]:
+    blocks = _one(report, report.explanation, verbose) if report.explanation else _summary(report, size)
+    first = next(blocks, "")
+    if report.loops and report.explanation and isinstance(first, Headline):
+        first = Headline(f"{first.text.removesuffix('.')} ({loops_clause(report.loops)}).")
+    yield first
+    yield loop_paragraphs(report.loops)
+    yield from blocks
+    yield Lines(list(samples_in_words(report.samples)))
     if report.to_launch:
-        parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
-    return "\n\n".join([*parts, caveats_text(report.caveats, size.caveats)] if report.caveats else parts)
+        yield "Nodes to launch: " + ", ".join(f"{count} x {name}" for name, count in report.to_launch) + "."
+    yield caveat_list(report.caveats, size.caveats)
 
 
-def headline(report: PendingReport) -> str:
+def _tables(report: PendingReport) -> Iterator[Block]:
+    causes = Counter((gang.reason.code.value, gang.outlook.value) for gang in report.pending)
+    if len(causes) < len(report.pending):
+        yield Table(("cause", "outlook", "gangs"), [(*key, count) for key, count in causes.most_common()])
+    rows = [(gang.gang, gang.reason, Tag(gang.outlook.value), gang.advice) for gang in report.pending]
+    yield Table(("gang", "cause", "outlook", "will waiting help?"), rows, may_be_cut=True)
+    yield Table(("predicted to start", "but the cluster last reported"), report.last_reported, may_be_cut=True)
+    yield caveat_list(report.caveats)
+
+
+def _headline(report: PendingReport) -> str:
     """Return how many gangs wait, and the eviction loops."""
     text = f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start"
     return f"{text} ({loops_clause(report.loops)})" if report.loops else text
 
 
-def _summary(report: PendingReport, size: _Size) -> Iterator[str]:
+def _summary(report: PendingReport, size: _Size) -> Iterator[Block]:
     if not report.pending and not report.starting and not report.to_launch:
-        yield "UNKNOWN: objects that may have pods were skipped." if report.has_unread_work else "Nothing is waiting."
+        is_unknown = report.has_unread_work
+        yield Headline("UNKNOWN: objects that may have pods were skipped." if is_unknown else "Nothing is waiting.")
         return
-    yield paragraph(headline(report))
+    yield Headline(_headline(report))
     for own in by_outlook(report.pending):
-        yield "\n".join([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
+        yield Lines([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
     if report.policy == RAY and report.starting:  # the user has not named the tasks, and may not know of them
-        yield paragraph(f"Can start: {sample(list(report.starting))}.")
+        yield f"Can start: {sample(list(report.starting))}."
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
@@ -90,18 +106,18 @@ def _summary(report: PendingReport, size: _Size) -> Iterator[str]:
         yield f"Add a gang's name to see what would make it fit{more}."
 
 
-def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
+def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[Block]:
     if found.status is Status.UNKNOWN and report.pending:
-        yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
-        yield from (paragraph(line, indent="  ") for line in evidence(report.pending[0]))
-        yield paragraph(f"Will it start? {_without_repeated_doubt(report.pending[0])}", indent="  ")
+        yield Headline(f"UNKNOWN: {report.pending[0].reason}.")
+        yield from (Lines([line]) for line in evidence(report.pending[0]))
+        yield Lines([f"Will it start? {_without_repeated_doubt(report.pending[0])}"])
         if constraints := [each.text for each in found.blocking if each.kind is not Kind.SCHEDULER]:
             yield _list("In the model, these constraints together block it:", constraints)
         return
     if found.status is Status.UNKNOWN:
-        yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
+        yield Headline(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
         if report.message:
-            yield paragraph(f"The cluster reports: {report.message}", indent="  ")
+            yield Labelled("The cluster reports", report.message)
         return
     yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
 
@@ -111,28 +127,28 @@ def _without_repeated_doubt(gang: Diagnosis) -> str:
     return f"{start}." if doubt and gang.reason.startswith(doubt) else gang.advice
 
 
-def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
+def _fits(report: PendingReport, found: Explanation) -> Iterator[Block]:
     if found.placement is not None:
         how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
         victims = [each.victim for each in found.placement.evictions]
-        yield paragraph(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
+        yield Headline(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
         if report.message:
-            yield paragraph(f"The cluster last reported: {report.message}", indent="  ")
-        if rows := [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]:
-            yield cut(["node", "pods"], rows)
+            yield Labelled("The cluster last reported", report.message)
+        rows = [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]
+        yield Table(("node", "pods"), rows, may_be_cut=True)
 
 
-def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
+def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[Block]:
     if not report.pending:
-        yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
+        yield Headline(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
-        yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {report.policy}.")
+        yield Headline(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {report.policy}.")
         held = [f"Held by: {_holders(each)}"] if each.holders else []
         lines = [f"Cause: {each.reason}", *held, f"Will waiting help? {each.advice}"]
         lines += [f"The cluster reports: {each.message}"] if each.message else []
-        yield "\n".join(paragraph(line, indent="  ") for line in lines)
+        yield Lines(lines)
     if first := found.placed_first:
-        yield paragraph(f"Pods of {series(first, _SHOWN)} are not bound yet. They go first, and count as running here.")
+        yield f"Pods of {series(first, _SHOWN)} are not bound yet. They go first, and count as running here."
     if found.placement is not None:
         yield "It fits the free nodes and queue maxima: only the scheduler's rules block it."
     if not any(each.kind is Kind.SCHEDULER for each in found.blocking):
@@ -142,7 +158,7 @@ def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterat
     elif not found.complete:
         yield "There may be more blocking sets and more corrections."
     if report.pending and report.policy != RAY:
-        yield paragraph(_SEARCH.format(found.gang) + (_SMALLER if found.corrections else ""))
+        yield _SEARCH.format(found.gang) + (_SMALLER if found.corrections else "")
 
 
 def _state(gang: Diagnosis) -> str:
@@ -151,7 +167,7 @@ def _state(gang: Diagnosis) -> str:
     return "does not get all its pods at once under" if gang.is_one_by_one else "stays pending under"
 
 
-def _constraints(found: Explanation, verbose: bool) -> Iterator[str]:
+def _constraints(found: Explanation, verbose: bool) -> Iterator[Block]:
     others, corrections = (found.other_blocking, found.corrections) if verbose else ((), found.corrections[:_SHOWN])
     yield _list("These constraints together block it:", (each.text for each in found.blocking))
     for other in others:
@@ -169,13 +185,13 @@ def _holders(gang: Diagnosis, count: int | None = None) -> str:
     return series(named, len(named))
 
 
-def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
+def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[Block]:
     """Explain each cause once, for its first gang."""
     groups = _by_cause(gangs)
     shown = groups[: size.causes]
     for number, (first, *others) in enumerate(shown):
         progress = "" if "placeholders" in first.reason.details else _progress(first)
-        yield paragraph(f"- {about(first.gang + progress, first.reason)}.", indent="  ")
+        yield Bullets([f"{about(first.gang + progress, first.reason)}."])
         lines = list(_advice(first)) if size.advised is None or number < size.advised else []
         if not lines and first.provided and number == 0:
             lines.append(f"Will waiting help? {first.advice}")
@@ -184,9 +200,9 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
         if others:
             lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
-        yield from (paragraph(f"  {line}", indent="  ") for line in lines)
+        yield Section("", lines)
     if rest := Counter(each.reason.code.value.replace("_", " ") for own in groups[len(shown) :] for each in own):
-        yield paragraph(f"- Not shown: {', '.join(f'{code} ({n:,})' for code, n in rest.most_common())}.", indent="  ")
+        yield Bullets([f"Not shown: {', '.join(f'{code} ({n:,})' for code, n in rest.most_common())}."])
 
 
 def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
@@ -219,5 +235,5 @@ def _progress(gang: Diagnosis) -> str:
     return f" ({gang.bound} bound, minimum {gang.minimum})" if gang.bound else ""
 
 
-def _list(head: str, items: Iterable[str]) -> str:
-    return "\n".join([paragraph(head), *(paragraph(f"- {item}", indent="  ") for item in items)])
+def _list(head: str, items: Iterable[str]) -> Lines:
+    return Lines([head, Bullets(list(items))])

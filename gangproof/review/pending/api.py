@@ -25,8 +25,10 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, clock
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
-from gangproof.output.viewed import Viewed
+from gangproof.output.answer import Answer, Json
 from gangproof.placements.policy_grid import one_setting
+from gangproof.review.pending.answer import pending_document
+from gangproof.review.pending.json import PENDING
 from gangproof.runtime.arguments import with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
@@ -49,7 +51,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, slots=True)
-class PendingReport(Viewed):
+class PendingReport(Answer):
     """``starting`` start with nothing else happening. ``explanation`` is set if one gang was asked about."""
 
     policy: str | None
@@ -75,6 +77,14 @@ class PendingReport(Viewed):
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
     loops: tuple[EvictionLoop, ...] = ()
+
+    document = pending_document
+    json_format = Json("explain-pending", PENDING)
+
+    @property
+    def exit_status(self) -> int:
+        """3 if a part of the answer is unknown."""
+        return 0 if self.is_decided else 3
 
     @property
     def doubts(self) -> dict[str, str]:

@@ -3,74 +3,24 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
-import msgspec
-
-from gangproof.output.viewed import Viewed
-from gangproof.review.snapshots.anonymize import anonymize
 from gangproof.review.snapshots.config_maps import InvalidConfiguration
 from gangproof.review.snapshots.kubectl import Kubectl, KubectlError
 from gangproof.review.snapshots.redact import Redact, redacting
+from gangproof.review.snapshots.result import Missing, Snapshot
 from reference.errors import InputError
 from reference.manifests.admission_policies import POLICY_GROUP, POLICY_KINDS
-from reference.manifests.collect import CONTEXT, NOT_COLLECTED, SERVICE, TAKEN_AT, WITH_SERVICES, known_kinds
+from reference.manifests.collect import SERVICE, known_kinds
 from reference.manifests.core.objects import CORE
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.parsing.progress import Progress
 
 # Pods come first, so that the node, owner and PodGroup of a pod exist by the time that they are listed.
 _ESSENTIAL: Final = {(CORE, "Pod"): "pods", (CORE, "Node"): "nodes"}
-
-
-@dataclass(frozen=True, slots=True)
-class Missing:
-    """A resource that could not be listed. ``reason`` is Forbidden if RBAC denied it; ``message`` is kubectl's."""
-
-    resource: str
-    reason: str
-    message: str
-
-
-@dataclass(frozen=True, slots=True)
-class Snapshot(Viewed):
-    """The redacted objects of a cluster, by resource."""
-
-    objects: Mapping[str, list[dict[str, Any]]]
-    missing: tuple[Missing, ...] = ()
-    taken_at: datetime | None = None
-    """When the pods were listed."""
-    context: str = ""
-    """The kubectl context, if it has a name. Printed commands use it."""
-
-    @property
-    def warnings(self) -> tuple[str, ...]:
-        """What could not be listed."""
-        denied = [missing.resource for missing in self.missing if missing.reason == "Forbidden"]
-        others = (missing for missing in self.missing if missing.resource not in denied)
-        failed = tuple(f"cannot list {missing.resource}: {missing.message}" for missing in others)
-        return (f"RBAC denied listing {', '.join(denied)}", *failed) if denied else failed
-
-    def anonymized(self) -> Snapshot:
-        """Return the snapshot with other names, and the same answers."""
-        return replace(self, objects=anonymize(self.objects), context="")
-
-    def lines(self) -> Iterator[str]:
-        """Yield the snapshot as a Kubernetes List in JSON, with one object on each line."""
-        encode = msgspec.json.Encoder(decimal_format="number").encode
-        metadata: dict[str, object] = {TAKEN_AT: self.taken_at, WITH_SERVICES: True} if self.taken_at else {}
-        if self.context:
-            metadata[CONTEXT] = self.context
-        if self.missing:
-            metadata[NOT_COLLECTED] = {each.resource: each.reason for each in self.missing}
-        yield f'{{"apiVersion":"v1","kind":"List","metadata":{encode(metadata).decode()},"items":['
-        for number, obj in enumerate(obj for listed in self.objects.values() for obj in listed):
-            yield (",\n" if number else "\n") + encode(obj).decode()
-        yield "\n]}\n"
 
 
 def collected_kinds() -> list[tuple[str, str]]:

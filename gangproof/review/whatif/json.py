@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.output.json_views import At, View, each
 from gangproof.placements.compare.stranding_json import ADVISED_PLAN
-from gangproof.placements.place.json import MOVE
+from gangproof.placements.json import MOVE
 from gangproof.review.change import Change
-from gangproof.review.whatif.results import GangAnswer, WhatIf
 from gangproof.review.whatif.timing import StartTime
 from reference.cluster import ReasonCode
+
+if TYPE_CHECKING:
+    from gangproof.review.whatif.result import GangAnswer, WhatIf
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,10 +5,9 @@ import json
 import pytest
 
 import gangproof as gp
-from gangproof.placements.compare.answer import comparison_text
-from gangproof.placements.compare.view import comparison
 from reference.errors import InputError
 from reference.manifests import to_native
+from tests.helpers.gangproof.answers import printed
 
 pytestmark = pytest.mark.extended
 
@@ -116,8 +115,8 @@ def test_another_quota_has_its_own_optimum(save):
     free, bounded = result.comparison.policies
     assert (result.comparison.solution.objective.weight, free.own_optimum) == (2, None)
     assert (bounded.admitted_gangs, bounded.gap, bounded.own_optimum.objective.weight) == (1, 0, 1)
-    assert "optimal for" in comparison_text(result)
-    assert list(comparison(result))
+    assert "optimal for" in printed(result)
+    assert "optimal for" in result._repr_html_()
 
 
 def test_another_quota_has_its_own_optimum_over_time(save, trace):

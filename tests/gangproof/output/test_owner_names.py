@@ -9,7 +9,6 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.output.views import bundle
 
 GROUP = "podgroup-61a314c7"
 SPEC = {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [{"resources": {"requests": {"cpu": 6}}}]}
@@ -96,7 +95,7 @@ def test_every_answer_names_the_owner_and_the_releases(words: str, snapshot: Pat
 
 @pytest.mark.parametrize("answer", [gangproof.schedule, gangproof.place, gangproof.compare, gangproof.explain_pending])
 def test_a_notebook_shows_the_owner_and_the_releases(answer, snapshot: Path) -> None:
-    for text in bundle(answer(snapshot)).values():
+    for text in answer(snapshot)._repr_mimebundle_().values():
         assert "ml/nightly-1" in text or answer is gangproof.compare  # it lists only placed pods
         assert f"ml/{GROUP}" not in text
         assert "modelled as" in text

@@ -12,7 +12,7 @@ from gangproof.commands.schemas import answer_types
 from gangproof.designs.prove import rechecking
 from gangproof.output.json import WRITERS
 from gangproof.output.views import VIEWS
-from gangproof.review.snapshots.collect import Missing, Snapshot
+from gangproof.review.snapshots.result import Missing, Snapshot
 from tests.helpers.gangproof.command_line import TOY
 from tests.helpers.paths import ROOT
 
@@ -102,6 +102,7 @@ def view_of(result: object) -> str:
 def test_every_type_of_result_is_tried() -> None:
     types = {name.rpartition(".")[2] for name in (*VIEWS, *WRITERS)}
     types |= {kind.__name__ for kind in answer_types() if "document" in vars(kind)}
+    types = types - {"ClusterView"} | {"Cluster", "LoadResult"}  # both show that view
     assert types == {name for name, _, _ in COMMANDS} | WITHOUT_HEADLINE.keys()
 
 

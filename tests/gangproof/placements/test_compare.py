@@ -9,8 +9,8 @@ import pytest
 
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, compare
 from gangproof.cli import run
-from gangproof.placements.compare.answer import comparison_text
 from reference.schedulers.all_policies import ALL_POLICIES
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
 
 
@@ -70,4 +70,4 @@ def test_each_named_objective_has_its_gap(nodes, expected):
     result = compare(cluster, "first-fit", objectives=["admission", "nodes"], witness=False)
     gaps = result.comparison.policies[0].objective_gaps
     assert [(each.name, each.value, each.bound, each.gap) for each in gaps] == expected
-    assert "reaches the optimum." not in comparison_text(result)
+    assert "reaches the optimum." not in printed(result)

@@ -10,15 +10,15 @@ import pytest
 
 import gangproof as gp
 from gangproof.cli import run
-from gangproof.placements.compare.answer import comparison_text
 from solver_placement.comparison import compare as engine
+from tests.helpers.gangproof.answers import printed
 
 BADLY_PACKED = [{"name": "tune", "members": 2, "gpus": 2, "cpus": 8}, {"name": "train", "gpus": 8, "cpus": 8}]
 ONLY_TIES = [{"name": "one", "gpus": 1}, {"name": "two", "gpus": 2}, {"name": "whole", "gpus": 8}]
 
 
 def words(result, **options):
-    return " ".join(comparison_text(result, **options).split())
+    return " ".join(printed(result, **options).split())
 
 
 def on_slurm(tmp_path, nodes, running, waiting):
@@ -144,7 +144,7 @@ def test_a_shortage_has_its_resource_and_amounts(job, expected):
 @pytest.mark.extended
 def test_all_policies_get_a_headline_each_setting_and_one_table():
     result = gp.compare(BADLY_PACKED, "all", nodes="2:gpu=8,cpu=96")
-    lines = comparison_text(result).splitlines()
+    lines = printed(result).splitlines()
     assert len(lines) <= 35
     assert "8 GPUs" in lines[0]
     assert sum(line.startswith("---") for line in lines) == 1
@@ -158,7 +158,7 @@ def test_all_policies_get_a_headline_each_setting_and_one_table():
 
 def test_the_headline_does_not_reassure_about_a_lucky_tie():
     result = gp.compare(ONLY_TIES, ["kubernetes", "best-fit"], nodes="2:gpu=8")
-    kubernetes, best_fit = " ".join(comparison_text(result).split("\n\n")[0].split()).split(". ")
+    kubernetes, best_fit = " ".join(printed(result).split("\n\n")[0].split()).split(". ")
     assert not result.comparison.policies[0].gap
     assert "ties" in kubernetes
     assert "best-fit loses nothing" in best_fit

@@ -8,7 +8,7 @@ import pytest
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, Resources, TaskGroup
-from gangproof.placements.compare.answer.screen import shown_warnings
+from gangproof.placements.compare.answer.document import shown_warnings
 from gangproof.placements.compare.contenders import Row
 from gangproof.placements.compare.helpful_setting import try_settings
 from reference.manifests import System

@@ -1,5 +1,6 @@
 """A comparison says which rules it drops, which gangs can never be placed, and what is not proved."""
 
+import html
 import json
 import re
 from dataclasses import replace
@@ -8,13 +9,12 @@ import pytest
 
 import gangproof as gp
 from gangproof.output.text import paragraph, table
-from gangproof.placements.compare.answer import comparison_text
-from gangproof.placements.compare.view import comparison
 from gangproof.placements.over_time.answer import notes
 from gangproof.review.summary import placement_summary
 from reference.manifests import to_native
 from solver_placement.answer import Phase, left_out
 from solver_placement.solve import _best_of
+from tests.helpers.gangproof.answers import printed
 
 RACK = (gp.TopologyConstraint(("rack",)),)
 
@@ -41,8 +41,8 @@ def test_a_rule_that_is_dropped_for_all_is_in_the_answer():
     assert result.comparison.solution.objective.weight == 2
     (rule,) = gp.to_json(result)["dropped_rules"]
     assert (rule["feature"], rule["unsupported_by"]) == ("topology", ["first-fit", "best-fit"])
-    assert " ".join(comparison_text(result).split()).count(rule["text"]) == 1
-    assert rule["text"] in comparison(result)
+    assert " ".join(printed(result).split()).count(rule["text"]) == 1
+    assert rule["text"] in html.unescape(result._repr_html_())
     assert "--option" not in rule["text"]
 
 
@@ -74,7 +74,7 @@ def test_only_gangs_that_do_not_fit_alone_are_unplaceable():
     cluster = two_racks(gang("a", 2), gang("b", 2), gang("large", 4), gang("worthless", 1, weight=0), vcore=3000)
     result = gp.compare(cluster, "first-fit")
     assert list(gp.to_json(result)["unplaceable"]) == ["large"]
-    assert "root.a: vcore 4 > 3" in comparison_text(result, verbose=True)
+    assert "root.a: vcore 4 > 3" in printed(result, verbose=True)
 
 
 def test_a_better_start_keeps_the_causes_from_presolve():
@@ -96,7 +96,7 @@ def test_only_the_tie_break_may_be_unproved_in_a_pass(monkeypatch, capsys, tmp_p
         return replace(best, phases=phases, status=Status.FEASIBLE)
 
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(two_racks(gang("a", 1)))))
-    assert "proved" not in comparison_text(gp.compare(file, "first-fit"))
+    assert "proved" not in printed(gp.compare(file, "first-fit"))
     monkeypatch.setattr(yardstick, "solve", out_of_time)
     assert run(["compare", str(file), "--policy", "first-fit"]) == status
     assert ("Not proved" in capsys.readouterr().out) == bool(status)

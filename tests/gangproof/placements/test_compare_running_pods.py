@@ -8,8 +8,6 @@ from dataclasses import replace
 import pytest
 
 import gangproof as gp
-from gangproof.placements.compare.answer import comparison_text
-from gangproof.review.terminal import review_text
 from reference.cluster import Constraints, GangStyle, Limit, RunningPod, TopologyConstraint, User
 from reference.cluster.controller import Charge, Controller, PodLoss, ResourceQuota
 from reference.cluster.edits import with_foreign
@@ -17,6 +15,7 @@ from reference.cluster.neighbours import InterPodConstraints, PodAffinityTerm
 from reference.manifests import to_native
 from reference.manifests.core.constraints import on_node
 from reference.validate import validate
+from tests.helpers.gangproof.answers import printed, review_text
 
 pytestmark = pytest.mark.extended
 
@@ -86,8 +85,8 @@ def test_spread_pods_strand_a_gang_and_a_replay_finds_the_setting(policy):
     assert (found["gangs_after_moves"], len(found["moves"]), found["fewest_moves"]) == (["train"], 2, 2)
     setting = found["replay"]["setting"]
     assert (setting["policy"], setting["started"]) == (f"{policy}:config=+pack", ["train"])
-    assert "train" in comparison_text(report).splitlines()[0]
-    assert "reaches the optimum" not in comparison_text(report, verbose=True)
+    assert "train" in printed(report).splitlines()[0]
+    assert "reaches the optimum" not in printed(report, verbose=True)
 
 
 def fewest_moves(layout, pods, size):
@@ -147,7 +146,7 @@ def test_the_moves_agree_with_enumeration(is_large, monkeypatch):
 def test_running_pods_are_not_blamed_for_another_cause(cluster):
     report = compared(cluster)
     assert report.comparison.policies[0].stranding is None
-    assert "train" in "".join(comparison_text(report).splitlines()[:3])
+    assert "train" in "".join(printed(report).splitlines()[:3])
 
 
 @pytest.mark.parametrize("policy", ["volcano", "kubernetes"])
@@ -166,12 +165,12 @@ def test_a_gang_over_the_limit_of_its_user_is_not_stranded(size):
     queue = gp.Queue("root.a", limits=(Limit(users=("ann",), resources=gpus(12)),))
     report = compared(replace(cluster, queues=gp.QueueTree(gp.Queue("root", children=(queue,)))), "yunikorn-current")
     assert report.comparison.policies[0].stranding is None
-    assert "ann" in comparison_text(report)
+    assert "ann" in printed(report)
 
 
 def test_a_quota_is_named_although_the_policy_blames_the_nodes():
     report = compared(snapshot([[1]] * 4, gang("train", 2, 8), maximum=18), "yunikorn-current")
-    assert "root.a" in comparison_text(report)
+    assert "root.a" in printed(report)
 
 
 def test_no_moves_are_advised_for_a_gang_behind_the_head_of_a_strict_queue(tmp_path):
@@ -194,13 +193,13 @@ def test_no_moves_are_advised_for_a_gang_behind_the_head_of_a_strict_queue(tmp_p
     )
     report = compared(file, "kueue")
     assert report.comparison.moves.gangs == ("default/train",)
-    assert "make room" not in comparison_text(report)
+    assert "make room" not in printed(report)
 
 
 def test_a_plan_says_that_it_needs_other_nodes_for_the_gangs_that_start():
     report = compared(snapshot([[1]] * 4, gang("early", 4, 1), gang("train", 2, 8)))
     assert gp.to_json(report)["policies"][0]["stranded"]["relocated"] == ["early"]
-    assert "early" in comparison_text(report)
+    assert "early" in printed(report)
     assert (
         stranded(snapshot([[1], [1], [6, 1]], gang("train", 1, 8), gang("late", 1, 1)), "best-fit")["relocated"] == []
     )
@@ -222,7 +221,7 @@ def test_pods_that_the_solver_does_not_move_still_strand_a_gang(tmp_path, spec):
     found = gp.to_json(report)["policies"][0]["stranded"]
     assert (found["gangs"], found["fixed_pods"]) == (["default/large"], ["default/on-a", "default/on-b"])
     assert (found["moves"], found["moves_cannot_help"]) == ([], False)
-    assert "on-a" in comparison_text(report)
+    assert "on-a" in printed(report)
 
 
 @pytest.mark.parametrize(("pinned", "moves"), [("p0", 3), ("p1", 1)])
@@ -262,7 +261,7 @@ def test_each_resource_that_limits_a_node_is_named():
     report = compared(replace(cluster, running=tuple(running)))
     shortage = report.comparison.policies[0].stranding.shortage
     assert (shortage.lacking, shortage.also_lacking) == ("vcore", ("memory",))
-    assert "or memory" in " ".join(comparison_text(report).split())
+    assert "or memory" in " ".join(printed(report).split())
 
 
 def test_equal_pods_of_several_task_groups_are_counted_together():
@@ -276,13 +275,13 @@ def test_equal_pods_of_several_task_groups_are_counted_together():
 def test_a_move_that_may_fail_a_job_is_named(backoff_limit, may_fail):
     controller = Controller(on_pod_loss=PodLoss.ABORT, tolerated_losses=backoff_limit)
     jobs = replace(SPREAD, running=tuple(replace(pod, controller=controller) for pod in SPREAD.running))
-    assert ("for good" in comparison_text(compared(jobs))) == may_fail
+    assert ("for good" in printed(compared(jobs))) == may_fail
 
 
 def test_a_pod_that_would_not_return_is_named():
     bare = replace(SPREAD, running=tuple(replace(pod, is_bare=True) for pod in SPREAD.running))
-    assert "for good" in comparison_text(compared(bare))
-    assert "for good" not in comparison_text(compared(SPREAD))
+    assert "for good" in printed(compared(bare))
+    assert "for good" not in printed(compared(SPREAD))
 
 
 @pytest.mark.parametrize(("scheduler", "is_replayed"), [("default-scheduler", True), ("in-house", False)])
@@ -302,7 +301,7 @@ def test_running_pods_can_strand_a_rack():
 def test_an_anti_affinity_is_not_called_fragmentation():
     cluster = snapshot([[1]], gang("train", 1, 2))
     shy = InterPodConstraints(anti_affinity=(PodAffinityTerm("rack", ()),))
-    text = comparison_text(compared(replace(cluster, running=(replace(cluster.running[0], neighbours=shy),))))
+    text = printed(compared(replace(cluster, running=(replace(cluster.running[0], neighbours=shy),))))
     assert "fragment" not in text
     assert "anti-affinity" in text
 
@@ -359,5 +358,5 @@ def test_a_review_has_the_same_answer(tmp_path):
     result = gp.review_cluster(file, output=tmp_path / "page.html")
     found = stranded(cluster)
     assert gp.to_json(result)["stranded"] == found
-    assert comparison_text(compared(cluster)).partition("\n\n")[0] in review_text(result.review)
+    assert printed(compared(cluster)).partition("\n\n")[0] in review_text(result.review)
     assert found["replay"]["setting"]["policy"] in (tmp_path / "page.html").read_text()

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 import gangproof as gp
-from gangproof.placements.compare.answer import comparison_text
-from gangproof.review.summary import answers
+from gangproof.review.summary import verdict_rows
 from reference.cluster import Caveat, RunningPod, Topology
 from reference.manifests import to_native
+from tests.helpers.gangproof.answers import printed
 
 QUEUES = gp.QueueTree(gp.Queue("root", children=(gp.Queue("root.a"),)))
 RACK = gp.TopologyConstraint(("rack",))
@@ -73,7 +73,7 @@ def test_a_review_follows_the_same_rule(tmp_path):
     (file := tmp_path / "cluster.json").write_text(json.dumps(to_native(LUCKY)))
     result = gp.review_cluster(file, policy="volcano")
     assert gp.to_json(result)["worst_gap"] > 0
-    (greedy,) = (answer for answer in answers(result.review) if answer.question.startswith("greedy"))
+    (greedy,) = (answer for answer in verdict_rows(result.review) if answer.question.startswith("greedy"))
     assert greedy.tone.name == "UNKNOWN"
 
 
@@ -92,7 +92,7 @@ def test_a_preferred_topology_is_measured_as_with_its_objective():
     (preference,) = result.comparison.policies[0].preferences
     assert result.comparison.policies[0].gap == 0
     assert preference.standing.gap == row(cluster, "first-fit", objectives=preference.objectives).gap == 1
-    assert "admission,topology" in comparison_text(result)
+    assert "admission,topology" in printed(result)
 
 
 @pytest.mark.parametrize(("cpus", "expected"), [(2, ("g0",)), (3, None)])

@@ -8,7 +8,6 @@ import pytest
 
 import gangproof as gp
 from gangproof.cli import run
-from gangproof.output.views import bundle
 from gangproof.placements.compare.answer.table import placement_table
 from reference.cluster import Caveat, RunningPod
 from reference.manifests import to_native
@@ -79,6 +78,6 @@ def test_the_design_of_yunikorn_does_not_pass_for_a_release(command):
 
 def test_the_view_has_the_three_parts_and_says_why_a_picture_has_fewer_gangs():
     cluster = cluster_of(2, gang("tune", 2, 1), gang("train", 1, 8), gang("late", 3, 2), gang("last", 1, 3))
-    page = bundle(gp.compare(cluster, "kubernetes", witness=False))["text/html"]
-    assert re.findall("<h3>(.*?)</h3>", page)[:3] == ["What is lost", "Why", "What to change"]
+    page = gp.compare(cluster, "kubernetes", witness=False)._repr_mimebundle_()["text/html"]
+    assert re.findall("<b>(.*?):</b>", page)[:3] == ["What is lost", "Why", "What to change"]
     assert "lacks 2 gangs" in page

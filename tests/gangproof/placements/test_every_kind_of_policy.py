@@ -8,11 +8,11 @@ import pytest
 
 import gangproof as gp
 from bench.peers.kueue.clusters import random_cluster
-from gangproof.placements.compare.answer import comparison_text
 from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.strategies.boundaries import build
 from reference.strategies.boundaries.shape import Aspect, Shape
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count
 
@@ -36,7 +36,7 @@ def check(cluster, tmp_path):
     for policies in (*([policy] for policy in POLICIES), ["kueue", "first-fit"]):
         result = gp.compare(cluster, policies, time_limit=10, witness=False)
         assert not result.comparison.refused
-        assert comparison_text(result)
+        assert printed(result)
         for row in gp.to_json(result)["policies"]:
             assert row["worst_gap"] >= row["gap"]
             assert bool(row["regrets"] or row["unexplained"]) == bool(row["gap"])

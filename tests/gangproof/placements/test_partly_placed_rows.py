@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
-from gangproof.placements.wording.placement import snapshot_text
+from gangproof.output.text import to_text
+from gangproof.placements.wording.placement import incomplete_gangs
 from reference.cluster import GangState, GangStatus, Placement, RunningPod
 
 CPU = Resources(vcore=1000)
@@ -29,4 +30,4 @@ def test_one_bound_and_one_waiting_pod(minimum, succeeded, pod, note):
         running=(replace(RunningPod("pod", "node", "root", CPU, "gang", "worker"), **pod),),
         statuses=(GangStatus(gang, GangState.PARTLY_PLACED, minimum, succeeded),),
     )
-    assert note in " ".join(snapshot_text(cluster, Placement((), ()), ()).split())
+    assert note in " ".join(to_text(incomplete_gangs(cluster, Placement((), ()))).split())

@@ -8,9 +8,10 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.placements.over_time.answer import columns, over_time_text
+from gangproof.placements.over_time.answer import columns
 from gangproof.placements.policy_grid import settings_of
 from tests.gangproof.placements.test_policies_and_seeds import JOBS, NODES, answer
+from tests.helpers.gangproof.answers import printed
 
 SWF = """\
 ; MaxNodes: 4
@@ -132,7 +133,7 @@ def test_the_range_of_an_unproved_gap_contains_the_true_gap():
     assert proved.rows[0].least_gap == proved.rows[0].gap
     low, high = map(float, columns(rough)[1][0][-1].split(" to "))
     assert low <= 100 * proved.rows[0].gap.mean <= high
-    assert max(map(len, over_time_text(rough).splitlines())) <= 80
+    assert max(map(len, printed(rough).splitlines())) <= 80
 
 
 def test_a_policy_whose_jobs_resume_may_beat_the_optimum_and_has_no_gap():

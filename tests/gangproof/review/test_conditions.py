@@ -8,16 +8,15 @@ from gangproof.analysis.conditions import ConditionCode
 from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.review.build import review
-from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.problems import open_questions, problems
-from gangproof.review.terminal import review_text
 from gangproof.systems import default_policy
 from reference.cluster import Resources
 from reference.cluster.controller import ResourceQuota
 from reference.dynamics import Event
 from reference.manifests import load
 from tests.gangproof.review.test_returning_pods import host
+from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.review_objects import pod, pod_group, written, yunikorn_conf, yunikorn_pod
 
 

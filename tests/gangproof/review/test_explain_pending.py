@@ -10,12 +10,12 @@ import pytest
 
 import gangproof
 from gangproof.cli import run
-from gangproof.review.pending.answer import pending_text
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, Settings, TaskGroup
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.manifests.load import load
 from reference.manifests.native.write import to_native
 from solver_placement.explain import Kind
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
 
 AFTER_THE_DESIGN = ("--after", "yunikorn", "--time-limit", "200")
@@ -144,7 +144,7 @@ def test_a_gang_that_is_predicted_to_start_keeps_the_real_schedulers_message(by_
     name = gangproof.explain_pending(cluster).starting[0]
     statuses = {**cluster.gangs(), name: replace(cluster.gangs()[name], message="refused by a plugin")}
     report = gangproof.explain_pending(replace(cluster, statuses=tuple(statuses.values())), name if by_name else None)
-    assert "refused by a plugin" in pending_text(report)
+    assert "refused by a plugin" in printed(report)
     assert gangproof.to_json(report)["last_reported"] == {name: "refused by a plugin"}
 
 

@@ -7,10 +7,7 @@ import re
 import pytest
 
 from gangproof import explain_pending, review_cluster, schedule, simulate_cluster
-from gangproof.placements.schedule.answer import schedule_text
-from gangproof.placements.simulate.answer import cluster_simulation_text
 from gangproof.review.build import review
-from gangproof.review.pending.answer import pending_text
 from reference.errors import InputError
 from tests.gangproof.review.test_controllers_and_time import (
     STORED,
@@ -23,6 +20,7 @@ from tests.gangproof.review.test_controllers_and_time import (
     yunikorn_job,
 )
 from tests.gangproof.review.test_workload_operators import job_set, step
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues, running_workload, waiting_job
 from tests.helpers.gangproof.review_objects import node, obj, queue, resource_quota, written, yunikorn_conf
 from tests.helpers.gangproof.workload_objects import CLASSES, job, outlooks, queued, spec
@@ -130,8 +128,8 @@ def test_placeholders_share_a_quota_with_other_new_gangs(tmp_path, limit, expect
 
 def test_a_soft_gang_that_never_fits_runs_in_part(tmp_path):
     path = written(tmp_path / "c.json", [node(4), yunikorn_conf(a=99), yunikorn_job("big", 5, 5)])
-    assert "(Soft)" in pending_text(explain_pending(path))
-    assert "runs 4 pods" in cluster_simulation_text(simulate_cluster(path))
+    assert "(Soft)" in printed(explain_pending(path))
+    assert "runs 4 pods" in printed(simulate_cluster(path))
 
 
 def test_an_order_of_events_stays_within_the_quota(tmp_path):
@@ -150,7 +148,7 @@ def test_a_schedule_names_a_deadline_before_its_timeout(tmp_path, owner, seconds
     gangs[owner]["spec"]["activeDeadlineSeconds"] = seconds
     result = schedule(written(tmp_path / "c.json", [node(4), yunikorn_conf(a=99), gangs]))
     assert [each.gang for each in result.caveats if each.subject == "deadline"] == [("big", "small")[owner]] * is_early
-    assert ("the deadline of big" in schedule_text(result)) is (is_early and owner == 0)
+    assert ("the deadline of big" in printed(result)) is (is_early and owner == 0)
 
 
 @pytest.mark.parametrize("command", [review, schedule, explain_pending])
@@ -163,7 +161,7 @@ def test_a_caveat_names_a_gang_that_starts_and_then_fails(tmp_path, command):
 
 def test_a_job_beside_a_service_does_not_wait_for_it(tmp_path):
     path = written(tmp_path / "c.json", [node(4), kueue_queues(), web(2), queued(job("j", 4))])
-    assert "one by one" in pending_text(explain_pending(path))
+    assert "one by one" in printed(explain_pending(path))
 
 
 def test_a_partly_admitted_job_names_its_size(tmp_path):

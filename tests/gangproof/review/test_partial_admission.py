@@ -7,8 +7,8 @@ import pytest
 import gangproof
 from bench.peers.kueue.clusters import config_map
 from gangproof.review.page import render
-from gangproof.review.terminal import review_text
 from tests.gangproof.review.test_controllers_and_time import running
+from tests.helpers.gangproof.answers import review_text
 from tests.helpers.gangproof.lost_pod_objects import kueue_queues
 from tests.helpers.gangproof.review_objects import node, obj, written
 from tests.helpers.gangproof.workload_objects import job, outlooks, queued

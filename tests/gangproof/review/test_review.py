@@ -16,11 +16,9 @@ from gangproof.placements.wording.amounts import show_amount
 from gangproof.review.actions import actions
 from gangproof.review.build import Budget, build, review
 from gangproof.review.difference import changes
-from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
 from gangproof.review.subject import Subject
-from gangproof.review.terminal import review_text
 from model.results.verdict import Outcome
 from reference.cluster import (
     Application,
@@ -34,6 +32,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.strategies import clusters
+from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

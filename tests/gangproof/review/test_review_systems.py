@@ -14,11 +14,9 @@ from gangproof.cli import run
 from gangproof.review.advisories import advisories
 from gangproof.review.build import Budget, build, review
 from gangproof.review.difference import changes
-from gangproof.review.json import review_json
 from gangproof.review.page import render
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
-from gangproof.review.terminal import review_text
 from gangproof.systems import SYSTEMS
 from model.results.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
@@ -30,6 +28,7 @@ from reference.schedulers import kueue
 from reference.schedulers.ray.strategies import problems
 from reference.strategies.rich import rich_clusters
 from reference.validate import validate
+from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT
 from tests.helpers.samples import example_count

@@ -6,8 +6,8 @@ import pytest
 
 import gangproof
 from gangproof.review.snapshots import Snapshot
-from gangproof.review.snapshots.collect import Missing
 from gangproof.review.snapshots.redact import redact
+from gangproof.review.snapshots.result import Missing
 from reference.cluster import Effect
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.spreading import NO_PEERS

@@ -9,12 +9,12 @@ import pytest
 import gangproof as gp
 from bench.worst_cases import CASES, nodes_needed
 from gangproof.cli import run
-from gangproof.placements.worst_case.answer import worst_case_text
 from reference.cluster.features import Feature
 from reference.errors import InputError
 from reference.strategies.boundaries import build
 from reference.strategies.boundaries.shape import Aspect, Shape
 from reference.validate import validate
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.paths import ROOT
 from tests.solver_placement.comparison.test_regrets import cluster_of, gangs
 
@@ -34,7 +34,7 @@ def test_the_same_seed_finds_the_same_true_worst_case():
 def test_a_policy_of_ones_own_needs_no_encoding():
     result = gp.worst_case(SMALL, lambda cluster: {}, steps=150)
     assert result.loss == result.weight == 9
-    assert worst_case_text(result)
+    assert printed(result)
 
 
 @pytest.mark.parametrize("example", ["own-scheduler", "spark-gangs", "volcano-weights/after"])

@@ -3,28 +3,29 @@
 from __future__ import annotations
 
 import re
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator
-from typing import Final
+from collections.abc import Callable, Iterable, Iterator
+from typing import TYPE_CHECKING, Final
 
-from gangproof.output.text import counted, paragraph, table
+from gangproof.output.document import Block, Bullets, Details, Lines, Table
+from gangproof.output.text import counted
 from gangproof.placements.compare.answer.gap import bound_text
 from gangproof.placements.compare.answer.losses import loss_lines
-from gangproof.placements.compare.answer.metrics import metrics_text
+from gangproof.placements.compare.answer.metrics import metrics_tables
 from gangproof.placements.compare.answer.moves import plan_details
 from gangproof.placements.compare.answer.questions import explained_policies
 from gangproof.placements.compare.answer.regrets import adds_to_losses, phase_noun, regret_lines
-from gangproof.placements.compare.answer.table import Rows, loss_table, objective_table, optima
-from gangproof.placements.compare.report import ComparisonReport
+from gangproof.placements.compare.answer.table import loss_table, objective_table, optima
 from gangproof.placements.wording.amounts import show_limit
-from gangproof.placements.wording.placement import cut, snapshot_text
+from gangproof.placements.wording.nodes import folded_nodes, node_figure, node_table
+from gangproof.placements.wording.placement import incomplete_gangs
 from gangproof.placements.wording.witness import free, left_out, merged_rows, whole_request
-from reference.cluster import Move
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.requeues import moves_by_job
-from solver_placement.comparison.witness import Witness
 from solver_placement.objectives.amount import without_resource
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import ComparisonReport
 
 WEIGHT: Final = "The weight is the value of the gangs that start. Each counts 1, unless the input gives it another."
 GAP: Final = (
@@ -34,83 +35,72 @@ GAP: Final = (
 _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
 
-def details(report: ComparisonReport) -> Iterator[str]:
-    """Yield the paragraphs and tables of ``--verbose``."""
+def details(report: ComparisonReport, *, verbose: bool) -> Iterator[Block]:
+    """Yield the evidence. Without ``verbose`` it is folded away, so that a terminal does not show it."""
+    first = report.comparison.policies[0]
+    parts: dict[str, Callable[[], Iterable[Block]]] = {
+        "The pods to move, and the commands": lambda: _all_moves(report),
+        "Every measure, and the bounds": lambda: _measures(report, with_times=verbose),
+        "Allocation and fairness": lambda: metrics_tables(report.comparison, report.snapshot.system),
+        "The smallest input on which a policy falls short": lambda: _smallest_case(report),
+        "Incomplete gangs": lambda: incomplete_gangs(report.snapshot, first.placement),
+    }
+    for summary, blocks in parts.items():
+        yield from blocks() if verbose else [Details(summary, blocks)]
+
+
+def _measures(report: ComparisonReport, *, with_times: bool) -> Iterator[Block]:
     if len(report.comparison.policies) > 1:
-        yield table(*loss_table(report))
-    yield from _all_moves(report)
+        yield loss_table(report)
     for result in explained_policies(report):
         cluster = report.clusters.get(result.name, report.cluster)
-        if lines := list(loss_lines(result, cluster)):
-            yield _lines(lines)
+        yield Lines(list(loss_lines(result, cluster)))
         if adds_to_losses(result):
             heading, *regrets = regret_lines(result, cluster)
-            yield _lines([heading, *(f"- {regret}" for regret in regrets)])
-    yield table(*objective_table(report))
-    yield paragraph(f"{WEIGHT} {GAP}")
-    yield _lines(solver_sentences(report))
-    if (unplaceable := unplaceable_table(report)).rows:
-        yield cut(*unplaceable)
-    yield metrics_text(report.comparison, report.snapshot.system)
-    if witness := report.comparison.smallest_case:
-        yield from _witness_parts(report, witness)
-    elif any(result.gap for result in report.comparison.policies):
-        yield paragraph(f"No smallest case: {report.comparison.witness_note}.")
-    if incomplete := snapshot_text(report.snapshot, report.comparison.policies[0].placement, ()).strip():
-        yield incomplete
+            yield Lines([heading, Bullets(regrets)])
+    yield objective_table(report)
+    yield f"{WEIGHT} {GAP}"
+    yield Lines(list(_solver_sentences(report, with_times=with_times)))
+    yield _unplaceable_table(report)
 
 
-def _lines(lines: Iterable[str]) -> str:
-    return "\n".join(paragraph(line, indent="  ") for line in lines)
-
-
-def _all_moves(report: ComparisonReport) -> Iterator[str]:
+def _all_moves(report: ComparisonReport) -> Iterator[Block]:
     """Yield the moves of each policy. Equal ones come once."""
-    names: dict[tuple[str, ...], list[str]] = {}
-    for result in report.comparison.policies:
-        parts = tuple(plan_details(report.plans.get(result.name)))
-        if not parts and (moves := solvers_moves(report, result)).rows:
-            parts = (table(*moves),)
-        if parts:
-            names.setdefault(parts, []).append(result.name)
-    for parts, alike in names.items():
-        if len(report.comparison.policies) > 1:
-            yield paragraph(f"The moves for {series(alike, len(alike))}:")
-        yield from parts
+    results = report.comparison.policies
+    moves = [list(plan_details(report.plans.get(result.name))) or _solvers_moves(report, result) for result in results]
+    for number, own in enumerate(moves):
+        if own and own not in moves[:number]:
+            alike = [result.name for result, other in zip(results, moves, strict=True) if other == own]
+            if len(results) > 1:
+                yield f"The moves for {series(alike, len(alike))}:"
+            yield from own
 
 
-def move_table(result: PolicyResult) -> Rows:
-    """Return the fewest moves that make room for the stranded gangs, whatever the scheduler then does."""
-    return _pods_to_move(result.stranding.plan.moves if result.stranding else ())
-
-
-def _pods_to_move(moves: Iterable[Move]) -> Rows:
-    return Rows(["pod to move", "from", "to"], [(move.pod, move.source, move.target) for move in moves])
-
-
-def solvers_moves(report: ComparisonReport, result: PolicyResult) -> Rows:
+def _solvers_moves(report: ComparisonReport, result: PolicyResult) -> list[Block]:
     """Return the moves that make room for a stranded gang, or else for those that the optimum would add."""
     of_optimum = report.comparison.moves if result is report.comparison.policies[0] else None
     plan = (result.stranding.requeues or result.stranding.plan) if result.stranding else of_optimum
-    moves = plan.moves if plan else ()
+    if not (plan and plan.moves):
+        return []
     if not report.is_of_slurm:
-        return _pods_to_move(moves)
+        return [Table(["pod to move", "from", "to"], [(move.pod, move.source, move.target) for move in plan.moves])]
     rows = [
         (job, ", ".join(f"from {move.source} to {move.target}" for move in own))
-        for job, own in moves_by_job(report.cluster, moves).items()
+        for job, own in moves_by_job(report.cluster, plan.moves).items()
     ]
-    return Rows(["job to requeue", "change of nodes"], rows)
+    return [Table(["job to requeue", "change of nodes"], rows)]
 
 
-def unplaceable_table(report: ComparisonReport) -> Rows:
+def _unplaceable_table(report: ComparisonReport) -> Table:
     """Return the gangs that do not fit beside the running pods even alone, with one row for each cause."""
     gangs: dict[str, list[str]] = {}
     for name, cause in report.unplaceable.items():
         gangs.setdefault(cause, []).append(name)
-    return Rows(["does not fit even alone", "cause"], [(series(names, 3), cause) for cause, names in gangs.items()])
+    rows = [(series(names, 3), cause) for cause, names in gangs.items()]
+    return Table(["does not fit even alone", "cause"], rows, may_be_cut=True)
 
 
-def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> Iterator[str]:
+def _solver_sentences(report: ComparisonReport, *, with_times: bool) -> Iterator[str]:
     """Yield how each policy stands against the bound, and what the solver has proved."""
     comparison = report.comparison
     for result in comparison.policies:
@@ -136,26 +126,32 @@ def solver_sentences(report: ComparisonReport, *, with_times: bool = True) -> It
             yield f"With {option}, the optimum may start more gangs."
 
 
-def _witness_parts(report: ComparisonReport, witness: Witness) -> Iterator[str]:
+def _smallest_case(report: ComparisonReport) -> Iterator[Block]:
+    if (witness := report.comparison.smallest_case) is None:
+        if any(result.gap for result in report.comparison.policies):
+            yield f"No smallest case: {report.comparison.witness_note}."
+        return
     opening = "The input was cut down to a smaller case with the same cause. " * (witness.cluster != report.cluster)
     (losses,) = (result.losses for result in report.comparison.policies if result.name == witness.policy)
     if losses and losses.has_loss and not report.comparison.packing_witness:
         opening = "No smaller case of the loss by packing was found. This one only shows a gap. "
-    yield paragraph(opening + witness.sentence)
+    yield opening + witness.sentence
     for gang, reason in left_out(witness).items():
-        clauses = (f"- {clause}" for clause in _BETWEEN_CLAUSES.split(reason))
-        yield _lines([f"Why {witness.policy} leaves out {gang} in that case:", *clauses])
+        yield Lines([f"Why {witness.policy} leaves out {gang} in that case:", Bullets(_BETWEEN_CLAUSES.split(reason))])
     system = report.snapshot.system
     cluster = witness.cluster
-    yield table(
+    yield Table(
         ["gang", "members"], merged_rows((app.name, whole_request(app, system)) for app in cluster.applications)
     )
-    yield table(["node", "free"], merged_rows((node.name, free(cluster, node, system)) for node in cluster.nodes))
+    yield Table(["node", "free"], merged_rows((node.name, free(cluster, node, system)) for node in cluster.nodes))
     if limits := [(queue.name, show_limit(queue.maximum, system)) for queue in cluster.queues if queue.maximum]:
-        yield table(["queue", "maximum"], limits)
+        yield Table(["queue", "maximum"], limits)
+    placements = {witness.policy: witness.placement, "optimal": witness.solution.placement}
+    yield node_figure(cluster, placements)
+    yield folded_nodes(placements)
 
 
-def placements_text(report: ComparisonReport, result: PolicyResult) -> str:
+def new_pods(report: ComparisonReport, result: PolicyResult) -> Block:
     """Return the new pods on each node under a policy, with better packing if that is not optimal, and at best."""
     best = report.comparison.shown_beside(result).placement
     placements = {result.name: result.placement}
@@ -164,17 +160,8 @@ def placements_text(report: ComparisonReport, result: PolicyResult) -> str:
     placements["optimal"] = best
     if (plan := report.plans.get(result.name)) and (moved := plan.placement):
         placements[f"with {counted(len(moved.moves), 'move')}"] = moved
-    pods: dict[str, list[Counter[str]]] = defaultdict(lambda: [Counter() for _ in placements])
-    for column, placement in enumerate(placements.values()):
-        for cell in placement.assignments:
-            pods[cell.node][column][cell.application] += cell.count
-    if not pods:
-        return paragraph(f"Neither {result.name} nor the optimum places a pod.")
-    rows = [
-        (node, *(", ".join(f"{gang} x {count}" for gang, count in gangs.items()) or "-" for gangs in columns))
-        for node, columns in sorted(pods.items())
-    ]
-    return table(["node", *placements], rows)
+    table = node_table(placements)
+    return table if table.rows else f"Neither {result.name} nor the optimum places a pod."
 
 
 def repacked_name(result: PolicyResult) -> str:

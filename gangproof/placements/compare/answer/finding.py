@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.placements.compare.report import Compared
+from gangproof.output.document import Block, Bullets, Code, Labelled
+from gangproof.output.text import WIDTH
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Cluster
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import Compared
+
+_OPTION_INDENT: Final = "    "
 
 
 class Change(NamedTuple):
@@ -38,6 +45,23 @@ class Finding:
                 yield heading, [Change(" ".join(sentences))]
         if self.changes:
             yield "What to change", self.changes
+
+    def blocks(self) -> Iterator[Block]:
+        """Yield the three parts, each after its heading."""
+        for heading, paragraphs in self.sections():
+            is_list = len(paragraphs) > 1
+            if is_list:
+                yield Labelled(heading, "")
+            for text, option in paragraphs:
+                yield Bullets([text]) if is_list else Labelled(heading, text)
+                yield _to_copy(option)
+
+
+def _to_copy(option: str) -> Code:
+    """The options of several policies get a line each, if they are too long for one."""
+    if len(_OPTION_INDENT + option) > WIDTH:
+        option = option.replace(" --policy ", "\n--policy ")
+    return Code(textwrap.indent(option, _OPTION_INDENT))
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Iterator
 from typing import Final
 
-from gangproof.output.text import counted, paragraph, table
+from gangproof.output.document import Block, Code, Lines, Section, Table
+from gangproof.output.text import counted
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.errors import series
 
@@ -29,17 +29,17 @@ def move_rows(plan: AdvisedPlan | None) -> list[tuple[str, str, str]]:
     return [(move.pod, move.source, move.target or "does not return") for move in plan.moves] if plan else []
 
 
-def plan_details(plan: AdvisedPlan | None, *, with_commands: bool = True) -> Iterator[str]:
-    """Yield the table of pods and the commands. A command is never wrapped, so that it can be copied."""
+def plan_details(plan: AdvisedPlan | None, *, with_commands: bool = True) -> Iterator[Block]:
+    """Yield the table of pods and the commands, as far as there are any."""
     if rows := move_rows(plan):
-        yield table(MOVE_COLUMNS, rows)
-    if batches := batch_sentences(plan):
-        yield "\n".join(paragraph(sentence, indent="  ") for sentence in batches)
+        yield Table(MOVE_COLUMNS, rows)
+    if batches := _batch_sentences(plan):
+        yield Lines(batches)
     if plan and plan.commands and with_commands:
-        yield "\n".join([paragraph(HOW_TO_RUN), textwrap.indent(plan.script, "  ")])
+        yield Section(HOW_TO_RUN, [Code(plan.script)])
 
 
-def batch_sentences(plan: AdvisedPlan | None) -> list[str]:
+def _batch_sentences(plan: AdvisedPlan | None) -> list[str]:
     """Return every cordon and eviction, unless the commands or `plan_text` have them."""
     if plan is None or plan.commands or (len(plan.turns) <= 1 and len(plan.cordoned) <= _MAX_NAMES):
         return []

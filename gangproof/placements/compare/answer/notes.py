@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.finding import Subject, verb
@@ -16,11 +16,13 @@ from gangproof.placements.compare.answer.gap import (
 )
 from gangproof.placements.compare.answer.regrets import amount_in_phase
 from gangproof.placements.compare.dropped_rules import DroppedRule
-from gangproof.placements.compare.report import Compared, ComparisonReport
 from gangproof.placements.wording.placement import caveat_lines, doubts_first
 from reference.cluster import Caveat
 from reference.cluster.features import Feature
 from reference.errors import one_line, series
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import Compared, ComparisonReport
 
 
 class Note(NamedTuple):

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
 from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES, NO_SETTING, answer, worth_an_answer
 from gangproof.placements.compare.answer.settings import ON_THIS_INPUT
-from gangproof.placements.compare.report import Compared
 from gangproof.placements.wording.amounts import amount_text
 from reference.errors import series
 from solver_placement.comparison.compare import PolicyResult
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import Compared
 
 _MAX_NAMES: Final = 3
 _MAX_CHANGES: Final = 6

@@ -7,7 +7,7 @@ the waiting ones. Only if there is no such loss does it turn to the next measure
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gangproof.output.text import counted
 from gangproof.placements.compare.answer.finding import Change, Finding, Subject, verb
@@ -22,7 +22,6 @@ from gangproof.placements.compare.answer.losses import held_back_text, loss_rang
 from gangproof.placements.compare.answer.regrets import amount_in_phase, decision_text, regret_text
 from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.answer.stranded import deficit_text, requeue_text, stranded_finding
-from gangproof.placements.compare.report import Compared
 from gangproof.placements.wording.amounts import amount_text
 from reference.cluster import ReasonCode
 from reference.errors import series
@@ -30,6 +29,9 @@ from reference.framework.registry import is_external
 from solver_placement.comparison.compare import PolicyResult
 from solver_placement.comparison.held_back import LIMITS, NO_ROOM, cause_of
 from solver_placement.comparison.losses import Losses, PackingLoss
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import Compared
 
 MAX_EXPLAINED_POLICIES: Final = 3
 NO_SETTING: Final = "No setting is known for this policy."

@@ -5,13 +5,13 @@ from __future__ import annotations
 import itertools
 import operator
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from gangproof.inputs.about import DESIGN, DESIGN_POLICY
+from gangproof.output.document import Table
 from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.losses import loss_range
 from gangproof.placements.compare.answer.regrets import phase_noun
-from gangproof.placements.compare.report import ComparisonReport
 from gangproof.placements.compare.rows import amount_started
 from gangproof.placements.wording.amounts import amount_text, resource_noun
 from reference.cluster import Cluster, Placement
@@ -21,14 +21,10 @@ from solver_placement.comparison.requeues import moves_by_job
 from solver_placement.comparison.yardstick import ObjectiveGap
 from solver_placement.objectives.amount import AMOUNT, counted_resource
 
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import ComparisonReport
+
 _MANY_POLICIES: Final = 8
-
-
-class Rows(NamedTuple):
-    """A table, before it is laid out."""
-
-    head: Sequence[str]
-    rows: Sequence[Sequence[object]]
 
 
 def row_name(report: ComparisonReport, result: PolicyResult) -> str:
@@ -42,7 +38,7 @@ def has_weights(report: ComparisonReport) -> bool:
     return any(gang.weight != 1 for gang in report.cluster.applications)
 
 
-def placement_table(report: ComparisonReport) -> Rows:
+def placement_table(report: ComparisonReport) -> Table:
     """Return what each placement starts. The gap is always that of the first objective which has one."""
     first, *_ = results = report.comparison.policies
     resource = report.resource
@@ -70,10 +66,10 @@ def placement_table(report: ComparisonReport) -> Rows:
         count = len(moves_by_job(report.cluster, moved.moves) if report.is_of_slurm else moved.moves)
         name = f"with {counted(count, 'move')}"
         rows.append(row(name, report.clusters.get(first.name, report.cluster), moved, moved.nodes_used(), "-"))
-    return Rows(["policy", *["weight"] * has_weights(report), "starts", "gangs", "nodes", "gap"], rows)
+    return Table(["policy", *["weight"] * has_weights(report), "starts", "gangs", "nodes", "gap"], rows)
 
 
-def with_equal_rows_merged(plain: Rows, policies: int) -> Rows:
+def with_equal_rows_merged(plain: Table, policies: int) -> Table:
     """If many policies have the same figures, give those once. The names then come last, where they can wrap."""
     names: dict[tuple[object, ...], list[str]] = {}
     for name, *figures in plain.rows[:policies]:
@@ -82,7 +78,7 @@ def with_equal_rows_merged(plain: Rows, policies: int) -> Rows:
         return plain
     rows = [[*figures, ", ".join(alike)] for figures, alike in names.items()]
     rows += ([*figures, name] for name, *figures in plain.rows[policies:])
-    return Rows([*plain.head[1:], "policies"], rows)
+    return Table([*plain.head[1:], "policies"], rows)
 
 
 def optima(report: ComparisonReport) -> Iterator[tuple[str, PolicyResult, Solution]]:
@@ -159,7 +155,7 @@ def _other_gangs_remark(report: ComparisonReport) -> str:
     return f"The optimum starts no more gangs, but other ones that are better in {aim}."
 
 
-def loss_table(report: ComparisonReport) -> Rows:
+def loss_table(report: ComparisonReport) -> Table:
     """Return the losses of several policies side by side."""
     rows = []
     for result in report.comparison.policies:
@@ -171,11 +167,11 @@ def loss_table(report: ComparisonReport) -> Rows:
             rows.append([result.name, stranded, loss_range(losses.packing), passed_over, held_back])
     head = ["policy", "stranded", "packing loss", "passed over", "held back"]
     if any(result.stranding for result in report.comparison.policies):
-        return Rows(head, rows)
-    return Rows([head[0], *head[2:]], [[row[0], *row[2:]] for row in rows])
+        return Table(head, rows)
+    return Table([head[0], *head[2:]], [[row[0], *row[2:]] for row in rows])
 
 
-def objective_table(report: ComparisonReport) -> Rows:
+def objective_table(report: ComparisonReport) -> Table:
     """Return each policy's value in each objective, beside that of the optimum and the solver's bound."""
 
     def figures(own: ObjectiveGap) -> list[object]:
@@ -187,4 +183,4 @@ def objective_table(report: ComparisonReport) -> Rows:
         for result in report.comparison.policies
         for own in result.shown_gaps
     ]
-    return Rows(["policy", "objective", "value", "best", "bound", "gap"], rows)
+    return Table(["policy", "objective", "value", "best", "bound", "gap"], rows)

@@ -11,10 +11,10 @@ import gangproof
 from gangproof import Application, Cluster, Constraints, Node, Queue, QueueTree, Requirement, Resources, TaskGroup
 from gangproof.placements.rankings.advice import advised, shown_policies
 from gangproof.placements.rankings.drawing import Drawer
-from gangproof.placements.rankings.results import RankedPolicy, Ranking, SampleLoss, with_ranks
-from gangproof.placements.rankings.text import ranking_text
+from gangproof.placements.rankings.result import RankedPolicy, Ranking, SampleLoss, with_ranks
 from reference.cluster import Settings
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, QueueSpec, ResourceFlavor, ResourceGroup
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.paths import ROOT
 
 pytestmark = pytest.mark.extended
@@ -162,7 +162,7 @@ def test_tied_variants_are_in_json_in_verbose_text_and_shown_when_named() -> Non
     strong = "kubernetes:config=+pack-strong"
     ranking = gangproof.rank(cluster, samples=5)
     assert strong not in str(ranking)
-    assert strong in ranking_text(ranking, verbose=True)
+    assert strong in printed(ranking, verbose=True)
     assert strong in str(gangproof.to_json(ranking))
     assert strong in str(gangproof.rank(cluster, ["kubernetes:config=+pack", strong], samples=5))
 
@@ -182,4 +182,4 @@ def test_a_ranking_leads_with_the_doubts_of_a_comparison(tmp_path, plugin, is_in
     (file := tmp_path / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     ranking = gangproof.rank(file, "volcano", samples=1)
     assert ranking.doubts == gangproof.compare(file, witness=False).comparison.policies[0].doubts
-    assert (plugin in " ".join(ranking_text(ranking).split("\n\n")[0].split())) is is_in_doubt
+    assert (plugin in " ".join(printed(ranking).split("\n\n")[0].split())) is is_in_doubt

@@ -5,11 +5,11 @@ import pytest
 from gangproof.review.fixes.report import describe
 from gangproof.review.fixes.results import PendingPods
 from gangproof.review.fixes.search import find_fixes
-from gangproof.review.json import fixes_json
 from gangproof.systems.remedies.setting import Risk
 from tests.gangproof.review.fixes.test_fixes import EXAMPLES
 from tests.gangproof.review.fixes.test_rollout import PLAIN
 from tests.gangproof.review.fixes.test_steps import trials_of
+from tests.helpers.gangproof.answers import fixes_json
 from tests.helpers.gangproof.fix_objects import (
     KUEUE,
     VOLCANO,

@@ -6,13 +6,10 @@ import pytest
 
 import gangproof
 from gangproof.inputs.example import examples
-from gangproof.placements.schedule.answer import schedule_text
 from gangproof.review.build import review
-from gangproof.review.pending.answer import pending_text
 from gangproof.review.problems import problems
 from gangproof.review.summary import headline
-from gangproof.review.terminal import review_text
-from gangproof.review.whatif.text import what_if_text
+from tests.helpers.gangproof.answers import printed, review_text
 from tests.helpers.gangproof.fix_objects import (
     kueue_job,
     kueue_queues,
@@ -63,7 +60,7 @@ def test_what_if_counts_the_pods_of_a_job_that_starts_in_part(tmp_path):
     result = gangproof.what_if(base, submit=[saved(tmp_path, [kueue_job("wide", 3, cpu=5)], "job.json")])
     (gang,) = result.gangs
     assert (gang.starts, gang.pods) == (False, (2, 3))
-    assert "2 of its 3" in what_if_text(result)
+    assert "2 of its 3" in printed(result)
 
 
 def test_what_if_does_not_count_placeholders_as_pods(tmp_path):
@@ -75,7 +72,7 @@ def test_a_rejected_gang_is_not_called_pending(tmp_path):
     conf = yunikorn_conf({"name": "a", "resources": {"max": {"vcore": "2"}}})
     report = gangproof.explain_pending(saved(tmp_path, [node(8), conf, yunikorn_job("huge", 3)]), "huge")
     assert report.pending[0].reason.code.value == "rejected"
-    assert "pending" not in pending_text(report)
+    assert "pending" not in printed(report)
 
 
 @pytest.mark.extended
@@ -103,14 +100,14 @@ def test_the_caution_of_a_fix_is_behind_verbose(example, tmp_path):
 
 def test_verbose_has_the_corrections_that_the_first_screen_omits(example):
     report = gangproof.explain_pending(example("kueue-cohort"), "job-segment")
-    short, whole = (in_one_line(pending_text(report, verbose=each)) for each in (False, True))
+    short, whole = (in_one_line(printed(report, verbose=each)) for each in (False, True))
     steps = {step for each in report.explanation.corrections for step in each.steps}
     assert all(step in whole for step in steps)
     assert 0 < sum(step in short for step in steps) < len(steps)
 
 
 def test_schedule_names_the_groups_that_an_admitted_gang_leaves_pending(example):
-    assert "serve-1" in schedule_text(gangproof.schedule(example("podgroup-topology")))
+    assert "serve-1" in printed(gangproof.schedule(example("podgroup-topology")))
 
 
 @pytest.mark.parametrize("name", examples())

@@ -12,16 +12,14 @@ from gangproof.review.actions import actions
 from gangproof.review.build import review, with_fixes
 from gangproof.review.deadlock import deadlock_of
 from gangproof.review.effects import doubts_text
-from gangproof.review.fixes.report import describe, fixes_text
+from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.overview import pools, queue_bars
-from gangproof.review.pending.answer import pending_text
 from gangproof.review.problems import problems, remedies
-from gangproof.review.terminal import review_text
-from gangproof.review.whatif.text import what_if_text
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.amounts import exact, show
 from reference.cluster.reasons import CaveatCode
+from tests.helpers.gangproof.answers import printed, review_text
 from tests.helpers.gangproof.fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volcano_queue
 from tests.helpers.paths import ROOT
 
@@ -94,7 +92,7 @@ def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_pa
     queues = [volcano_queue(name, capability={"cpu": "1"}) for name in names]
     jobs = [volcano_job(name, 2, queue=name) for name in names]
     report = gangproof.explain_pending(saved(tmp_path, [node(4), *queues, *jobs]))
-    short, full = pending_text(report), pending_text(report, verbose=True)
+    short, full = printed(report), printed(report, verbose=True)
     assert len(short.splitlines()) <= 50 < len(full.splitlines())
     assert all(f"/{name}" in full for name in names)
     assert f"({sum(f'/{name}' not in short for name in names)})" in short
@@ -102,7 +100,7 @@ def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_pa
 
 def test_what_if_gives_a_shared_cause_once():
     result = gangproof.what_if(STUCK, gangs=["speech", "vision"])
-    short, full = (" ".join(what_if_text(result, verbose=each).split()) for each in (False, True))
+    short, full = (" ".join(printed(result, verbose=each).split()) for each in (False, True))
     assert [each.diagnosis.reason in short for each in result.gangs] == [True, False]
     assert all(each.diagnosis.reason in full and each.diagnosis.advice in short for each in result.gangs)
 
@@ -110,7 +108,7 @@ def test_what_if_gives_a_shared_cause_once():
 def test_what_if_counts_the_gangs_that_change_alike(tmp_path):
     jobs = [volcano_job(f"job{i}", 1) for i in range(6)]
     result = gangproof.what_if(saved(tmp_path, [node(8, "big"), node(1, "small"), *jobs]), drain=["big"])
-    texts = (" ".join(what_if_text(result, verbose=each).split()) for each in (False, True))
+    texts = (" ".join(printed(result, verbose=each).split()) for each in (False, True))
     assert [text.count("admitted -> pending") for text in texts] == [1, 5]
 
 
@@ -129,7 +127,7 @@ def test_a_hopeless_wait_is_said_once():
 def test_gangs_that_start_in_the_likeliest_order_share_one_item():
     report, reason = gangproof.explain_pending(STUCK), Reason("others compete", ReasonCode.QUEUE_ORDER)
     pending = tuple(replace(each, reason=reason, starts_in_likeliest_order=True) for each in report.pending)
-    assert (len(pending), pending_text(replace(report, pending=pending)).count(reason)) == (2, 1)
+    assert (len(pending), printed(replace(report, pending=pending)).count(reason)) == (2, 1)
 
 
 def test_caveats_that_differ_only_in_the_name_share_a_line():
@@ -154,7 +152,9 @@ def test_harm_comes_first_and_a_shared_fix_is_not_denied():
     verdicts = tuple((q, Verdict.VIOLATED, Verdict.HOLDS) for q in (Question.DEADLOCK, Question.NEVER_STARTS))
     fix = Fix(("raise the quota",), (), ("loser",), verdicts, "", ())
     assert describe(fix).index("loser") < describe(fix).index("quota")
-    text = fixes_text(Fixes((Problem(Question.NEVER_STARTS, ("a",)), Problem(Question.DEADLOCK, ("a",), (fix,)))))
+    text = "\n".join(
+        fix_lines(Fixes((Problem(Question.NEVER_STARTS, ("a",)), Problem(Question.DEADLOCK, ("a",), (fix,)))))
+    )
     assert ("No fix" in text, text.count("Fix for")) == (False, 1)
 
 

@@ -8,7 +8,7 @@ from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.editing.source import Source
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.review.fixes.forecast import Forecast
-from gangproof.review.fixes.report import fixes_text
+from gangproof.review.fixes.report import fix_lines
 from gangproof.review.fixes.search import find_fixes
 from gangproof.systems.kueue.backing import unbacked_quotas
 from tests.helpers.gangproof.fix_objects import (
@@ -218,7 +218,7 @@ def test_a_gang_with_an_unknown_outlook_is_not_said_to_need_no_fix(tmp_path):
         two_tiers(DEFAULT, second=("predicates", "mine")),
         volcano_job("x", 1),
     ]
-    text = fixes_text(find_fixes(saved(tmp_path, objects)))
+    text = "\n".join(fix_lines(find_fixes(saved(tmp_path, objects))))
     assert "unknown for default/x" in text
     assert "no fix" not in text
 

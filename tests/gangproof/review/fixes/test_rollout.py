@@ -13,12 +13,12 @@ from gangproof.review.fixes.report import describe, write_fixes
 from gangproof.review.fixes.rollout import Rollout
 from gangproof.review.fixes.search import find_fixes
 from gangproof.review.fixes.trials import Goal
-from gangproof.review.json import fixes_json
 from gangproof.review.whatif.api import what_if
 from gangproof.systems.remedies.setting import Change, Risk
 from gangproof.systems.volcano.dynamics import VolcanoScheduler
 from reference.dynamics import Action, Event
 from tests.gangproof.review.fixes.test_steps import more_nodes, trials_of, two_cluster_queues
+from tests.helpers.gangproof.answers import fixes_json
 from tests.helpers.gangproof.fix_objects import (
     VOLCANO,
     job,

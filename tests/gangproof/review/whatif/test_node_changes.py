@@ -4,8 +4,8 @@ import pytest
 
 import gangproof
 from gangproof.review.fixes.search import find_fixes
-from gangproof.review.whatif.text import what_if_text
 from tests.helpers.gangproof import claim_objects as claims
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.generated_clusters import SELECTORS, SYSTEMS, claiming, gang, machine, running, settings
 from tests.helpers.gangproof.review_objects import obj, spec, written
 
@@ -72,7 +72,7 @@ def test_a_drain_names_the_budgets_in_its_way(budgets, node, phase, refusing, de
     result = asked(NODES, pods, budgets, drain=[node])
     assert (result.refusing_budgets, result.delaying_budgets) == (refusing, delaying)
     assert result.is_acceptable() is (None if refusing else True)
-    assert ("default/a" in what_if_text(result)) == bool(refusing or delaying)
+    assert ("default/a" in printed(result)) == bool(refusing or delaying)
 
 
 @pytest.mark.parametrize(
@@ -123,4 +123,4 @@ def test_a_completed_job_has_finished(asked):
     job["status"] = {"succeeded": 2, "conditions": [{"type": "Complete", "status": "True"}]}
     result = asked(NODES, claims.stored(job), gangs=["g"])
     assert result.gangs[0].has_finished
-    assert "running" not in what_if_text(result)
+    assert "running" not in printed(result)

@@ -10,11 +10,11 @@ import gangproof as gp
 from bench.live.client import make
 from bench.live.moves import fragmented, score
 from gangproof.inputs.placement_settings import settings_to_try
-from gangproof.placements.compare.answer import comparison_text
 from gangproof.placements.compare.answer.finding import Subject
 from gangproof.placements.compare.answer.settings import setting_change
 from gangproof.placements.compare.helpful_setting import HelpfulSetting, SettingTrials
 from gangproof.placements.figures.moves import before_and_after
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.fragmented import SYSTEMS, Objects, advised, budget, evicted, results, stranded, work
 
 pytestmark = pytest.mark.extended
@@ -174,7 +174,7 @@ def test_a_setting_that_displaces_as_much_as_it_starts_is_not_advised(cluster):
 
 def test_the_setting_allows_for_running_deployments(cluster):
     assert "no-spread" in stranded(cluster(2, work("web", "01")).written())["replay"]["setting"]["policy"]
-    assert "kube-scheduler" in comparison_text(gp.compare(cluster(2, work("web", "01"), system="volcano").written()))
+    assert "kube-scheduler" in printed(gp.compare(cluster(2, work("web", "01"), system="volcano").written()))
 
 
 @pytest.mark.parametrize(("kind", "is_spread"), [("Deployment", True), ("Job", False)])
@@ -203,7 +203,7 @@ def test_all_commands_give_one_plan(cluster, tmp_path_factory):
     review = gp.review_cluster(file, fixes=folder / "fixes", output=folder / "page.html")
     assert gp.to_json(review)["stranded"]["advised_plan"] == plan
     assert gp.to_json(gp.what_if(file, gangs=["train"], moves=True))["gangs"][0]["advised_plan"] == plan
-    for text in ((folder / "fixes/README.txt").read_text(), comparison_text(gp.compare(file), verbose=True)):
+    for text in ((folder / "fixes/README.txt").read_text(), printed(gp.compare(file), verbose=True)):
         assert all(command in text for command in plan["commands"])
     assert plan["commands"][0] in (folder / "page.html").read_text()
 

@@ -6,8 +6,8 @@ import pytest
 
 import gangproof as gp
 from bench.live.client import make
-from gangproof.placements.compare.answer import comparison_text
 from reference.cluster.harm import Harm, harm_by_pod
+from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.fragmented import SYSTEMS, advised, budget, evicted, stranded, work
 
 pytestmark = pytest.mark.extended
@@ -108,4 +108,4 @@ SPREAD = {"topologyKey": "kubernetes.io/hostname", "maxSkew": 1, "whenUnsatisfia
 )
 def test_the_reason_of_a_fixed_pod_is_given(cluster, pod, named):
     report = gp.compare(cluster(2, work("web", "01", pod=pod)).written(), witness=False)
-    assert named in comparison_text(report).partition("ml/web-0")[2].partition(".")[0]
+    assert named in printed(report).partition("ml/web-0")[2].partition(".")[0]

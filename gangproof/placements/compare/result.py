@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 from gangproof.inputs.about import AboutCluster
+from gangproof.output.answer import Json
+from gangproof.placements.compare.answer.document import comparison_document
 from gangproof.placements.compare.dropped_rules import DroppedRule
 from gangproof.placements.compare.helpful_setting import SettingTrials
+from gangproof.placements.compare.json import COMPARE
 from gangproof.placements.compare.pod_replay import PodReplay
 from gangproof.placements.compare.rows import comparison_rows
 from gangproof.systems.moves.results import AdvisedPlan
@@ -72,6 +76,17 @@ class ComparisonReport(Compared, AboutCluster):
     """Whether the caller named more than one objective."""
     same_pods_compaction: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     """Like ``compaction``, but no elastic gang may shrink."""
+
+    document = comparison_document
+    json_format = Json("compare", COMPARE)
+    notebook_options: ClassVar[Mapping[str, object]] = {"is_whole": True}
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a placement fails validation, and 3 if an optimum is not proved or is in doubt."""
+        if self.all_refusals:
+            return 1
+        return 0 if not self.doubts and all(policy.standing.proven for policy in self.comparison.policies) else 3
 
     @property
     def resource(self) -> str:

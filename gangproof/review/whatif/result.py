@@ -1,4 +1,4 @@
-"""The answer to a what-if question."""
+"""The result of a what-if question."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.eviction_loops import EvictionLoop
 from gangproof.analysis.verification import Verdict
 from gangproof.inputs.about import AboutCluster
+from gangproof.output.answer import Json
+from gangproof.review.whatif.answer import what_if_document
+from gangproof.review.whatif.json import WHAT_IF
 from gangproof.review.whatif.timing import Prerequisites, StartTime
 from gangproof.systems.moves.results import AdvisedPlan
 from reference.cluster import Caveat, Cluster, Move
@@ -98,6 +101,14 @@ class WhatIf(AboutCluster):
     """The PodDisruptionBudgets that allow only some of the evictions until replacements are ready."""
     loops: tuple[EvictionLoop, ...] = field(default=(), kw_only=True)
     """The eviction loops after the changes."""
+
+    document = what_if_document
+    json_format = Json("what-if", WHAT_IF)
+
+    @property
+    def exit_status(self) -> int:
+        """0, 1 or 3, as `is_acceptable` is true, false or unknown."""
+        return {True: 0, False: 1, None: 3}[self.is_acceptable()]
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""

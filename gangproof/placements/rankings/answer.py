@@ -1,46 +1,54 @@
-"""A ranking of policies as text."""
+"""The answer of ``compare --samples``, and its JSON."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from fractions import Fraction
 from itertools import takewhile
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from gangproof.output.text import WIDTH, counted, paragraph, percent, table
+from gangproof.output.document import Block, Code, Details, Figure, Lines, Section, Table
+from gangproof.output.json_views import View, each
+from gangproof.output.text import counted, percent
 from gangproof.placements.compare.answer.losses import nothing_placed_hint
 from gangproof.placements.compare.answer.notes import caveat_paragraphs
 from gangproof.placements.rankings.advice import advised, does_harm, shown_policies, subject_of
-from gangproof.placements.rankings.results import RankedPolicy, Ranking
 from gangproof.placements.wording.amounts import resource_noun
-from gangproof.placements.wording.placement import doubts_first, release_text
+from gangproof.placements.wording.placement import doubts_first, release_line
 from reference.errors import one_line, series
 from reference.framework.registry import is_external
 
-WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
-_TABLE_WIDTH: Final = WIDTH + 3
-"""`table` keeps 16 columns for wrapping the last cell, which needs only 13 here."""
+if TYPE_CHECKING:
+    from gangproof.placements.rankings.result import RankedPolicy, Ranking
+
+_WORST_INPUTS: Final = "Each policy's worst input found is saved; a worse one may exist. To repeat one:"
 _SHOWN_CAVEATS: Final = 3
 _SHOWN_OWN_POLICIES: Final = 2
 
 
-def ranking_text(ranking: Ranking, *, verbose: bool = False) -> str:
-    """Return the answer, the table, and what they cover."""
-    parts = ["\n".join(paragraph(sentence, indent="  ") for sentence in answer(ranking))]
+def ranking_document(ranking: Ranking, *, verbose: bool = False) -> Iterator[Block]:
+    """Yield the answer, the plot, the table, and what they cover."""
+    yield Lines(list(_sentences(ranking)))
     if ranking.samples:
-        parts += [
-            table(*ranking_table(ranking, verbose=verbose), _TABLE_WIDTH),
-            paragraph(scope(ranking, verbose=verbose)),
-        ]
-    if command := worst_command(ranking):
-        parts.append(f"{paragraph(WORST_INPUTS)}\n  {command}")
-    caveats = caveat_paragraphs(doubts_first(ranking.caveats), None if verbose else _SHOWN_CAVEATS)
-    if caveats:
-        parts.append("\n".join(paragraph(caveat, indent="  ") for caveat in caveats))
-    return "\n\n".join(parts) + release_text(ranking.release)
+        yield Figure("The loss of each policy in each workload", lambda: _plot(ranking))
+        yield _ranking_table(ranking, verbose=verbose)
+        yield _scope(ranking, verbose=verbose)
+    if command := _worst_command(ranking):
+        yield Section(_WORST_INPUTS, [Code(command)])
+    caveats = doubts_first(ranking.caveats)
+    yield Lines(shown := caveat_paragraphs(caveats, None if verbose else _SHOWN_CAVEATS))
+    if shown != (every := caveat_paragraphs(caveats, None)):
+        yield Details("Every caveat", lambda: every)
+    yield release_line(ranking.release)
 
 
-def answer(ranking: Ranking) -> Iterator[str]:
+def _plot(ranking: Ranking) -> str:
+    from gangproof.placements.rankings.figure import dot_plot
+
+    return dot_plot(ranking)
+
+
+def _sentences(ranking: Ranking) -> Iterator[str]:
     """Yield any doubt about the model, the loss of the subject and what does better, and the other limits."""
     if causes := list(dict.fromkeys(cause.removesuffix(".") for cause in ranking.doubts.values())):
         more = f" (and {counted(len(causes) - 1, 'more doubt')})" if causes[1:] else ""
@@ -98,8 +106,8 @@ def _mean(policy: RankedPolicy) -> str:
     return percent(policy.loss.mean)
 
 
-def ranking_table(ranking: Ranking, *, verbose: bool = False) -> tuple[list[str], list[list[str]]]:
-    """Return the head, and a row for each policy."""
+def _ranking_table(ranking: Ranking, *, verbose: bool = False) -> Table:
+    """Return a row for each policy."""
     head = ["policy", "rank", "mean loss, %", "worst", "gangs waiting"]
     if is_searched := any(policy.worst_case for policy in ranking.policies):
         head.insert(-1, "searched")
@@ -112,14 +120,14 @@ def ranking_table(ranking: Ranking, *, verbose: bool = False) -> tuple[list[str]
         if is_searched:
             row.append(_share(policy.worst_case.loss if policy.worst_case else None))
         rows.append([*row, "-" if policy.waiting_gangs is None else percent(policy.waiting_gangs)])
-    return head, rows
+    return Table(head, rows)
 
 
 def _share(value: Fraction | None) -> str:
     return "-" if value is None else percent(value).removesuffix(" %").rjust(len("100.0"))
 
 
-def scope(ranking: Ranking, *, verbose: bool = False) -> str:
+def _scope(ranking: Ranking, *, verbose: bool = False) -> str:
     """Return what was measured, and what was not."""
     hidden = 0 if verbose else len(ranking.policies) - len(shown_policies(ranking))
     more = f"; --verbose adds {counted(hidden, 'tied variant')} of +pack" if hidden else ""
@@ -131,7 +139,23 @@ def scope(ranking: Ranking, *, verbose: bool = False) -> str:
     )
 
 
-def worst_command(ranking: Ranking) -> str | None:
+def _worst_command(ranking: Ranking) -> str | None:
     """Return the command that repeats a failure, or else the subject's worst input."""
     policies = sorted(ranking.policies, key=lambda policy: (not policy.failure, policy.name != ranking.subject))
     return next((policy.worst_case.command for policy in policies if policy.worst_case), None)
+
+
+_POLICY = View(
+    "RankedPolicy",
+    """loss, worst_loss and waiting_gangs are shares from 0 to 1. In optimal_samples, every gang starts. A policy with a
+    failure has no rank.""",
+    "name rank loss worst_loss waiting_gangs optimal_samples failure setting worst_case samples",
+)
+RANKING = View(
+    "RankingAnswer",
+    """The policies, best first, on the same random workloads. Each fits, and is one burst onto idle nodes. GPUs and
+    CPUs are in thousandths. ended_by is set if samples or worst cases are missing. doubts has the jobs about which the
+    real scheduler may decide otherwise than its model, with the reason.""",
+    "resource samples seed shapes fill ended_by doubts dropped_rules caveats warnings release",
+    policies=each("policies", _POLICY),
+)

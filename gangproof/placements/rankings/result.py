@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from fractions import Fraction
 from typing import Literal
 
 from gangproof.inputs.about import AboutCluster
+from gangproof.output.answer import Json
 from gangproof.placements.compare.dropped_rules import DroppedRule
+from gangproof.placements.rankings.advice import is_clearly_positive
+from gangproof.placements.rankings.answer import RANKING, ranking_document
 from reference.cluster import Caveat, Cluster
 from reference.simulation.estimates import Estimate
 
@@ -91,12 +94,6 @@ class RankedPolicy:
         return is_clearly_positive(self.excess_over(other))
 
 
-def is_clearly_positive(differences: Sequence[Fraction]) -> bool:
-    """Return whether the 95 % interval of the mean is above zero."""
-    estimate = Estimate.of(differences)
-    return estimate.margin is not None and estimate.mean > estimate.margin
-
-
 def with_ranks(policies: Iterable[RankedPolicy]) -> Iterator[RankedPolicy]:
     """Yield the best first. A policy shares the rank above it, unless it is worse than one that has that rank."""
     ordered = sorted(policies, key=lambda policy: (not policy.samples, sum(sample.loss for sample in policy.samples)))
@@ -129,6 +126,16 @@ class Ranking(AboutCluster):
     warnings: tuple[str, ...]
     doubts: Mapping[str, str] = field(default_factory=dict)
     """By shape, why the cluster's real scheduler may decide otherwise than its model."""
+
+    document = ranking_document
+    json_format = Json("compare_samples", RANKING)
+
+    @property
+    def exit_status(self) -> int:
+        """1 if a policy fails, and 3 if the run has ended early."""
+        if any(policy.failure for policy in self.policies):
+            return 1
+        return 3 if self.ended_by else 0
 
     @property
     def policy_names(self) -> list[str]:

@@ -1,24 +1,27 @@
-"""The text of ``what-if``."""
+"""The answer of ``what-if``."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
-from typing import Final
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
-from gangproof.output.owners import showing_owners
-from gangproof.output.text import counted, paragraph
+from gangproof.output.document import Block, Headline, Lines
+from gangproof.output.text import counted
 from gangproof.placements.compare.answer.moves import plan_details, plan_text
-from gangproof.placements.wording.placement import caveats_text, release_text
+from gangproof.placements.wording.placement import caveat_list, release_line
 from gangproof.review.causes import cause_sentence, is_same_quota
+from gangproof.review.effects import doubt_list, effect_list
 from gangproof.review.loops import loop_paragraphs, loops_clause
 from gangproof.review.messages import evidence
-from gangproof.review.whatif.results import GangAnswer, Moves, WhatIf
 from gangproof.review.whatif.timing import StartTime
 from reference.cluster import Reason
 from reference.errors import one_line, series
+
+if TYPE_CHECKING:
+    from gangproof.review.whatif.result import GangAnswer, Moves, WhatIf
 
 _SHOWN: Final = 5
 _LISTED: Final = 10
@@ -30,30 +33,35 @@ _NO_EFFECT: Final = "The reviews before and after show no other effect."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
 
-def what_if_text(result: WhatIf, *, verbose: bool = False) -> str:
-    """Return the answer for each gang, the harm to others, the other effects, and what to try next."""
-    with showing_owners(result.display_names):
-        parts = (
-            _first_line(result),
-            "\n".join(loop_paragraphs(result.loops)),
-            *_answers(result, verbose),
-            "\n".join(_harms(result, verbose)),
-            _effects(result, verbose),
-            _line(_NEXT_STEP) if _needs_help(result) else "",
-            _doubts(result, verbose),
-        )
-        return "\n\n".join(filter(None, parts)) + release_text(result.release)
+def what_if_document(result: WhatIf, *, verbose: bool = False) -> Iterator[Block]:
+    """Yield the answer for each gang, the harm to others, the other effects, and what to try next."""
+    changed, caveats = result.comparison, None if verbose else _SHOWN
+    if first_line := _first_line(result):
+        yield Headline(one_line(first_line))
+    yield loop_paragraphs(result.loops)
+    yield from _answers(result, verbose)
+    yield _lines(_harms(result, verbose))
+    if changed:
+        yield effect_list(changed, verbose=verbose) if changed.effects else _NO_EFFECT
+    if _needs_help(result):
+        yield Lines([_NEXT_STEP])
+    yield doubt_list(changed, caveats) if changed else caveat_list(result.caveats, caveats)
+    yield release_line(result.release)
+
+
+def _lines(texts: Iterable[str]) -> Lines:
+    return Lines(list(map(one_line, texts)))
 
 
 def _first_line(result: WhatIf) -> str:
     supposed = f"If you {', and '.join(result.supposed)}" if result.supposed else ""
     if not result.loops:
-        return _line(f"{supposed}:") if supposed else ""
+        return f"{supposed}:" if supposed else ""
     opening = f"{supposed}, there" if supposed else "There"
-    return _line(f"{opening} {'are' if result.loops[1:] else 'is'} {loops_clause(result.loops)}.")
+    return f"{opening} {'are' if result.loops[1:] else 'is'} {loops_clause(result.loops)}."
 
 
-def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
+def _answers(result: WhatIf, verbose: bool) -> Iterator[Block]:
     """Yield first the gangs that do not start. A cause that has been given is only referred to."""
     checks = result.comparison.after.checks if result.comparison else ()
     may_starve = {
@@ -67,10 +75,11 @@ def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
         else:
             opening = list(_pending(own, pending, explained))
             explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
-        yield "\n".join([*map(_line, opening), *_consequences(own, verbose)])
+        yield _lines([*opening, *_consequences(own, verbose)])
+        yield from plan_details(own[0].advised_plan, with_commands=verbose)
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
-        yield _line(f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all")
+        yield f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all"
 
 
 def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
@@ -85,15 +94,7 @@ def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
     )
     for names, text in harms:
         if names:
-            yield _line(text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s"))
-
-
-def _effects(result: WhatIf, verbose: bool) -> str:
-    if result.comparison is None:
-        return ""
-    from gangproof.review.effects import effects_text
-
-    return effects_text(result.comparison, verbose=verbose) if result.comparison.effects else _NO_EFFECT
+            yield text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s")
 
 
 def _needs_help(result: WhatIf) -> bool:
@@ -101,19 +102,6 @@ def _needs_help(result: WhatIf) -> bool:
     pending = (each.diagnosis for each in result.gangs if each.diagnosis)
     is_worse = bool(result.comparison and result.comparison.regressions)
     return is_worse or any(each.outlook in (Outlook.STUCK, Outlook.NEVER) or each.depends_on_order for each in pending)
-
-
-def _doubts(result: WhatIf, verbose: bool) -> str:
-    limit = None if verbose else _SHOWN
-    if result.comparison is None:
-        return caveats_text(result.caveats, limit)
-    from gangproof.review.effects import doubts_text
-
-    return doubts_text(result.comparison, limit)
-
-
-def _line(text: str) -> str:
-    return paragraph(one_line(text), indent="  ")
 
 
 def _alike(answers: Sequence[GangAnswer]) -> list[list[GangAnswer]]:
@@ -179,18 +167,18 @@ def _consequences(alike: Sequence[GangAnswer], verbose: bool) -> Iterator[str]:
         lost[victim.name, victim.running] += victim.pods
     if lost or answer.nodes:
         victims = [f"{victim} ({pods} of {counted(running, 'pod')})" for (victim, running), pods in lost.items()]
-        yield _line(f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}.")
+        yield f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}."
     if needed := answer.waits_for:
         names = list(needed.workloads)
         doubt = " Other work may do as well." if needed.is_minimal else " Less may be enough: the time ran out."
-        yield _line(f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}")
+        yield f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}"
         if answer.why_no_time:
-            yield _line(f"No time is given, as {answer.why_no_time}.")
+            yield f"No time is given, as {answer.why_no_time}."
     if answer.start_time:
-        yield _line(_start(answer.start_time))
+        yield _start(answer.start_time)
     if (plan := answer.advised_plan) and (plan.has_room or plan.obstacle):
         hint = " --verbose has the commands." if plan.commands and not verbose else ""
-        yield "\n\n".join([_line(plan_text(plan) + hint), *plan_details(plan, with_commands=verbose)])
+        yield plan_text(plan) + hint
     elif answer.moves:
         yield _moves(answer.moves)
 
@@ -215,4 +203,4 @@ def _moves(found: Moves) -> str:
         return "No move of running pods makes it fit." if found.is_proved else "No moves were found in time."
     if not found.moves:
         return "It fits without a move: only the scheduler's rules keep it waiting."
-    return _line(f"It fits after {counted(len(found.moves), 'move')}, but no steps were found.")
+    return f"It fits after {counted(len(found.moves), 'move')}, but no steps were found."

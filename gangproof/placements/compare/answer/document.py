@@ -1,0 +1,108 @@
+"""Lays out a comparison. In a terminal, the answer for one policy fits one screen, together with its warnings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Final
+
+from gangproof.output.answer import first_that_fits
+from gangproof.output.document import Block, Details, Headline, Lines
+from gangproof.output.notices import other_warnings, slips_of
+from gangproof.output.text import counted, to_text
+from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
+from gangproof.placements.compare.answer.metrics import compaction_table
+from gangproof.placements.compare.answer.notes import caveat_paragraphs, notes, shown_caveats
+from gangproof.placements.compare.answer.overview import distinct_answers, headline
+from gangproof.placements.compare.answer.pictures import picture_of_gaps, picture_of_loss, picture_of_optima
+from gangproof.placements.compare.answer.questions import MAX_EXPLAINED_POLICIES
+from gangproof.placements.compare.answer.table import (
+    has_weights,
+    optimum_remark,
+    placement_table,
+    row_name,
+    with_equal_rows_merged,
+)
+from gangproof.placements.wording.placement import release_line
+from reference.errors import series
+
+if TYPE_CHECKING:
+    from gangproof.placements.compare.result import ComparisonReport
+
+MAX_LINES: Final = 25
+_MAX_WARNING_LINES: Final = 3
+_MAX_CAVEATS: Final = 5
+_COLUMNS: Final = "Each row has what a placement starts, and the nodes that get new pods."
+
+
+def comparison_document(
+    report: ComparisonReport, *, with_placements: bool = False, verbose: bool = False, is_whole: bool = False
+) -> Iterator[Block]:
+    """Yield the answers, the table and the notes. ``is_whole`` shortens nothing; ``verbose`` also adds the details."""
+    if verbose or is_whole:
+        yield from _screen(report, caveats=None)
+    elif len(report.comparison.policies) > 1:  # they need more than a screen anyway
+        yield from _screen(report, _MAX_CAVEATS)
+    else:
+        yield from first_that_fits(report, _ever_shorter(report), MAX_LINES - _warning_lines(shown_warnings(report)))
+    yield from details(report, verbose=verbose)
+    if report.compaction:
+        yield from compaction_table(report.same_pods_compaction or report.compaction)
+    if with_placements:
+        yield from (new_pods(report, policy) for policy in report.comparison.policies)
+
+
+def shown_warnings(report: ComparisonReport, *, verbose: bool = False) -> list[str]:
+    """Return the warnings that go with the text, which has the caveats itself.
+
+    None of a table is left out, because each names rows or columns that the answer ignores.
+    """
+    warnings = other_warnings(report)
+    if verbose or report.is_of_table or _warning_lines(warnings) <= _MAX_WARNING_LINES:
+        return warnings
+    slips = slips_of(report)
+    if slips or _warning_lines(warnings[:1]) < _MAX_WARNING_LINES:
+        more = [f"{counted(len(warnings) - 1, 'more warning')}; --verbose lists all"] if len(warnings) > 1 else []
+        return [(slips or warnings)[0], *more]
+    return [f"{counted(len(warnings), 'warning')} about the input; --verbose lists all"]
+
+
+def _warning_lines(warnings: list[str]) -> int:
+    return len(to_text([Lines([f"warning: {warning}" for warning in warnings])]).splitlines())
+
+
+def _ever_shorter(report: ComparisonReport) -> Iterator[Iterator[Block]]:
+    for caveats in range(_MAX_CAVEATS, 1, -1):
+        yield _screen(report, caveats)
+    for caveats in (1, 0):
+        yield _screen(report, caveats)
+        yield _screen(report, caveats, brief_notes=True)
+        yield _screen(report, caveats, brief_notes=True, brief_answer=True)
+
+
+def _screen(
+    report: ComparisonReport, caveats: int | None, *, brief_notes: bool = False, brief_answer: bool = False
+) -> Iterator[Block]:
+    """``caveats`` is the number of kinds to show, or None for all. Only the first loss gets a picture."""
+    policies = len(report.comparison.policies)
+    if policies > 1:
+        yield Headline(headline(report))
+    said = []
+    picture: list[Block] = []
+    for results, finding in distinct_answers(report, brief=brief_answer, lists_moves=caveats is None):
+        said += finding.lost + finding.why
+        names = series([row_name(report, result) for result in results], 4) if policies > 1 else ""
+        yield Lines([names, *finding.blocks()])
+        if not picture:
+            yield from (picture := picture_of_loss(report, results[0]))
+    yield with_equal_rows_merged(placement_table(report), policies)
+    yield Details("How to read the table", lambda: [_COLUMNS, WEIGHT if has_weights(report) else "", GAP])
+    footnotes = [optimum_remark(report)]
+    footnotes += [note.brief if brief_notes else note.text for note in notes(report, " ".join(said))]
+    footnotes += caveat_paragraphs(shown_caveats(report), caveats)
+    yield Lines([*footnotes, release_line(report.release)])
+    if policies > MAX_EXPLAINED_POLICIES:
+        yield picture_of_gaps(report)
+    if picture:
+        yield Details("The best placement in any order", lambda: picture_of_optima(report))
+    else:
+        yield from picture_of_optima(report)

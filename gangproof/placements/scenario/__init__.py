@@ -1,1 +1,0 @@
-"""``scenario``: runs test scenarios on the reference schedulers."""

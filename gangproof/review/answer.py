@@ -1,0 +1,192 @@
+"""The answer of ``review``: the problems, their fixes, and then the verdicts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Final
+
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.output.answer import first_that_fits
+from gangproof.output.document import (
+    Block,
+    Details,
+    Headline,
+    Lines,
+    Section,
+    Status,
+    Table,
+)
+from gangproof.output.text import counted
+from gangproof.placements.wording.placement import caveat_lines, doubts_first, release_line
+from gangproof.review.build import PROBLEM_CAVEATS, Review
+from gangproof.review.causes import by_outlook, outlook_in_words, samples_in_words
+from gangproof.review.details import details, first_lines
+from gangproof.review.difference import Changes
+from gangproof.review.effects import doubt_list, effect_list
+from gangproof.review.fixes.report import describe, fix_lines
+from gangproof.review.loops import loops_clause
+from gangproof.review.problems import Problem, open_questions, remedies
+from gangproof.review.problems import problems as problems_of
+from gangproof.review.summary import headline, placement_summary
+from reference.cluster import Cluster
+from reference.errors import one_line, series
+
+if TYPE_CHECKING:
+    from gangproof.review.result import Reviewed
+
+_MAX_LINES: Final = 45
+"""The command adds the release and the name of the page."""
+_MAX_PROBLEMS: Final = 5
+_MAX_NOTES: Final = 3
+
+
+def review_document(result: Reviewed, *, verbose: bool = False, with_fixes: bool = False) -> Iterator[Block]:
+    """For two inputs, yield only the differences, unless there are fixes or more is wanted."""
+    review, changes = result.review, result.changes
+    if changes:
+        yield _differences(changes, verbose)
+    if not changes or verbose or with_fixes or review.fixes:
+        yield from _whole(review) if verbose else _fitted(result)
+    elif changes.regressions and isinstance(review.subject.question, Cluster):
+        yield "To search for fixes, add --fixes DIR."
+    yield release_line(review.subject.release)
+
+
+def _differences(changes: Changes, verbose: bool) -> Lines:
+    """Return the changed settings, their effects, and what may hide others."""
+    count = f"{counted(len(changes.settings), 'difference')} in the input"
+    if changes.after.loops:
+        count += f" (afterwards, {loops_clause(changes.after.loops)})"
+    settings = first_lines([f"- {setting.name}: {setting.before} -> {setting.after}" for setting in changes.settings])
+    return Lines([Headline(count), settings, effect_list(changes, verbose=verbose), doubt_list(changes)])
+
+
+def _whole(review: Review) -> Iterator[Block]:
+    found = problems_of(review)
+    yield from _short(review, found, len(found), 0, verbose=True)
+    yield from details(review)
+
+
+def _fitted(result: Reviewed) -> Iterator[Block]:
+    """Yield as many problems as fit one screen."""
+    review, found = result.review, problems_of(result.review)
+    sizes = [(count, _MAX_NOTES) for count in range(_MAX_PROBLEMS, 2, -1)] + [(3, 1), (2, 1), (1, 1)]
+    yield from first_that_fits(result, (_short(review, found, count, notes) for count, notes in sizes), _MAX_LINES)
+    yield Details("The reason for each verdict, and the evidence", lambda: details(review))
+
+
+def _short(
+    review: Review, found: Sequence[Problem], count: int, notes: int, *, verbose: bool = False
+) -> Iterator[Block]:
+    yield Headline(headline(review, len(found)))
+    yield Lines(list(_problems(found, count)))
+    questions = open_questions(review, found)[: None if verbose else max(count - len(found), 0)]
+    yield Lines([_problem(question) for question in questions])
+    yield _lines(_fixes(review, found, count, verbose))
+    yield Lines(list(_verdicts(review, found)))
+    finding = review.placed.finding
+    loss = list(finding.blocks()) if finding.lost else []
+    yield Lines([_lines(_outlooks(review)), *loss, one_line(placement_summary(review))])
+    yield _lines(_notes(review, notes))
+
+
+def _lines(texts: Iterable[str]) -> Lines:
+    return Lines(list(map(one_line, texts)))
+
+
+def _problems(found: Sequence[Problem], count: int) -> Iterator[Block]:
+    for number, problem in enumerate(found[:count], 1):
+        yield _problem(problem, f"{number}. ")
+    if rest := len(found[count:]):
+        yield f"... and {counted(rest, 'more problem')}; --verbose lists all"
+
+
+def _problem(problem: Problem, number: str = "") -> Section:
+    return Section(one_line(f"{number}{problem.title}."), [one_line(" ".join(problem.why))])
+
+
+def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) -> Iterator[str]:
+    known = remedies(found, review.fixes)
+    for each in (each for each in known if each.numbers[0] <= count):
+        yield f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}"
+    yield from _other_fixes(review, found, verbose)
+    if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
+        yield "To see why each gang waits, run gangproof explain-pending."
+    if all(each.is_loop for each in found) or known or not isinstance(review.subject.question, Cluster):
+        return
+    if review.fixes is None or review.fixes.is_quick:
+        yield "To search for fixes, add --fixes DIR."
+    elif not review.fixes.problems and any(each.questions for each in found):
+        yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
+
+
+def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool) -> Iterator[str]:
+    """Yield the fixes for gangs that have no problem: those that the user has named, or that are held on purpose."""
+    if review.fixes is None:
+        return
+    covered = {gang for each in found for gang in each.gangs}
+    others = [e for e in review.fixes.problems if not (e.question or e.name in covered)]
+    yield from fix_lines(review.fixes, others, verbose=verbose)
+
+
+def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[Table]:
+    """The findings of lint are no verdict, so they have a table of their own, aligned with the first."""
+    rows = [
+        (result.question.title, Status(result.verdict.name.replace("_", " ")), one_line(_remark(result, found)))
+        for result in (*(check.result for check in review.checks), *review.not_checked)
+    ]
+    yield Table((), rows)
+    if findings := review.subject.findings:
+        rules = ", ".join(dict.fromkeys(finding.rule.value for finding in findings))
+        label = "lint".ljust(max(len(question.title) for question in Question))
+        yield Table((), [(label, f"{counted(len(findings), 'finding')}: {rules}; see gangproof lint")])
+
+
+def _remark(result: Result, found: Sequence[Problem]) -> str:
+    if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
+        shown = [*numbers[:9], "..."] if len(numbers) > 9 else numbers
+        return f"{'problems' if len(numbers) > 1 else 'problem'} {', '.join(shown)}"
+    if result.likely:
+        orders = counted(result.orders_tried, "order")
+        if result.is_probable:
+            return f"probably holds: {orders} tried, no proof"
+        return f"no violation in {orders}, too few to judge"
+    if result.verdict is Verdict.HOLDS:
+        return "by design" if result.by_design else ""
+    return result.summary
+
+
+def _outlooks(review: Review) -> Iterator[str]:
+    pending = review.diagnoses
+    groups = by_outlook(pending)
+    if len(groups) == 1:
+        yield f"{counted(len(pending), 'pending gang')} {outlook_in_words(pending[0], len(pending))}."
+    elif groups:
+        parts = (f"{len(own):,} {outlook_in_words(own[0], len(own))}" for own in groups)
+        yield f"Of {len(pending):,} pending gangs, {'; '.join(parts)}."
+    starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
+    may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
+    if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
+        yield f"For {series(lucky, 3)}, that relies on the order in which the gangs are submitted."
+    yield from samples_in_words(review.samples)
+    yield from _reported(review, pending)
+
+
+def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
+    """Without an answer of ours, the real scheduler's message is the best evidence."""
+    said = [check.result.summary for check in review.checks if check.result.verdict is Verdict.UNKNOWN]
+    unsure = [each for each in pending if each.outlook is Outlook.UNKNOWN and each.message and not each.likely]
+    if unsure and not any(unsure[0].message in text for text in said):
+        more = f" (--json has {len(unsure) - 1:,} more)" if unsure[1:] else ""
+        yield f"The cluster reports for {unsure[0].gang}: {unsure[0].message}{more}"
+
+
+def _notes(review: Review, count: int) -> Iterator[str]:
+    """With a ``count`` of 0, the details follow and have them all."""
+    caveats = [each for each in review.caveats if each.code not in PROBLEM_CAVEATS and each.text not in review.cautions]
+    notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(doubts_first(caveats))
+    notes += [f"advisory for {each}" for each in review.advisories]
+    yield from notes[:count]
+    if count and notes[count:]:
+        yield f"... and {counted(len(notes) - count, 'more caveat')}; --verbose lists all"
