@@ -35,7 +35,7 @@ _MAX_EQUAL_ROWS = 3
 
 
 def verdict_blocks(
-    verdict: Verdict, *, shown: str | None, verbose: bool, in_python: bool, command: str | None
+    verdict: Verdict, *, shown: str | None, verbose: bool, in_python: bool, is_repeated_last: bool
 ) -> Iterator[Block]:
     """Yield the verdict, the trace of ``shown`` or of the first violation, the main properties, and what fails.
 
@@ -47,8 +47,8 @@ def verdict_blocks(
     if told is not None:
         yield from run_blocks(told, verbose=verbose)
         part = verdict.scope_of(told)
-        if told.trace is not None and (command := command or (part.command if part else None)):
-            yield Section("To repeat it:", [Code(command)])
+        if told.trace is not None and part is not None and part.command and not is_repeated_last:
+            yield how_to_repeat(part.command)
         if told.trace is None and not verdict.selected:
             yield f"--property only chooses the trace. To check no other property, write --only {shown}"
     option = 'result["NAME"]' if in_python else "--property NAME"
@@ -72,6 +72,11 @@ def verdict_blocks(
     in_headline = [violation.warning for violation in undeclared]
     yield warning_lines(text for text in verdict.warnings if text not in in_headline)
     yield changes_in_force(verdict.changes)
+
+
+def how_to_repeat(command: str) -> Section:
+    """Return the command that shows a run again."""
+    return Section("To repeat it:", [Code(command)])
 
 
 def other_runs(verdict: Verdict) -> Iterator[Block]:

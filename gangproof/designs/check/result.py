@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from gangproof.designs.check.answer import verdict_blocks
+from gangproof.designs.check.answer import how_to_repeat, verdict_blocks
 from gangproof.designs.check.json import check_answer
 from gangproof.designs.reproduction.result import Manifests
 from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown
@@ -48,9 +48,13 @@ class Checked(Answer, Verdict):
     def document(
         self, *, shown: str | None = None, verbose: bool = False, in_python: bool = False, command: str | None = None
     ) -> Iterator[Block]:
-        """Yield the answer, with the trace of the property ``shown`` and the ``command`` that repeats it."""
-        yield from verdict_blocks(self, shown=shown, verbose=verbose, in_python=in_python, command=command)
+        """Yield the answer, with the trace of the property ``shown`` and lastly the ``command`` that repeats it."""
+        yield from verdict_blocks(
+            self, shown=shown, verbose=verbose, in_python=in_python, is_repeated_last=bool(command)
+        )
         yield self.manifests_note(shown)
+        if command:
+            yield how_to_repeat(command)
 
     def manifests_note(self, shown: str | None) -> Lines:
         """Say what the option ``manifests`` wrote, if it was given."""
