@@ -64,7 +64,7 @@ def navigation() -> str:
 
 
 def prepare(app: Sphinx, name: str, source: list[str]) -> None:
-    """Add what only the site has to a page: drawings, navigation and the functions' docstrings."""
+    """Add what only the site has to a page: drawings, navigation, docstrings and the help of the commands."""
     folder = (Path(app.srcdir) / name).parent
     page = LINK.sub(lambda link: link["text"] if (folder / link["target"]).is_dir() else link[0], source[0])
     page = with_drawings(page)
@@ -76,6 +76,8 @@ def prepare(app: Sphinx, name: str, source: list[str]) -> None:
         page += toctree(["**"])
     if name == "docs/reference/python":
         page += runpy.run_path(str(HERE / "api_reference.py"))["sections"]()
+    if name == "docs/reference/commands":
+        page += runpy.run_path(str(HERE / "command_reference.py"))["sections"]()
     source[0] = page
 
 

@@ -15,7 +15,7 @@ def test_the_page_is_current():
 
 
 def test_each_command_has_a_row_for_each_visible_option():
-    _, *sections = GENERATOR["page"]().split("\n## ")
+    _, *sections = GENERATOR["sections"]().split("\n## ")
     context = click.Context(cli)
     for name, section in zip(cli.list_commands(context), sections, strict=True):
         options = [each for each in cli.get_command(context, name).params if isinstance(each, click.Option)]
