@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import inspect
 import re
-from collections.abc import Sequence
+import shlex
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,8 @@ import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.options import Count, Seconds, assume_option, only_option
 from gangproof.commands.terminal import Bar, Interrupts, print_answer
+
+_DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--refines", "--map")
 
 
 @click.command("diff")
@@ -27,6 +30,7 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
 @only_option
 @assume_option
 @click.option("--scopes", is_flag=True, help="Also compare the specs in each scope that either declares.")
+@click.option("--draws", type=Count(), help="Also compare the scopes, and up to N drawn sets of sizes and values.")
 @click.option("--refines", is_flag=True, help="Check that NEW refines OLD. Variables correspond by name.")
 @click.option(
     "--map",
@@ -87,9 +91,11 @@ def command(
     parameters = _pairs(shared, "NAME=VALUE")
     if (only := limits.pop("only")) is not None:
         limits["only"] = ",".join([only, *traced])
-    if limits["assume"] is None:
-        del limits["assume"]  # a spec may have a parameter of that name
-    options = inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "only", "assume", "parameters"}
+    for name in ("assume", "draws"):
+        if limits[name] is None:
+            del limits[name]  # a spec may have a parameter of that name
+    options = inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "parameters"}
+    options -= {"only", "assume", "draws"}
     if taken := parameters.keys() & (options | limits.keys()):
         raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
     with Bar() as bar, Interrupts() as interrupts:
@@ -113,8 +119,17 @@ def command(
     if reports:
         from gangproof.commands.ci.suites import of_diff
 
-        reports.write(lambda: of_diff(" ".join(words), found))
+        reports.write(lambda: of_diff(shlex.join([*words, *_deciding_options()]), found))
     return found.outcome.exit_status
+
+
+def _deciding_options() -> Iterator[str]:
+    """Yield the options without which the command in the title of a report could give another verdict."""
+    context = click.get_current_context()
+    for option in context.command.params:
+        if option.opts[0] in _DECIDING and (value := context.params[str(option.name)]):
+            for item in value if isinstance(value, tuple) else (value,):
+                yield from [option.opts[0]] if item is True else [option.opts[0], str(item)]
 
 
 def _pairs(entries: Sequence[str], form: str) -> dict[str, Any]:

@@ -13,12 +13,17 @@ from gangproof.output.notebook import Displayed
 from gangproof.runtime.errors import UnknownKeyError, UsageError
 from model.language import Machine
 from model.language.terms.components import Scope
+from model.results.covered import in_sets
+from model.results.drawn import Draws
 from model.results.main_properties import main_properties
 from model.results.trace import Trace, in_steps
 from model.results.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_rank
+from model.results.wording import format_values, listed_briefly
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
+DRAWN: Final = "drawn"
+"""The name of a scope that the draws have added."""
 NEVER_FIRES: Final = "never fires in the new spec"
 HOLLOW: Final = "only because its trigger no longer occurs"
 _FEWER: Final = "but in fewer runs, and in no new one"
@@ -114,8 +119,8 @@ class PropertyChange:
     """In that case, its verdict on its own."""
     has_lost_a_trigger: bool = field(default=False, kw_only=True)
     """Whether the old spec violates a `leads_to` for arguments whose trigger never occurs in the new one."""
-    lost_elsewhere: PropertyChange | None = field(default=None, kw_only=True)
-    """If it is still violated in one scope, its change in another where it ``is_lost``."""
+    elsewhere: PropertyChange | None = field(default=None, kw_only=True)
+    """If it is still violated in one scope, its change in another where it is undecided or ``is_lost``."""
     failures: Failures | None = field(default=None, kw_only=True)
     """If both specs violate it, how their failing runs differ. A refinement check does not compare them."""
 
@@ -142,8 +147,8 @@ class PropertyChange:
         """HOLDS unless the property is, or may be, worse off than before."""
         if self.trend in (Trend.WORSE, Trend.UNKNOWN):
             return Outcome.VIOLATED if self.trend is Trend.WORSE else Outcome.UNKNOWN
-        if self.lost_elsewhere:
-            return self.lost_elsewhere.outcome
+        if self.elsewhere:
+            return self.elsewhere.outcome
         if self.new is None or self.new.outcome is Outcome.HOLDS:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
@@ -292,10 +297,28 @@ class Difference(Displayed):
     """What a short search of the declared scopes has found. It does not affect the outcome."""
     most_calls: Mapping[str, MostCalls] = field(default_factory=dict, kw_only=True)
     """The figures for each action. It is empty in a refinement check, and if a limit was reached."""
+    is_newly_accepted: bool = field(default=False, kw_only=True)
+    """Whether only the new spec accepts the set of this part. Its violations then count as broken."""
+    command: str = field(default="", kw_only=True, compare=False)
+    """For a part that the draws have found, the command that compares it alone."""
+    draws: Draws | None = field(default=None, kw_only=True)
+    """With the option ``draws``, what they have covered."""
+    assumption: str = field(default="", kw_only=True)
+    """The sets for which this is false were left out."""
 
     def __bool__(self) -> bool:
         """True only if the outcome is HOLDS, so that ``assert diff(new)`` tests that nothing got worse."""
         return self.outcome is Outcome.HOLDS
+
+    @property
+    def point(self) -> Mapping[str, Any]:
+        """The parameters that the ``scope`` of a part sets."""
+        return self.scope.parameters if self.scope else {}
+
+    @property
+    def drawn(self) -> Difference | None:
+        """The one of the ``scopes`` that the draws have added, because the change is or may be worse there."""
+        return next((part for part in self.scopes if part.command), None)
 
     @property
     def comparisons(self) -> tuple[Inclusion, ...]:
@@ -359,7 +382,7 @@ class Difference(Displayed):
     @property
     def disappeared(self) -> tuple[str, ...]:
         """The properties that only the old spec has."""
-        return tuple(own.name for own in self.properties if (own.lost_elsewhere or own).change is Change.DISAPPEARED)
+        return tuple(own.name for own in self.properties if (own.elsewhere or own).change is Change.DISAPPEARED)
 
     @property
     def added(self) -> tuple[str, ...]:
@@ -421,7 +444,12 @@ class Difference(Displayed):
     @property
     def reason(self) -> str:
         """The outcome's reason in one line, and what makes it mean less."""
-        sentences = [self._finding()]
+        sentences = [f"{self._finding()} (assuming {self.assumption})" if self.assumption else self._finding()]
+        if (drawn := self.drawn) is not None:
+            sentences.append(f"That is {self.where(drawn)}, which the draws have found")
+        if self.draws and self.draws.undeclared:
+            causes = listed_briefly([violation.cause for violation in self.draws.undeclared])
+            sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
         if self.has_no_effect:
             sentences.append(NO_EFFECT)
         if self.broken_scopes:
@@ -443,7 +471,7 @@ class Difference(Displayed):
         if outcome is Outcome.UNKNOWN and (advice := self.old.what_to_run or self.new.what_to_run):
             return OUT_OF_DATE + advice
         groups: dict[str, list[str]] = {}
-        for each in (change.lost_elsewhere or change for change in self.properties):
+        for each in (change.elsewhere or change for change in self.properties):
             if each.is_lost and each.is_redefined and each.outcome is outcome is Outcome.VACUOUS:
                 groups.setdefault("redefined, and not checked as it was", []).append(each.name)
             elif each.outcome is outcome and outcome is not Outcome.HOLDS and not each.is_still_violated:
@@ -519,7 +547,13 @@ class Difference(Displayed):
 
     def where(self, part: Difference) -> str:
         """Name one of the ``scopes``, as in "in the scope tight". Without scopes, this is empty."""
+        if part.command:
+            return f"at {format_values(part.point)}"
         return f"in the scope {part.scope.name}" if part.scope else ""
+
+    def remark_on(self, change: PropertyChange) -> str:
+        """What became of a property in the other sets, for a report that has only the one of ``change``."""
+        return f"Elsewhere: {change.elsewhere.description}" if change.elsewhere else ""
 
     def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
         """With ranges, one row for each set."""
@@ -532,11 +566,21 @@ class Difference(Displayed):
 
     @property
     def extent(self) -> str:
-        """A sentence if it holds at one set of sizes, although the spec declares others."""
+        """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
+        if self.draws is not None:
+            return self._extent_of_draws(self.draws) if self.outcome is not Outcome.VIOLATED else ""
         others = len(self.machines[1].scopes)
         if self.scopes or self.outcome is not Outcome.HOLDS or not others:
             return ""
         return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
+
+    def _extent_of_draws(self, draws: Draws) -> str:
+        declared = sum(part.scope is not None and part.scope.name != DRAWN for part in self.scopes)
+        text = f"This covers {in_sets(declared, 'declared')} and {in_sets(draws.explored, 'drawn')}"
+        text += f", of which {draws.cut_short:,} had too many states to finish." if draws.cut_short else "."
+        if draws.ran_out_of == "work":
+            text += f" The specs are costly; more than {draws.asked:,} draws allow more work."
+        return f"{text} All have {format_values(draws.not_drawn)}." if draws.not_drawn else text
 
     @property
     def scope_rows(self) -> list[tuple[str, str, str, str]]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from model.language import Location
 from model.language.terms.properties import DOES_NOT_APPLY
-from model.results.verdict import Coverage, Outcome, PropertyVerdict, ScopeVerdict, Verdict
+from model.results.verdict import AS_WRITTEN, Coverage, Outcome, PropertyVerdict, ScopeVerdict, Verdict
 
 _PRECEDENCE = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.HOLDS, Outcome.VACUOUS)
 
@@ -49,6 +49,13 @@ def deciding(results: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
     for result in results:
         by_name.setdefault(result.name, []).append(result)
     return tuple(min(namesakes, key=_rank) for namesakes in by_name.values())
+
+
+def bare_outcome(result: PropertyVerdict) -> Outcome:
+    """Return the outcome without regard to excuses and likely slips, which only the build of one set knows."""
+    if result.how == DOES_NOT_APPLY:
+        return Outcome.VACUOUS
+    return Outcome.HOLDS if AS_WRITTEN in result.how else result.outcome
 
 
 def _rank(result: PropertyVerdict) -> tuple[int, bool, bool]:

@@ -68,7 +68,12 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         "--vacuity": verdict.vacuity is not None,
         f"--assume {shlex.quote(verdict.assumption)}": verdict.assumption,
     }
-    return Suite(" ".join([*words, *(name for name, is_given in options.items() if is_given)]), (*cases, whole))
+    subject = " ".join([*words, *(name for name, is_given in options.items() if is_given)])
+    return Suite(subject, (*cases, whole), _assuming(verdict.assumption))
+
+
+def _assuming(assumption: str) -> tuple[str, ...]:
+    return (f"This leaves out the sets for which {assumption} is false.",) if assumption else ()
 
 
 def _scope_text(words: Sequence[str], part: ScopeVerdict) -> str:
@@ -91,6 +96,7 @@ def of_diff(subject: str, found: Difference) -> Suite:
         status = _STATUS[each.outcome.value]
         message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new else "")
         message += f"; {found.where(part)}" if part.scope and status is not Status.PASSED else ""
+        message += f". {remark}" if (remark := found.remark_on(each)) else ""
         case = case if status is Status.FAILED else replace(case, details="", steps=())
         cases.append(replace(case, status=status, message=message))
     for side in found.comparisons:
@@ -114,7 +120,11 @@ def of_diff(subject: str, found: Difference) -> Suite:
                 steps,
             )
         )
-    return Suite(subject, tuple(cases))
+    # An edit that never runs is in no other case, and the report must agree with the exit status.
+    if found.outcome.exit_status and all(case.status is Status.PASSED for case in cases):
+        about, place = "Each part of the change runs.", _declared(found.machines[1], "")[0]
+        cases.append(Case("change", "change", about, _STATUS[found.outcome.value], found.reason, (place,)))
+    return Suite(subject, tuple(cases), _assuming(found.assumption))
 
 
 def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:

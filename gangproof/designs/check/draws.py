@@ -91,6 +91,43 @@ def _declared_fault(verdict: Verdict, scoped: Sequence[Instance]) -> Found | Non
     return Found(part.machine, ordinary_family(instance).parameters, search, violations, coverage.fired)
 
 
+def search_around(
+    instance: Instance,
+    fired: Collection[str],
+    deadline: Deadline,
+    tell: Callable[[str], None],
+    fixed: Collection[str],
+    judge: Callable[[Found], Found] | None = None,
+) -> DrawnSearch:
+    """The search of the sets around ``instance``, at which these actions have ``fired``. Raises OutOfTime."""
+    family = ordinary_family(instance)
+    budget = Budget(deadline, tell, max_states=small_values.MAX_STATES)
+    finder = Finder(family.build, family.parameters, budget, takes_walks=False)
+    written = inspect.unwrap(instance.written)
+    # Only the switches of the user's own function are drawn. Those of a bundled spec select known faults.
+    own = inspect.signature(written).parameters if owner_of(written).is_users else ()
+    edition = {name: value for name, value in instance.values.items() if name == EDITION}
+    return DrawnSearch(
+        finder,
+        max_states=_MAX_STATES,
+        fired=fired,
+        fixed=fixed,
+        own=own,
+        machine=instance.machine,
+        derives_defaults=may_derive_defaults(instance.written),
+        defaults=of_edition(instance.function, edition),
+        thresholds=instance.restriction.assumption.numbers if instance.restriction else (),
+        judge=judge,
+    )
+
+
+def keeps_no_state(instance: Instance) -> bool:
+    """Whether the spec keeps no value from one call to the next."""
+    from model.parameters.family.kept_state import kept_state
+
+    return not kept_state(instance.written)
+
+
 class _Drawing:
     """The draws around ``instance``, whose own verdict is ``given``. ``explore`` checks a machine as `check` does."""
 
@@ -106,24 +143,7 @@ class _Drawing:
         self._instance: Final = instance
         self._given: Final = given
         self._explore: Final = explore
-        family = ordinary_family(instance)
-        budget = Budget(deadline, tell, max_states=small_values.MAX_STATES)
-        finder = Finder(family.build, family.parameters, budget, takes_walks=False)
-        written = inspect.unwrap(instance.written)
-        # Only the switches of the user's own function are drawn. Those of a bundled spec select known faults.
-        own = inspect.signature(written).parameters if owner_of(written).is_users else ()
-        edition = {name: value for name, value in instance.values.items() if name == EDITION}
-        self._search: Final = DrawnSearch(
-            finder,
-            max_states=_MAX_STATES,
-            fired=given.coverage.fired,
-            fixed=fixed,
-            own=own,
-            machine=instance.machine,
-            derives_defaults=may_derive_defaults(instance.written),
-            defaults=of_edition(instance.function, edition),
-            thresholds=instance.restriction.assumption.numbers if instance.restriction else (),
-        )
+        self._search: Final = search_around(instance, given.coverage.fired, deadline, tell, fixed)
 
     def shrink(self, verdict: Verdict, declared: Found) -> Verdict:
         """Add a simpler set with the ``declared`` fault, and one that breaks a further property, if there are any."""
@@ -138,7 +158,7 @@ class _Drawing:
     def draw(self, verdict: Verdict, count: int) -> Verdict:
         """Add what a campaign of ``count`` draws finds."""
         names = {*(result.name for result in verdict.properties), *BUILT_IN} if verdict.selected else None
-        campaign = Campaign(self._search, names, verdict.main, count, may_open=self._keeps_no_state)
+        campaign = Campaign(self._search, names, verdict.main, count, may_open=lambda: keeps_no_state(self._instance))
         try:
             campaign.run()
         except OutOfTime as why:
@@ -176,11 +196,6 @@ class _Drawing:
         tuples = {parameter.name for parameter in parameters_of(self._instance.function) if tuple in parameter.kinds}
         shared = (name for name in small.ranges if name in tuples and name not in self._search.space.lengths)
         return replace(small, shared=tuple(shared))
-
-    def _keeps_no_state(self) -> bool:
-        from model.parameters.family.kept_state import kept_state
-
-        return not kept_state(self._instance.written)
 
     def _undeclared(self, fault: Fault, verdict: Verdict) -> UndeclaredViolation:
         part = self._checked(fault.found, verdict)

@@ -13,6 +13,7 @@ from model.difference import Difference, Edited, Inclusion
 from model.explain.listing import wrapped
 from model.results.trace import Trace
 from model.results.verdict import PropertyVerdict, Verdict, changes_text
+from model.results.wording import format_values
 
 _MAX_LINES = 12
 """Of each sign, in one declaration. ``--json`` has all."""
@@ -28,7 +29,9 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
     parts += [paragraph(f"{found.label}: {found.reason}.", indent="  ")]
     if found.broken_scopes:
         parts.append(f"To see it: {found.broken_scopes[0].command}")
-    if found.scopes:
+    if found.drawn is not None:
+        parts.append(f"To repeat it: {found.drawn.command}")
+    if found.scopes and not found.draws:
         parts += ["", table(["scope", "old states", "new states", "result"], found.scope_rows)]
     elif found.extent:
         parts.append(found.extent)
@@ -78,6 +81,8 @@ def _side(side: str, name: str, verdict: Verdict) -> str:
 def _scope(part: Difference) -> list[str]:
     if part.scope is None:
         return []
+    if part.command:
+        return ["", paragraph(f"At {format_values(part.point)}:", indent="  ")]
     sizes = instance_text(f"In the scope {part.scope.name}:", part.new.changed_parameters)
     return ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
 

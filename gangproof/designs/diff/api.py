@@ -33,6 +33,7 @@ def diff(
     new_parameters: Mapping[str, object] | None = None,
     only: str | Sequence[str] | None = None,
     scopes: bool = False,
+    draws: int | None = None,
     assume: Condition | None = None,
     refines: bool = False,
     mapping: RefinementMapping | None = None,
@@ -51,6 +52,7 @@ def diff(
     ``only`` names the properties that count, as in `check`.
     ``scopes`` also compares the specs in each scope that either declares. ``time_limit`` is for all.
     Without it and without sizes, a short search of those scopes adds ``warnings`` and ``broken_scopes``.
+    ``draws`` compares those scopes, and then seeks a worse set among that many drawn ones, as in `check`.
     A parameter may be a `Between`. The result then has ``ranges``, which counts the sets in which each property has
     healed or broken, and ``rows()``. ``assume`` leaves out the sets for which it is false, as in `check`.
 
@@ -67,6 +69,9 @@ def diff(
         sides, only = with_parameter(sides, "only", only), None
     if assume is not None and has_parameter(sides, "assume"):
         sides, assume = with_parameter(sides, "assume", assume), None
+    if draws is not None and has_parameter(sides, "draws"):
+        sides, draws = with_parameter(sides, "draws", draws), None
+    check_limits(draws=draws)
     options = DiffOptions(
         names=selection_of(only),
         mapping={} if refines and mapping is None else mapping,
@@ -78,7 +83,7 @@ def diff(
         stop=stop,
     )
 
-    search = diff_search_for(sides, options, scopes=scopes, given=parameters)
+    search = diff_search_for(sides, options, scopes=scopes, draws=draws, given=parameters)
     machines = search.machines
     check_properties(machines[1], options.names, machines[0], *search.other_machines)
     check_outputs((html, OutputKind.PAGE))

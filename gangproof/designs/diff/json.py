@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Literal, NotRequired, TypedDict, cast
+from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 
-from model.results.json_types import EvidenceJson, OutcomeJson, RangesJson, SpecJson, StepJson
+from model.results.json_types import DrawsJson, EvidenceJson, OutcomeJson, RangesJson, SpecJson, StepJson
 
 if TYPE_CHECKING:
     from model.difference import Difference, Inclusion, PropertyChange
     from model.difference.over_ranges.changes import Changes
+    from model.difference.result import MostCalls
     from model.results.verdict import Verdict
 
 
@@ -105,15 +106,19 @@ class ScopeDifferenceJson(DifferenceJson):
 class PropertyCountsJson(TypedDict):
     """Numbers of sets. A property has healed where only the old spec violates it, and still counts those where both do.
 
-    Of the healed, hollow are those in which its trigger or premise no longer occurs. In only_as_restated, the new spec
-    violates just the old statement. added and removed count the violations of a property that only one spec has.
+    Of those still violated, worse fail in a new way, and perhaps_worse were not proved to be no worse. Of the healed,
+    hollow are those in which it is no longer tested. In only_as_restated, the new spec violates just the old statement.
+    added and removed count the violations of a property that only one spec has.
     rejected and admitted count those in the sets that only the old or only the new spec accepts.
     """
 
     healed: int
     broke: int
     still: int
+    worse: int
+    perhaps_worse: int
     unknown: int
+    became_vacuous: int
     hollow: int
     only_as_restated: int
     added: int
@@ -122,12 +127,20 @@ class PropertyCountsJson(TypedDict):
     admitted: int
 
 
+class CostJson(TypedDict):
+    """The set at which an action has its most_calls, and the sets in which that figure moves the same way, if known."""
+
+    at: dict[str, Any]
+    sets: int | None
+
+
 class ChangesJson(RangesJson):
     """What a change does in the ranges. The sets that both specs accept are searched, and faulty is about the new spec.
 
     only_old and only_new count the sets that one spec accepts. sound counts the searched sets in which the old spec
     has no fault. Of those, only the old spec allows some run in loses_run, and only the new one in gains_run. In
-    loses_action, that action can no longer fire.
+    loses_action, that action can no longer fire. most_calls has the greatest change among the costed sets, and costs
+    says where that is.
     """
 
     changes: dict[str, PropertyCountsJson]
@@ -137,6 +150,8 @@ class ChangesJson(RangesJson):
     loses_run: int
     gains_run: int
     loses_action: dict[str, int]
+    costed: int
+    costs: dict[str, CostJson]
 
 
 class DiffAnswer(DifferenceJson):
@@ -149,6 +164,8 @@ class DiffAnswer(DifferenceJson):
     scopes: list[ScopeDifferenceJson]
     broken_scopes: list[BrokenScopeJson]
     ranges: NotRequired[ChangesJson | None]
+    draws: NotRequired[DrawsJson | None]
+    assumption: NotRequired[str | None]
 
 
 def diff_answer(result: Difference) -> DiffAnswer:
@@ -160,11 +177,18 @@ def diff_answer(result: Difference) -> DiffAnswer:
         {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
     ]
     changes: Changes | None = getattr(result, "ranges", None)
-    ranges = None if changes is None else _changes(changes)
-    return {**_difference(result), "scopes": scopes, "broken_scopes": broken, "ranges": ranges}
+    ranges = None if changes is None else _changes(changes, result.costs)
+    return {
+        **_difference(result),
+        "scopes": scopes,
+        "broken_scopes": broken,
+        "ranges": ranges,
+        "draws": None if result.draws is None else result.draws.to_json(),
+        "assumption": result.assumption or None,
+    }
 
 
-def _changes(changes: Changes) -> ChangesJson:
+def _changes(changes: Changes, costs: Sequence[tuple[str, MostCalls]]) -> ChangesJson:
     return {
         **changes.covered.to_json(),
         "changes": cast("dict[str, PropertyCountsJson]", changes.changes),
@@ -174,6 +198,11 @@ def _changes(changes: Changes) -> ChangesJson:
         "loses_run": changes.loses_run,
         "gains_run": changes.gains_run,
         "loses_action": changes.loses_action,
+        "costed": changes.costed,
+        "costs": {
+            name: {"at": dict(changes.place_of(name, figures)), "sets": changes.sets_like(name, figures)}
+            for name, figures in costs
+        },
     }
 
 

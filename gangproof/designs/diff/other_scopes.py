@@ -6,14 +6,12 @@ so it may skip a scope or cut it short. Its budgets are in the units of `SearchC
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Final
 
-from gangproof.designs.diff.sides import Side, as_given, declared_scopes, machines_of
-from gangproof.designs.repeating import python_text
-from gangproof.runtime.arguments import value_text
+from gangproof.designs.diff.repeating import diff_command
+from gangproof.designs.diff.sides import Side, declared_scopes, machines_of
 from gangproof.runtime.errors import UserError
 from model.difference import Difference
 from model.difference.restating import former, with_old_statements
@@ -59,7 +57,8 @@ class ScopeSearch:
                 continue
             if names:
                 ignored.update(names)
-                broken.append(BrokenScope(scope.name, tuple(names), self._command(scope)))
+                command = diff_command([side.at(scope.parameters) for side in self.sides])
+                broken.append(BrokenScope(scope.name, tuple(names), command))
         broken.sort(key=lambda scope: found.is_secondary(scope.properties[0]))
         warnings = (*found.warnings, *(scope.warning for scope in broken))
         return replace(found, broken_scopes=tuple(broken), warnings=warnings)
@@ -100,28 +99,3 @@ class ScopeSearch:
         ).verdict
         self._work_left -= cost.of(verdict.coverage.distinct_states, verdict.coverage.transitions)
         return [result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED]
-
-    def _command(self, scope: Scope) -> str:
-        """Return the comparison at the sizes of ``scope``. A spec that was given as a function gets a call."""
-        old, new = self.sides[0].given, self.sides[-1].given
-        common = {name: value for name, value in new.items() if old.get(name) == value}
-        shared = {**scope.parameters, **common}
-        own = {"old": _without(old, common), "new": _without(new, common)}
-        if all(isinstance(side.spec, str) for side in self.sides):
-            words = [as_given(side.spec) for side in self.sides]
-            words += [f"{name}={value_text(value)}" for name, value in shared.items()]
-            for option, values in own.items():
-                for name, value in values.items():
-                    words += [f"--{option}", f"{name}={value_text(value)}"]
-            return shlex.join(["gangproof", "diff", *words])
-        arguments = [repr(side.spec) if isinstance(side.spec, str) else as_given(side.spec) for side in self.sides]
-        arguments += [f"{option}_parameters=dict({_keywords(values)})" for option, values in own.items() if values]
-        return f"gangproof.diff({', '.join(arguments)}, {_keywords(shared)})"
-
-
-def _without(values: Mapping[str, object], names: Mapping[str, object]) -> dict[str, object]:
-    return {name: value for name, value in values.items() if name not in names}
-
-
-def _keywords(values: Mapping[str, object]) -> str:
-    return ", ".join(f"{name}={python_text(value)}" for name, value in values.items())

@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import shlex
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import Any
 
 from gangproof.designs.check.ranges import question_of, why_not_repeatable
-from gangproof.designs.diff.sides import Side, as_given
+from gangproof.designs.diff.repeating import diff_command
+from gangproof.designs.diff.sides import Side
 from gangproof.designs.diff.variation_base import VariationBase
-from gangproof.designs.repeating import python_text
 from gangproof.designs.specs import Condition
-from gangproof.runtime.arguments import value_text
 from gangproof.runtime.errors import UsageError, UserError
 from model.difference import Difference
 from model.difference.over_ranges.judging import difference_in_ranges
@@ -44,21 +43,20 @@ def diff_ranges(
         if side.with_values and (why := why_not_repeatable(side.with_values)):
             return uncompared(*typical, why, is_refinement=False)
     new = _question(sides[-1])
-    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=VariationBase(new, typical[0]).build)
+    base = VariationBase(new, typical[0])
+    old = _question(sides[0]) if len(sides) == 2 else replace(new, build=base.build)
     for name in old.ranges.keys() & new.ranges.keys():
         if old.ranges[name] != new.ranges[name]:
             raise UsageError(f"{name} has another range in each spec; give one range for both, or one of them a value")
     judge = functools.partial(difference_in_ranges, compare=compare, names=names, typical=typical)
-    if assume is None:
-        found = judge(Pair(old, new), budget=budget)
-    else:
-        assumption = Assumption.of(assume)
-        found = judge(_assuming(Pair(old, new), sides, assumption), budget=budget)
-        if found.outcome is Outcome.HOLDS and found.ranges.covered.rejected:
-            others = _assuming(Pair(old, new), sides, assumption.negated())
-            with contextlib.suppress(UserError):  # a spec rejects all of them too, or it fails at one
-                found = found.with_excluded(judge(others, budget=budget_for_excluded(budget)))
-    return replace(found, command_at=functools.partial(_command, sides, names))
+    pair, assumption = Pair(old, new), None if assume is None else Assumption.of(assume)
+    found = judge(_assuming(pair, sides, assumption) if assumption else pair, budget=budget)
+    has_unknown_bases = base.is_unknown_somewhere and bool(found.ranges.covered.rejected)
+    if assumption and found.outcome is Outcome.HOLDS and found.ranges.covered.rejected:
+        others = _assuming(pair, sides, assumption.negated())
+        with contextlib.suppress(UserError):  # a spec rejects all of them too, or it fails at one
+            found = found.with_excluded(judge(others, budget=budget_for_excluded(budget)))
+    return replace(found, command_at=functools.partial(_command, sides, names), has_unknown_bases=has_unknown_bases)
 
 
 def _assuming(pair: Pair, sides: Sequence[Side], assumption: Assumption) -> Pair:
@@ -93,52 +91,8 @@ def _question(side: Side) -> Question:
     return question_of(side.with_values)
 
 
-def _command(
-    sides: Sequence[Side], names: Sequence[str], point: Point, *, shown: str | None, is_new_alone: bool = False
-) -> str:
-    """The plain `diff` at ``point``, or `check` if the old spec rejects that. It has the run of the property ``shown``.
-
-    Specs that were given as functions get a call in Python.
-    """
-    verb = "check" if is_new_alone else "diff"
-    places = (0, 1) if len(sides) == 2 else (1,)  # a single side is the new spec
-    arguments = [_argument(side, place) for side, place in zip(sides, places, strict=True)]
-    if is_new_alone:
-        sides, arguments = sides[-1:], arguments[-1:]
-    values = [_values_at(side, point) for side in sides]
-    shared = {name: value for own in values for name, value in own.items() if _is_shared(name, value, sides, values)}
-    per_side = {
-        role: {name: value for name, value in given.items() if name not in shared}
-        for role, given in zip(("old", "new"), values, strict=False)
-    }
-    # With parameters for one side, a single spec is compared with itself.
-    if any(per_side.values()) and sides[0].spec == sides[-1].spec:
-        sides, arguments = sides[:1], arguments[:1]
-    if all(isinstance(side.spec, str) for side in sides):
-        words = [as_given(side.spec) for side in sides]
-        words += [f"{name}={value_text(value)}" for name, value in shared.items()]
-        for role, given in per_side.items():
-            words += [word for name, value in given.items() for word in (f"--{role}", f"{name}={value_text(value)}")]
-        words += ["--only", ",".join(names)] if names else []
-        words += ["--property", shown] if shown else []
-        return shlex.join(["gangproof", verb, *words])
-    arguments += [f"{name}={python_text(value)}" for name, value in shared.items()]
-    for role, given in per_side.items():
-        if items := ", ".join(f"{name!r}: {python_text(value)}" for name, value in given.items()):
-            arguments.append(f"{role}_parameters={{{items}}}")
-    if names:
-        arguments.append(f"only={list(names)!r}")
-    call = f"gangproof.{verb}({', '.join(arguments)})"
-    if shown is None:
-        return call
-    return f"{call}[{shown!r}]" if is_new_alone else f"print({call}.text({shown!r}))"
-
-
-def _argument(side: Side, place: int) -> str:
-    """A machine may have the name of the function that built it, but that function would take the new values."""
-    if side.instance is None:
-        return f"result.machines[{place}]"
-    return repr(side.spec) if isinstance(side.spec, str) else as_given(side.spec)
+def _command(sides: Sequence[Side], names: Sequence[str], point: Point, **options: Any) -> str:
+    return diff_command([replace(side, given=_values_at(side, point)) for side in sides], names, **options)
 
 
 def _values_at(side: Side, point: Point) -> dict[str, object]:
@@ -148,9 +102,3 @@ def _values_at(side: Side, point: Point) -> dict[str, object]:
         question = _question(side)
         ranged = other_than_defaults(ranged, question.defaults, question.tables)
     return {**{name: value for name, value in side.given.items() if name not in side.ranges}, **ranged}
-
-
-def _is_shared(name: str, value: object, sides: Sequence[Side], values: Sequence[Mapping[str, object]]) -> bool:
-    """Whether each side that has the parameter ``name`` gets this ``value``."""
-    having = [given for side, given in zip(sides, values, strict=True) if name in side.accepts]
-    return all(name in given and given[name] == value for given in having)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from gangproof.designs.blocks import instance_text, warning_lines
 from gangproof.designs.diff.answer import edit_lines, told_run
 from gangproof.output.text import paragraph, table, to_text
+from model.difference.over_ranges.changes import FIGURES
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.result import Difference
 from model.results.verdict import changes_text
@@ -28,11 +29,13 @@ def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
         parts += ["", table(headings, rows)]
     if remarks := found.remarks:
         parts += ["", *(paragraph(remark, indent="  ") for remark in remarks)]
+    if figures := found.ranges.figures(found.costs):
+        parts += ["", paragraph(found.ranges.extent_of_figures, indent="  "), table(FIGURES, figures)]
     if cost := " ".join(found.ranges.cost()):
         parts += ["", paragraph(cost, indent="  ")]
     if name := shown or found.leading_name:
         parts += _run(found, name)
-    elif example := found.example_of_cost:
+    elif (example := found.example_of_cost) is not None:
         parts += [*_edits(example), "", "To see that lost run:", f"  {found.command_of(example)}"]
     parts += changes_text(found.changes_in_force)
     parts += ["", to_text([warning_lines(found.other_warnings)])] if found.other_warnings else []

@@ -1,14 +1,14 @@
-"""The three ways in which `diff` covers the values of the parameters, behind one interface, as in `searches`."""
+"""The four ways in which `diff` covers the values of the parameters, behind one interface, as in `searches`."""
 
 from __future__ import annotations
 
 import abc
 import time
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
-from gangproof.designs.diff.sides import Side, machines_by_scope, machines_of
+from gangproof.designs.diff.sides import Side, declared_scopes, machines_by_scope, machines_of, require_functions
 from gangproof.designs.selection import restricted_difference
 from gangproof.designs.specs import Condition
 from gangproof.runtime.deadline import Deadline
@@ -21,7 +21,9 @@ from model.explore import Progress
 from model.language import Machine
 from model.language.terms.components import DEFAULT_SCOPE
 from model.parameters.budget import Budget
+from model.results.drawn import Draws
 from model.results.verdict import Outcome
+from specs._support.assuming import assuming, is_excluded, nearest_included
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -68,15 +70,41 @@ class DiffSearch(abc.ABC):
     def run(self) -> Difference:
         """Return one difference for all the sets that this search covers."""
 
+    def _budget(self) -> Budget:
+        options = self._options
+        deadline = Deadline(options.time_limit, options.stop)
+        return Budget(deadline, max_memory=options.max_memory, max_states=options.max_states)
 
-def diff_search_for(sides: list[Side], options: DiffOptions, *, scopes: bool, given: Collection[str]) -> DiffSearch:
+    def _compare(self, old: Machine, new: Machine, budget: Budget) -> Difference:
+        """The plain diff of all properties."""
+        return difference(
+            old,
+            new,
+            max_states=budget.max_states,
+            max_memory=budget.max_memory,
+            time_limit=budget.deadline.seconds,
+            time_spent=budget.deadline.spent,
+            progress=self._options.progress,
+            stop=budget.deadline.stop,
+        )
+
+
+def diff_search_for(
+    sides: list[Side], options: DiffOptions, *, scopes: bool, draws: int | None, given: Collection[str]
+) -> DiffSearch:
     """Choose the search. ``given`` names the parameters that the user has set for both specs."""
+    others = {"`refines` or `mapping`": options.mapping is not None, "`draws`": draws, "`scopes`": scopes}
+    conflict = next((name for name, is_given in others.items() if is_given), None)
     if any(side.ranges for side in sides):
-        if scopes or options.mapping is not None:
-            raise UsageError(f"a range cannot be combined with {'`scopes`' if scopes else '`refines` or `mapping`'}")
+        if conflict:
+            raise UsageError(f"a range cannot be combined with {conflict}")
         return _Ranges(sides, options)
+    if draws:
+        if options.mapping is not None:
+            raise UsageError(f"`draws` cannot be combined with {conflict}")
+        return _Draws(sides, options, draws, needs_scopes=scopes)
     if options.assume is not None:
-        raise UsageError("`assume` needs a range, as in quota=1..6")
+        raise UsageError("`assume` needs `draws` or a range, as in quota=1..6")
     return _Scopes(sides, options) if scopes else _OneSet(sides, options, given)
 
 
@@ -113,6 +141,38 @@ class _Scopes(DiffSearch):
         return options.selected(difference_in_scopes(self._by_scope, options.mapping, **options.limits))
 
 
+class _Draws(DiffSearch):
+    """Compares the scopes, and then seeks a set at which the change is worse, among up to ``count`` drawn ones."""
+
+    def __init__(self, sides: list[Side], options: DiffOptions, count: int, *, needs_scopes: bool) -> None:
+        require_functions(sides, "`draws`")
+        new = sides[-1].with_values
+        assert new is not None
+        self._instance = nearest_included(new if options.assume is None else assuming(new, options.assume))
+        self._count = count
+        super().__init__(sides, options)
+        # The assumption may exclude the defaults.
+        start = {name: value for name, value in self._instance.values.items() if name not in new.values}
+        main = replace(DEFAULT_SCOPE, parameters=start)
+        self.machines = machines_of(sides, main) if start else self.machines
+        self._by_scope = [(main, *self.machines)]
+        if needs_scopes or declared_scopes(*self.machines):
+            for scope, before, after in machines_by_scope(sides, self.machines):
+                if not is_excluded(self._instance.given(keywords=sides[-1].at(scope.parameters).given)):
+                    self._by_scope.append((scope, before, after))
+        self.other_machines = [built for _, *pair in self._by_scope for built in pair]
+
+    def run(self) -> Difference:
+        from gangproof.designs.diff.draws import ChangeDrawing
+
+        options, budget = self._options, self._budget()
+        found = replace(difference_in_scopes(self._by_scope, **options.limits), draws=Draws(self._count))
+        if options.selected(found).outcome is not Outcome.VIOLATED and not found.new.what_to_run:
+            drawing = ChangeDrawing(self._sides, self._instance, found, self._compare, options.names)
+            found = drawing.run(self._count, budget)
+        return options.selected(replace(found, assumption=self._instance.assumption))
+
+
 class _Ranges(DiffSearch):
     """Judges every combination of the values in the ranges."""
 
@@ -120,20 +180,8 @@ class _Ranges(DiffSearch):
         from gangproof.designs.diff.ranges import diff_ranges
 
         options = self._options
-        deadline = Deadline(options.time_limit, options.stop)
-        budget = Budget(deadline, max_memory=options.max_memory, max_states=options.max_states)
 
-        return diff_ranges(self._sides, self.machines, self._compare, budget, options.names, options.assume)
+        def compare(old: Machine, new: Machine, budget: Budget) -> Difference:
+            return options.selected(self._compare(old, new, budget))
 
-    def _compare(self, old: Machine, new: Machine, budget: Budget) -> Difference:
-        found = difference(
-            old,
-            new,
-            max_states=budget.max_states,
-            max_memory=budget.max_memory,
-            time_limit=budget.deadline.seconds,
-            time_spent=budget.deadline.spent,
-            progress=self._options.progress,
-            stop=budget.deadline.stop,
-        )
-        return self._options.selected(found)
+        return diff_ranges(self._sides, self.machines, compare, self._budget(), options.names, options.assume)

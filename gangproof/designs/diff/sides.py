@@ -6,7 +6,7 @@ import functools
 import inspect
 import shlex
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from gangproof.designs.spec_functions import base_of, how_to_pass, name_in_source, needs_a_function
 from gangproof.designs.specs import Instance, Spec, check_spec, machine
@@ -38,14 +38,18 @@ class Side:
         """The parameters that are given a range."""
         return self.with_values.ranges if self.with_values else ()
 
+    def at(self, values: Mapping[str, object]) -> Side:
+        """This side with those of the further ``values`` that it accepts. The given ones override them."""
+        accepted = {name: value for name, value in values.items() if name in self.accepts}
+        return replace(self, given={**accepted, **self.given})
+
     def build(self, scope: Scope | None = None) -> Machine:
         """Build the machine. The given values override those of ``scope``. A parameter with a range has its default."""
         if self.with_values and self.ranges:
             from gangproof.designs.check.ranges import typical_machine
 
             return typical_machine(self.with_values)
-        of_scope = {name: value for name, value in scope.parameters.items() if name in self.accepts} if scope else {}
-        values = {**of_scope, **self.given}
+        values = self.at(scope.parameters).given if scope else self.given
         return self.instance.given(keywords=values).build() if self.instance else machine(self.spec, **values)
 
 
@@ -98,11 +102,16 @@ def machines_of(sides: list[Side], scope: Scope | None = None) -> tuple[Machine,
     return old, built[-1]
 
 
-def machines_by_scope(sides: list[Side], default: tuple[Machine, Machine]) -> list[tuple[Scope, Machine, Machine]]:
-    """Return both machines for each scope that either spec declares. An invalid scope is reported before any search."""
+def require_functions(sides: list[Side], option: str) -> None:
+    """Raise UsageError unless each spec can be built at other sizes, as the ``option`` needs."""
     for side in reversed(sides):
         if isinstance(side.spec, Machine | Instance):
-            raise UsageError(needs_a_function("`scopes`", machine(side.spec)))
+            raise UsageError(needs_a_function(option, machine(side.spec)))
+
+
+def machines_by_scope(sides: list[Side], default: tuple[Machine, Machine]) -> list[tuple[Scope, Machine, Machine]]:
+    """Return both machines for each scope that either spec declares. An invalid scope is reported before any search."""
+    require_functions(sides, "`scopes`")
     old, new = default
     _check_parameters(sides[0], old)
     _check_parameters(sides[-1], new)

@@ -25,6 +25,8 @@ class VariationBase:
     def __init__(self, variation: Question, typical: Machine) -> None:
         self._variation: Final = variation
         self._typical: Final = typical
+        self.is_unknown_somewhere = False
+        """Whether the variation has rejected a set at which the base could not be built alone."""
 
     def build(self, /, **values: Any) -> Machine:
         """If the variation rejects the set, the base is built alone where that is possible, since it may accept it."""
@@ -33,6 +35,7 @@ class VariationBase:
         except ValueError:
             # The caller may be building with symbols, by a context variable. The probe needs ordinary builds.
             if not contextvars.Context().run(lambda: self._gets_the_same_values):
+                self.is_unknown_somewhere = True
                 raise
             return self._build_alone(**values)
         assert base is not None, "`machines_of` has found one"

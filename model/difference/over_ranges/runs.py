@@ -11,11 +11,12 @@ from __future__ import annotations
 import functools
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from typing import Final, TypeAlias
+from typing import Final, Protocol, TypeAlias
 
 from model.language import Cell
 from model.language.terms.types import domain_type
-from model.parameters.ranges.circuit import Sets
+from model.parameters.ranges.circuit import Circuit, Sets
+from model.parameters.ranges.graph import Edge
 from model.parameters.ranges.outcomes import Outcomes
 from model.semantics import Semantics
 
@@ -29,11 +30,12 @@ class Observed:
 
     def __init__(self, own: Outcomes, other: Outcomes) -> None:
         self.graph: Final = own.search.graph
-        self._machine: Final = own.opened.machine
+        self.program: Final = own.opened.program
+        self.machine: Final = own.opened.machine
         cells, others = _cells_by_name(own), _cells_by_name(other)
         self._shared: Final = [cells[key] for key in sorted(cells.keys() & others.keys())]
-        semantics = Semantics(self._machine)
-        self._calls: Final = [
+        semantics = Semantics(self.machine)
+        self.calls: Final = [
             (call.action.name, *(value for _, value in semantics.arguments(call)[: len(call.action.parameters)]))
             for call in semantics.instances
         ]
@@ -43,16 +45,15 @@ class Observed:
         """Yield what is observed of each initial state, the state, and the sets that have it."""
         return ((self._observe(state), state, sets) for state, sets in self.graph.initial.items())
 
-    def steps(self, state: int) -> Iterator[tuple[Hashable, int, Sets]]:
-        """The same for each step from ``state``, also for one that changes nothing."""
-        for after, sets, instance in (*self.graph.successors[state], *self.graph.idle_steps.get(state, ())):
-            yield (self._calls[instance], self._observe(after)), after, sets
+    def label(self, step: Edge) -> Hashable:
+        """What is observed of a step."""
+        return self.calls[step.instance], self._observe(step.other)
 
     def _observe(self, state: int) -> Hashable:
         """Values are compared as they are printed, because the specs need not share their enums."""
         if state not in self._observations:
             values = ((cell.variable.domain, self.graph.value_of(number, state)) for number, cell in self._shared)
-            self._observations[state] = "\n".join(self._machine.show(domain, raw) for domain, raw in values)
+            self._observations[state] = "\n".join(self.machine.show(domain, raw) for domain, raw in values)
         return self._observations[state]
 
 
@@ -66,12 +67,41 @@ def _cells_by_name(outcomes: Outcomes) -> dict[tuple[str, str], tuple[int, Cell]
     }
 
 
+class Watch(Protocol):
+    """Says which runs of the leader a `RunSearch` is for."""
+
+    sees_idle_steps: bool
+    """Otherwise both sides take only steps that change their state."""
+
+    def matters(self, state: int, followers: frozenset[int]) -> Sets:
+        """The sets at which such a run may go through this pair."""
+
+    def is_new(self, state: int, followers: frozenset[int]) -> Sets:
+        """The sets at which the follower, which has come this far, lacks something of such a run."""
+
+
+class AnyRun:
+    """The `Watch` for any run that the follower cannot follow."""
+
+    sees_idle_steps = True
+
+    def __init__(self, circuit: Circuit) -> None:
+        self._circuit: Final = circuit
+
+    def matters(self, state: int, followers: frozenset[int]) -> Sets:
+        return self._circuit.true
+
+    def is_new(self, state: int, followers: frozenset[int]) -> Sets:
+        return self._circuit.false
+
+
 class RunSearch:
     """Searches for runs of ``leader`` that ``follower`` lacks."""
 
-    def __init__(self, leader: Observed, follower: Observed) -> None:
+    def __init__(self, leader: Observed, follower: Observed, watch: Watch) -> None:
         self._leader: Final = leader
         self._follower: Final = follower
+        self._watch: Final = watch
         self._diagrams: Final = leader.graph.diagrams
         self._none: Final = leader.graph.none
         self._found = self._none
@@ -87,26 +117,32 @@ class RunSearch:
 
         @functools.cache
         def steps_from(states: frozenset[int]) -> dict[Hashable, list[tuple[int, Sets]]]:
-            return _by_observation(step for state in states for step in self._follower.steps(state))
+            return _by_observation(step for state in states for step in self._steps(self._follower, state))
 
         while self._waiting:
             turn = list(self._waiting)
             for state, followers in turn:
                 # A set needs only one such run.
                 if (sets := self._waiting.pop((state, followers)) & ~self._found) != self._none:
-                    for observation, after, taking in self._leader.steps(state):
+                    for observation, after, taking in self._steps(self._leader, state):
                         self._arrive(after, sets & taking, steps_from(followers).get(observation, ()))
         return self._found
+
+    def _steps(self, side: Observed, state: int) -> Iterator[tuple[Hashable, int, Sets]]:
+        steps = side.graph.steps(state) if self._watch.sees_idle_steps else side.graph.successors[state]
+        return ((side.label(step), step.other, step.sets) for step in steps)
 
     def _arrive(self, state: int, sets: Sets, options: _Options) -> None:
         """At ``sets`` the leader goes to ``state``, and the follower has these ``options``."""
         self._diagrams.count_step()
         for followers, part in self._divided(sets, options).items():
             pair = (state, followers)
+            fresh = part & self._watch.matters(*pair) & ~self._reached.get(pair, self._none)
             if not followers:
-                self._found |= part
-            elif (fresh := part & ~self._reached.get(pair, self._none)) != self._none:
+                self._found |= fresh
+            elif fresh != self._none:
                 self._diagrams.count_item()
+                self._found |= fresh & self._watch.is_new(*pair)
                 self._reached[pair] = self._reached.get(pair, self._none) | fresh
                 self._waiting[pair] = self._waiting.get(pair, self._none) | fresh
 

@@ -3,27 +3,56 @@
 from __future__ import annotations
 
 import functools
+import itertools
 from collections.abc import Iterator, Mapping, Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 from model.difference.comparing import is_same_scope
 from model.difference.declarations import redefined_properties
-from model.difference.over_ranges.doubts import Doubts
-from model.difference.over_ranges.facts import HINTS, TOLD, Fact, Kind
+from model.difference.facts import Fact, Kind
 from model.difference.over_ranges.pair import Pair
 from model.difference.over_ranges.plain import PlainDiffs
 from model.difference.over_ranges.symbolic import chart_of
 from model.difference.restating import former, with_old_statements
+from model.difference.tally import greatest_changes
 from model.language import Machine
 from model.language.terms.properties import BUILT_IN
 from model.parameters.budget import Budget
 from model.parameters.points import Point, built
 from model.parameters.ranges.box import Box, Numbers
 from model.parameters.ranges.chart import Chart
+from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.opening import Opened, open_or_narrow
 from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
+
+_TOLD: Final = (
+    Kind.BROKE,
+    Kind.ADDED,
+    Kind.FAULT_IN_ADDED_SET,
+    Kind.STILL,
+    Kind.VIOLATED_AS_STATED,
+    Kind.HEALED,
+    Kind.BECAME_VACUOUS,
+    Kind.LOSES_RUN,
+)
+"""An answer names a set for these, so it needs the one that is nearest to the defaults. The worst come first."""
+_INEXACT: Final = frozenset(
+    {
+        Kind.HINT,
+        # Only a build of the set knows its excuses and its likely slips.
+        *(Kind.HOLDS, Kind.VACUOUS, Kind.BECAME_VACUOUS, Kind.EMPTIED, Kind.HOLLOW, Kind.UNTESTED, Kind.UNDECIDED),
+        # Two formulas may differ, and still be equal with the values of one set.
+        *(Kind.REDEFINED, Kind.UNCHECKED, Kind.LOST, Kind.EFFECT),
+        # The routes prove these in different ways, or may give up.
+        *(Kind.PERHAPS_WORSE, Kind.BETTER, Kind.COSTED),
+    }
+)
+_MAX_SOUGHT: Final = 500
+"""Plain diffs for a fact that would change the verdict. For a small spec, they take half a minute."""
+_MAX_SOUGHT_BETTER: Final = 5
+"""To miss that a property is better only makes the answer say less."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +81,7 @@ class ChangeSurvey:
     def __init__(self, pair: Pair, plain: PlainDiffs, budget: Budget, names: Sequence[str]) -> None:
         self._pair: Final = pair
         self._plain: Final = plain
+        self._tally: Final = plain.tally
         self._budget: Final = budget
         self.costs: Final = plain.costs
         self._names: Final = [*names, *map(former, (*names, *BUILT_IN))] if names else []
@@ -60,10 +90,8 @@ class ChangeSurvey:
         """The properties whose formulas differ. With the values of one set, they may still be equal."""
         self._unchecked: Final[set[str]] = set()
         """Those of them whose old statement cannot be checked in the new spec."""
-        self._programs: Sequence[OpenProgram] = ()
-        """Those of the new spec in the last chart."""
-        self.may_hide_an_effect = False
-        """If so, the answer must not say that the change has no effect: it may have one at a set with no plain diff."""
+        self._has_calls = False
+        """Whether the last chart has the most calls."""
 
     def lengths(self, question: Question) -> Mapping[str, int] | None:
         return self._pair.lengths(question, self._budget.deadline)
@@ -96,25 +124,41 @@ class ChangeSurvey:
 
     def chart(self, box: Box, opening: BothOpened) -> Chart[Fact]:
         chart = chart_of(box, opening.old.programs, opening.new.programs, self._budget)
-        self._programs = opening.new.programs
-        variables = {frozenset(v.name for v in program.machine.variables) for program in opening.programs}
-        runs_differ = Fact(Kind.OLD_RUN) in chart.facts or Fact(Kind.NEW_RUN) in chart.facts
-        self.may_hide_an_effect |= runs_differ or len(variables) > 1 or bool(self._redefined)
+        self._has_calls = Fact(Kind.COSTED) in chart.facts
+        if self._redefined and self.accepted in chart.facts:
+            return replace(chart, facts={**chart.facts, Fact(Kind.EFFECT): chart.facts[self.accepted]})
         return chart
 
     def is_exact(self, fact: Fact) -> bool:
-        # A plain check calls a property trivial without asking for its premise, so HOLLOW may differ too.
-        return fact.kind not in HINTS and fact.kind is not Kind.HOLLOW
+        return self._has_calls if fact.kind is Kind.CALLS else fact.kind not in _INEXACT
 
     def examples(self, chart: Chart[Fact]) -> Iterator[Numbers]:
         """The nearest set for each fact that is told, and then any set for each fact that has no plain diff yet.
 
-        A VACUOUS set needs none: a property is vacuous only if it is so in all sets, and then in each example.
+        The caller compares each set before it asks for the next.
         """
-        for kind in TOLD:
-            yield from (chart.diagrams.nearest(sets) for fact, sets in chart.facts.items() if fact.kind is kind)
+        told = [fact for kind in _TOLD for fact in chart.facts if fact.kind is kind]
+        told += [Fact(Kind.CALLS, cost) for cost in greatest_changes(chart.facts).items()]
+        yield from (chart.diagrams.nearest(chart.facts[fact]) for fact in told)
         for fact, sets in chart.facts.items():
-            if fact not in self._plain.examples and fact.kind is not Kind.VACUOUS:
+            if fact not in self._tally.examples and fact.kind not in (Kind.VACUOUS, Kind.CALLS):
                 yield chart.diagrams.nearest(sets)
-        doubts = Doubts(chart=chart, programs=self._programs, examples=self._plain.examples, unchecked=self._unchecked)
-        yield from doubts.sets_to_compare()
+        for fact, sets in chart.facts.items():
+            name = str(fact.subject)
+            if fact.kind is Kind.BETTER:
+                yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT_BETTER))
+            elif fact.kind is Kind.HOLDS and name in self._unchecked:
+                # `x <= a` and `x <= a + a // 7` are the same statement below `a=7`.
+                yield from self._seek(Fact(Kind.LOST, name), chart, sets, "may be redefined")
+            elif fact.kind is Kind.UNTESTED and Fact(Kind.HOLDS, name) not in self._tally.examples:
+                yield from self._seek(fact, chart, sets, "may be vacuous without an excuse")
+
+    def _seek(self, fact: Fact, chart: Chart[Fact], sets: Sets, doubt: str) -> Iterator[Numbers]:
+        """Try ``sets`` for a ``fact`` that only a plain diff sees. If there are too many, the ``doubt`` remains."""
+        if fact not in self._tally.examples:
+            yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT))
+        if fact not in self._tally.examples and chart.diagrams.count(sets) > _MAX_SOUGHT:
+            self._tally.unsettled[str(fact.subject)] = f"it {doubt} in some set, although not in a sample"
+
+    def _until(self, fact: Fact, candidates: Sequence[Numbers]) -> Iterator[Numbers]:
+        return itertools.takewhile(lambda _: fact not in self._tally.examples, candidates)

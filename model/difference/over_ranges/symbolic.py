@@ -5,11 +5,14 @@ from __future__ import annotations
 import itertools
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
-from model.difference.over_ranges.facts import FAULT_OF, Fact, Kind
-from model.difference.over_ranges.runs import Observed, RunSearch
+from model.difference.facts import FAULT_OF, Fact, Kind
+from model.difference.over_ranges.calls import most_calls
+from model.difference.over_ranges.failures import in_doubt
+from model.difference.over_ranges.runs import AnyRun, Observed, RunSearch
 from model.difference.restating import former
+from model.difference.result import MostCalls
 from model.language import PropertyKind
 from model.parameters.budget import Budget
 from model.parameters.ranges.box import Box
@@ -23,9 +26,13 @@ from model.results.verdict import Outcome
 _Facts: TypeAlias = "Iterator[tuple[Fact, Sets]]"
 _ByOutcome: TypeAlias = "Mapping[Outcome, Sets]"
 
+_LEAST_WORK_FOR_CALLS: Final = 1.0
+"""The most calls change no verdict. So they get only as much work as the rest of the chart has taken, or this much."""
+
 
 def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram], budget: Budget) -> Chart[Fact]:
     """Each spec has a program for each path through its comparisons. Raises OutOfRoom, OutOfTime or OutOfWork."""
+    spent = budget.spent
     diagrams = Diagrams([*olds, *news][0], box, budget, lambda: None)
     before = [Outcomes(program, diagrams.shared_with(program), budget) for program in olds]
     after = [Outcomes(program, diagrams.shared_with(program), budget) for program in news]
@@ -33,16 +40,24 @@ def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram],
     in_old, in_new = some(old.sets for old in before), some(new.sets for new in after)
     names_before = {name for old in before for name in old.of}
     old_statements = set(map(former, names_before)) - names_before
+    paths = [_Paths(old, new) for old in before for new in after if (old.sets & new.sets).satisfiable()]
     found = itertools.chain(
         *(_of_one_spec(Kind.ONLY_OLD, old, old.of, old.sets & ~in_new) for old in before),
         *(_of_one_spec(Kind.ONLY_NEW, new, new.of.keys() - old_statements, new.sets & ~in_old) for new in after),
-        *(_of_both(old, new) for old in before for new in after),
+        *(path.facts() for path in paths),
     )
     facts: defaultdict[Fact, Sets] = defaultdict(lambda: diagrams.circuit.false)
     for fact, sets in found:
-        if fact.subject not in old_statements:  # `_of_property` has merged each with the new statement
+        if fact.subject not in old_statements:  # the facts of a property have merged each with the new statement
             facts[fact] |= sets
-    return Chart(box, diagrams, inhabited(facts), doubtful=some(side.doubtful for side in (*before, *after)))
+    with budget.trying_within(max(_LEAST_WORK_FOR_CALLS, budget.spent - spent)):
+        differing = facts[Fact(Kind.OLD_RUN)] | facts[Fact(Kind.NEW_RUN)]
+        costs = [cost for path in paths for cost in path.costs(differing)]
+        for fact, sets in [*costs, (Fact(Kind.COSTED), facts[Fact(Kind.BOTH)])]:
+            facts[fact] |= sets
+    unproved = (sets for fact, sets in facts.items() if fact.kind is Kind.PERHAPS_WORSE)
+    doubtful = some([*unproved, *(side.doubtful for side in (*before, *after))])
+    return Chart(box, diagrams, inhabited(facts), doubtful)
 
 
 def _of_one_spec(only: Kind, side: Outcomes, names: Iterable[str], sets: Sets) -> _Facts:
@@ -53,77 +68,111 @@ def _of_one_spec(only: Kind, side: Outcomes, names: Iterable[str], sets: Sets) -
         yield Fact(FAULT_OF[only], name), violating
 
 
-def _of_both(old: Outcomes, new: Outcomes) -> _Facts:
-    both = old.sets & new.sets
-    if not both.satisfiable():
-        return
-    yield Fact(Kind.BOTH), both
-    yield Fact(Kind.STATEMENT, (old, new)), both  # only a plain diff sees what these two paths declare differently
-    for name in old.of | new.of:
-        yield from ((Fact(kind, name), sets & both) for kind, sets in _of_property(name, old, new))
-    yield from _of_runs(old, new, both)
-    yield from ((Fact(Kind.OLD_CASE, key), sets & both) for key, sets in old.cases.items())
-    yield from ((Fact(Kind.NEW_CASE, key), sets & both) for key, sets in new.cases.items())
+class _Paths:
+    """One path of each spec through its comparisons, at the sets that take both."""
 
+    def __init__(self, old: Outcomes, new: Outcomes) -> None:
+        self._old: Final = old
+        self._new: Final = new
+        self._sets: Final = old.sets & new.sets
+        self._before: Final = Observed(old, new)
+        self._after: Final = Observed(new, old)
+        self._circuit: Final = old.search.graph.diagrams.circuit
 
-def _of_property(name: str, old: Outcomes, new: Outcomes) -> Iterator[tuple[Kind, Sets]]:
-    if name not in new.of:
-        yield Kind.REMOVED, old.of[name][Outcome.VIOLATED]
-        yield Kind.UNKNOWN, old.of[name][Outcome.UNKNOWN]
-        return
-    now: _ByOutcome = new.of[name]
-    yield Kind.VIOLATED_AS_STATED, now[Outcome.VIOLATED]
-    name_after = former(name) if former(name) in new.of.keys() - old.of.keys() else name
-    if name_after != name:
-        yield Kind.ONLY_AS_RESTATED, new.of[name_after][Outcome.VIOLATED] & ~now[Outcome.VIOLATED]
-        now = _worse(own=now, as_before=new.of[name_after])
-    yield Kind.HOLDS, now[Outcome.HOLDS]
-    yield Kind.VACUOUS, now[Outcome.VACUOUS]
-    yield Kind.UNKNOWN, now[Outcome.UNKNOWN]
-    if name not in old.of:
-        yield Kind.ADDED, now[Outcome.VIOLATED]
-        return
-    was = old.of[name]
-    healed = was[Outcome.VIOLATED] & (now[Outcome.HOLDS] | now[Outcome.VACUOUS])
-    yield Kind.UNKNOWN, was[Outcome.UNKNOWN]
-    yield Kind.STILL, was[Outcome.VIOLATED] & now[Outcome.VIOLATED]
-    yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
-    yield Kind.HEALED, healed
-    if healed.satisfiable():
-        yield from ((Kind.HOLLOW, healed & sets) for sets in _no_longer_tested(old, name, new, name_after))
+    def facts(self) -> _Facts:
+        """Yield all facts but the most calls."""
+        old, new = self._old, self._new
+        yield Fact(Kind.BOTH), self._sets
+        yield Fact(Kind.HINT, self), self._sets  # only a plain diff sees what these two paths declare differently
+        for name in old.of | new.of:
+            yield from ((Fact(kind, name), sets & self._sets) for kind, sets in self._of_property(name))
+        yield from self._of_runs()
+        for word, side in (("old", old), ("new", new)):
+            yield from ((Fact(Kind.HINT, (word, key)), sets & self._sets) for key, sets in side.cases.items())
+
+    def costs(self, differing: Sets) -> _Facts:
+        """Yield the most calls that change. They can only at the sets with ``differing`` runs."""
+        among = differing & self._sets
+        for name in dict.fromkeys(call[0] for call in (*self._before.calls, *self._after.calls)):
+            figures = itertools.product(most_calls(self._before, name, among), most_calls(self._after, name, among))
+            for (old, with_old), (new, with_new) in figures:
+                if old != new:
+                    yield Fact(Kind.CALLS, (name, MostCalls(old, new))), with_old & with_new
+
+    def _of_property(self, name: str) -> Iterator[tuple[Kind, Sets]]:
+        old, new = self._old, self._new
+        if name not in new.of:
+            yield Kind.REMOVED, old.of[name][Outcome.VIOLATED]
+            yield Kind.UNKNOWN, old.of[name][Outcome.UNKNOWN]
+            return
+        now: _ByOutcome = new.of[name]
+        yield Kind.VIOLATED_AS_STATED, now[Outcome.VIOLATED]
+        name_after = former(name) if former(name) in new.of.keys() - old.of.keys() else name
+        if name_after != name:
+            yield Kind.ONLY_AS_RESTATED, new.of[name_after][Outcome.VIOLATED] & ~now[Outcome.VIOLATED]
+            now = _worse(own=now, as_before=new.of[name_after])
+        yield Kind.HOLDS, now[Outcome.HOLDS]
+        yield Kind.VACUOUS, now[Outcome.VACUOUS]
+        yield from ((kind, now[Outcome.UNKNOWN]) for kind in (Kind.UNKNOWN, Kind.UNDECIDED))
+        if name not in old.of:
+            yield Kind.ADDED, now[Outcome.VIOLATED]
+            yield Kind.UNTESTED, now[Outcome.VACUOUS] if name in new.opened.required else self._circuit.false
+            return
+        was = old.of[name]
+        yield Kind.UNKNOWN, was[Outcome.UNKNOWN]
+        yield Kind.UNDECIDED, was[Outcome.UNKNOWN] & ~now[Outcome.HOLDS]
+        yield Kind.BROKE, (was[Outcome.HOLDS] | was[Outcome.VACUOUS]) & now[Outcome.VIOLATED]
+        healed = was[Outcome.VIOLATED] & (now[Outcome.HOLDS] | now[Outcome.VACUOUS])
+        yield Kind.HEALED, healed
+        yield from ((Kind.HOLLOW, healed & sets) for sets in self._lost_triggers(name, name_after, healed))
+        if name in new.opened.required:
+            yield from self._of_vacuity(name, (was[Outcome.HOLDS] | healed) & now[Outcome.VACUOUS], healed)
+        still = was[Outcome.VIOLATED] & now[Outcome.VIOLATED] & self._sets
+        if still.satisfiable():
+            yield Kind.STILL, still
+            yield from self._of_trend(name, still) if name_after == name else [(Kind.PERHAPS_WORSE, still)]
+
+    def _of_vacuity(self, name: str, untested: Sets, healed: Sets) -> Iterator[tuple[Kind, Sets]]:
+        yield Kind.UNTESTED, untested
+        (claim,) = (claim for claim in self._new.opened.machine.properties if claim.name == name)
+        if claim.kind is not PropertyKind.FINITELY_OFTEN:
+            yield Kind.BECAME_VACUOUS, untested
+            yield from ((kind, untested & healed) for kind in (Kind.EMPTIED, Kind.HOLLOW))
+
+    def _lost_triggers(self, name: str, name_after: str, healed: Sets) -> Iterator[Sets]:
+        """Yield the sets at which the new spec lacks a trigger that led to a violation."""
+        if not healed.satisfiable():
+            return
+        for claim in self._new.opened.program.live:
+            if claim.property.name == name_after and claim.property.kind is PropertyKind.LEADS_TO:
+                assert claim.trigger is not None
+                violated = self._old.search.violating_claims.get((name, claim.shown), self._circuit.false)
+                yield violated & ~self._new.search.having([claim.trigger])
+
+    def _of_trend(self, name: str, still: Sets) -> Iterator[tuple[Kind, Sets]]:
+        """The diagrams prove only that it is no worse. A plain diff must show that it is worse, or better."""
+        perhaps_worse = in_doubt(self._after, self._before, name, still)
+        yield Kind.PERHAPS_WORSE, perhaps_worse
+        yield Kind.BETTER, in_doubt(self._before, self._after, name, still & ~perhaps_worse)
+
+    def _of_runs(self) -> _Facts:
+        old, new, any_run = self._old, self._new, AnyRun(self._circuit)
+        sound = self._sets & ~self._circuit.some(old.search.violating.values())
+        loses_run = RunSearch(self._before, self._after, any_run).sets_with_a_run(self._sets)
+        gains_run = RunSearch(self._after, self._before, any_run).sets_with_a_run(self._sets)
+        variables = {frozenset(variable.name for variable in side.opened.machine.variables) for side in (old, new)}
+        yield Fact(Kind.EFFECT), loses_run | gains_run if len(variables) == 1 else self._sets
+        yield Fact(Kind.OLD_RUN), loses_run
+        yield Fact(Kind.NEW_RUN), gains_run
+        yield Fact(Kind.SOUND), sound
+        yield Fact(Kind.LOSES_RUN), sound & loses_run
+        yield Fact(Kind.GAINS_RUN), sound & gains_run
+        for action in old.opened.machine.actions:
+            fired, fires = (side.cases.get(("action", action.name), self._circuit.false) for side in (old, new))
+            yield Fact(Kind.LOSES_ACTION, action.name), sound & fired & ~fires
 
 
 def _worse(own: _ByOutcome, as_before: _ByOutcome) -> _ByOutcome:
     """As in a plain diff, the old statement decides unless it holds or the new one is violated."""
     is_own = own[Outcome.VIOLATED] | as_before[Outcome.HOLDS]
     return {outcome: is_own.ite(own[outcome], as_before[outcome]) for outcome in Outcome}
-
-
-def _no_longer_tested(old: Outcomes, name: str, new: Outcomes, name_after: str) -> Iterator[Sets]:
-    """Yield the sets at which the new spec lacks the premise of a property, or a trigger that led to its violation."""
-    kinds = {claim.name: claim.kind for claim in new.opened.machine.properties}
-    if kinds.get(name_after) is PropertyKind.FINITELY_OFTEN:
-        return  # ending the event is a right repair
-    if name_after in new.opened.required:
-        yield new.of[name_after][Outcome.VACUOUS]
-    for claim in new.opened.program.live:
-        if claim.property.name == name_after and claim.property.kind is PropertyKind.LEADS_TO:
-            assert claim.trigger is not None
-            violated = old.search.violating_claims.get((name, claim.shown), old.search.graph.none)
-            yield violated & ~new.search.having([claim.trigger])
-
-
-def _of_runs(old: Outcomes, new: Outcomes, both: Sets) -> _Facts:
-    graph = old.search.graph
-    sound = both & ~graph.diagrams.circuit.some(old.search.violating.values())
-    before, after = Observed(old, new), Observed(new, old)
-    loses_run = RunSearch(leader=before, follower=after).sets_with_a_run(both)
-    gains_run = RunSearch(leader=after, follower=before).sets_with_a_run(both)
-    yield Fact(Kind.OLD_RUN), loses_run
-    yield Fact(Kind.NEW_RUN), gains_run
-    yield Fact(Kind.SOUND), sound
-    yield Fact(Kind.LOSES_RUN), sound & loses_run
-    yield Fact(Kind.GAINS_RUN), sound & gains_run
-    for action in old.opened.machine.actions:
-        fired, fires = (side.cases.get(("action", action.name), graph.none) for side in (old, new))
-        yield Fact(Kind.LOSES_ACTION, action.name), sound & fired & ~fires

@@ -7,7 +7,7 @@ import functools
 import itertools
 import math
 from collections import deque
-from collections.abc import Collection, Container, Iterable, Iterator
+from collections.abc import Callable, Collection, Container, Iterable, Iterator
 from dataclasses import replace
 from typing import Final, TypeVar
 
@@ -45,6 +45,7 @@ class DrawnSearch:
 
     ``fired`` are the actions that fire at the given point. If a proof ``is_claimed`` for the whole space, every
     violation is a fault. Otherwise a `known_violation` is none, and neither are some stuck runs.
+    A ``judge`` takes the place of those rules: it gets the result at each point, and returns it with the faults.
     ``machine`` is the spec at the given point, ``derives_defaults`` is for `Trials`, and ``defaults`` for `Shape`.
     ``thresholds`` count as numbers that the spec mentions. Raises OutOfTime.
     """
@@ -63,13 +64,14 @@ class DrawnSearch:
         derives_defaults: bool = True,
         defaults: Point | None = None,
         thresholds: Collection[int] = (),
+        judge: Callable[[Found], Found] | None = None,
     ) -> None:
         self.finder: Final = finder
         self.budget: Final = finder.budget
         self.max_states: Final = max_states
         self._thresholds: Final = thresholds
         self.fired: Final = fired
-        self._is_claimed: Final = is_claimed
+        self._judge: Final = judge or (lambda found: found if is_claimed else self._without_excused(found))
         self.machine: Final = machine or finder.build(**finder.given).finish()
         self._visited: Final = {tuple(finder.given.values())}
         trials = Trials(finder.build, finder.given, self.machine, self.budget, derives_defaults=derives_defaults)
@@ -177,7 +179,7 @@ class DrawnSearch:
         for found in self.finder.visit(machine, point, wanted, self.max_states):
             violations = (violation for violation in found.violations if violation.name in wanted)
             found = replace(found, violations=with_missing_actions(violations, machine, found.fired, self.fired))
-            results.append(found if self._is_claimed else self._without_excused(found))
+            results.append(self._judge(found))
         return results
 
     def _without_excused(self, found: Found) -> Found:

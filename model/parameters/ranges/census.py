@@ -8,7 +8,6 @@ much, it takes the sets one by one.
 from __future__ import annotations
 
 import itertools
-import random
 from collections.abc import Iterable, Mapping, Set
 from typing import Final, Generic, Protocol
 
@@ -31,7 +30,9 @@ _COST_PER_STEP: Final = 2e-4
 _HOPELESS: Final = 3_600.0
 """If the diagrams run out of room, the sets are not taken one by one for longer than this."""
 _MAX_DOUBTFUL: Final = 500
-"""Up to this many sets with an invalid step are decided plainly. More keep the verdict UNKNOWN for liveness."""
+"""Up to this many sets that the diagrams leave in doubt are decided plainly. For a small spec, that takes a minute."""
+_SAMPLE_OF_DOUBTFUL: Final = 30
+"""Of more, most stay in doubt anyway. A sample still finds a fault that many of them have."""
 _RANDOM_SETS: Final = 2
 _SAMPLE: Final = 200
 """So many sets show roughly how many of a box a spec accepts."""
@@ -148,15 +149,15 @@ class Census(Cover[OpeningT], Generic[FactT, OpeningT]):
             for numbers in box.nearest_first():
                 self._cover_set(box.point(numbers))
             return
-        self._compare(chart, [*on_each_path, box.highest, *self._random_sets(chart)])
-        self._compare(chart, self.survey.examples(chart))
+        random_sets = chart.sample(chart.facts.get(self.survey.accepted, chart.diagrams.circuit.false), _RANDOM_SETS)
+        compared = self._compare(chart, [*on_each_path, box.highest, *random_sets])
+        compared += self._compare(chart, self.survey.examples(chart))
         self._record.add_rejected(box.count - chart.count_of_any)
-        doubtful = chart.diagrams.count(chart.doubtful)
-        if doubtful > _MAX_DOUBTFUL:
-            self._record.add_chart(chart)
-            return
-        self._record.add_chart(chart.without_doubtful())
-        for numbers in chart.members(chart.doubtful, range(doubtful)):
+        are_few = chart.diagrams.count(chart.doubtful) <= _MAX_DOUBTFUL
+        sample = chart.sample(chart.doubtful, _MAX_DOUBTFUL if are_few else _SAMPLE_OF_DOUBTFUL)
+        plainly = list(filter(chart.is_doubtful, dict.fromkeys([*compared, *sample])))
+        self._record.add_chart(chart.without(plainly))
+        for numbers in plainly:
             self._cover_set(box.point(numbers))
 
     def _chart(self, box: Box, found: OpeningT) -> Chart[FactT] | None:
@@ -170,20 +171,16 @@ class Census(Cover[OpeningT], Generic[FactT, OpeningT]):
                 raise OutOfRoom(str(limit) if isinstance(limit, OutOfRoom) else OUT_OF_MEMORY) from None
         return None
 
-    def _random_sets(self, chart: Chart[FactT]) -> list[Numbers]:
-        if not (count := chart.count(self.survey.accepted)):
-            return []
-        draw = random.Random(0).randrange
-        return chart.members(chart.facts[self.survey.accepted], [draw(count) for _ in range(_RANDOM_SETS)])
-
-    def _compare(self, chart: Chart[FactT], sets: Iterable[Numbers]) -> None:
-        """Raise Differs unless both routes give the same facts at these sets."""
+    def _compare(self, chart: Chart[FactT], sets: Iterable[Numbers]) -> list[Numbers]:
+        """Raise Differs unless both routes give the same facts at these sets, and return them."""
+        compared = []
         for numbers in sets:
             point = chart.box.point(numbers)
             differing = self._try(point) ^ chart.facts_of([numbers])[0]
-            is_doubtful = (chart.doubtful & chart.diagrams.only(numbers)).satisfiable()
-            if not is_doubtful and any(map(self.survey.is_exact, differing)):
+            if not chart.is_doubtful(numbers) and any(map(self.survey.is_exact, differing)):
                 raise Differs(point)
+            compared.append(numbers)
+        return compared
 
 
 def _accepted_share(box: Box, found: Opening) -> float:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import random
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -20,7 +21,7 @@ FactT = TypeVar("FactT", bound=Hashable)
 
 @dataclass(frozen=True)
 class Chart(Generic[FactT]):
-    """The ``facts`` are exact, apart from the ``doubtful`` sets, in which a run stops at an invalid step."""
+    """The ``facts`` are exact, apart from the ``doubtful`` sets, which only a plain search can decide."""
 
     box: Box
     diagrams: Diagrams
@@ -37,10 +38,20 @@ class Chart(Generic[FactT]):
         """The number of sets that have a fact."""
         return self.diagrams.count(self.diagrams.circuit.some(self.facts.values()))
 
-    def without_doubtful(self) -> Chart[FactT]:
+    def is_doubtful(self, numbers: Numbers) -> bool:
+        """Whether this set is."""
+        return (self.doubtful & self.diagrams.only(numbers)).satisfiable()
+
+    def without(self, members: Iterable[Numbers]) -> Chart[FactT]:
         """The chart of the other sets."""
-        facts = {fact: sets & ~self.doubtful for fact, sets in self.facts.items()}
-        return Chart(self.box, self.diagrams, inhabited(facts), self.diagrams.circuit.false)
+        others = ~self.diagrams.circuit.some(map(self.diagrams.only, members))
+        facts = {fact: sets & others for fact, sets in self.facts.items()}
+        return Chart(self.box, self.diagrams, inhabited(facts), self.doubtful & others)
+
+    def sample(self, sets: Sets, size: int) -> list[Numbers]:
+        """All of ``sets`` if there are at most ``size``, and else so many seeded draws."""
+        count, draw = self.diagrams.count(sets), random.Random(0).randrange
+        return self.members(sets, range(count) if count <= size else [draw(count) for _ in range(size)])
 
     def members(self, sets: Sets, places: Iterable[int]) -> list[Numbers]:
         """Of ``sets`` in some fixed order, those at these ``places``."""

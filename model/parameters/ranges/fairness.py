@@ -18,7 +18,7 @@ from model.semantics.liveness import counted_instances, demands
 
 
 @dataclass(frozen=True, slots=True)
-class _Need:
+class Need:
     """The loop of a violating run takes a step of ``instances``, or else has states that are ``excused``.
 
     If the need ``is_strong``, all its states must be excused. Otherwise one is enough. For fairness, a state is
@@ -31,6 +31,19 @@ class _Need:
     is_strong: bool
 
 
+@dataclass(frozen=True, slots=True)
+class FailingRuns:
+    """A run violates a claim if it goes from one of the ``starts`` through ``doomed`` states into a loop of ``hull``.
+
+    That loop meets all ``needs``.
+    """
+
+    starts: States
+    doomed: States
+    hull: States
+    needs: Sequence[Need]
+
+
 class Fairness:
     """The fair runs of ``graph``."""
 
@@ -40,30 +53,36 @@ class Fairness:
         self._instances: Final = Semantics(machine).instances
         self._circuit: Final = graph.diagrams.circuit
 
-    def violating(self, claim: LiveClaim) -> Sets:
-        """The sets at which a fair run violates ``claim``."""
-        graph = self._graph
-
-        def lacks_goal(state: int) -> Sets:
-            return ~graph.where(claim.goal, state)
-
+    def needs(self, claim: LiveClaim) -> list[Need]:
+        """What the loop of a run must meet to violate ``claim``."""
         asked = demands(self._machine, self._instances, claim.property.fairness)
-        needs = [_Need(demand.instances, self._disabled(demand.instances), demand.strong) for demand in asked]
+        needs = [Need(demand.instances, self._disabled(demand.instances), demand.strong) for demand in asked]
         if claim.property.kind is PropertyKind.FINITELY_OFTEN:
-            region = graph.reached
-            needs.append(_Need(counted_instances(self._instances, claim.property), lacks_goal, is_strong=False))
-        else:
-            region = graph.within(graph.reached, lacks_goal)
-        doomed = graph.before(self._fair_hull(region, needs), region)
+            counted = counted_instances(self._instances, claim.property)
+            needs.append(Need(counted, self._lacking_goal(claim), is_strong=False))
+        return needs
+
+    def failing_runs(self, claim: LiveClaim) -> FailingRuns:
+        """The fair runs that violate ``claim``."""
+        graph, needs = self._graph, self.needs(claim)
+        is_recurrent = claim.property.kind is PropertyKind.FINITELY_OFTEN
+        region = graph.reached if is_recurrent else graph.within(graph.reached, self._lacking_goal(claim))
+        hull = self._fair_hull(region, needs)
+        doomed = graph.before(hull, region)
         if (trigger := claim.trigger) is None:
-            return graph.union(graph.within(doomed, lambda state: graph.initial.get(state, graph.none)))
-        return graph.union(graph.within(doomed, lambda state: graph.where(trigger, state)))
+            starts = graph.within(doomed, lambda state: graph.initial.get(state, graph.none))
+        else:
+            starts = graph.within(doomed, lambda state: graph.where(trigger, state))
+        return FailingRuns(starts, doomed, hull, needs)
+
+    def _lacking_goal(self, claim: LiveClaim) -> Callable[[int], Sets]:
+        return lambda state: ~self._graph.where(claim.goal, state)
 
     def _disabled(self, instances: Collection[int]) -> Callable[[int], Sets]:
         successors = self._graph.successors
         return lambda state: ~self._circuit.some(edge.sets for edge in successors[state] if edge.instance in instances)
 
-    def _fair_hull(self, region: States, needs: Sequence[_Need]) -> States:
+    def _fair_hull(self, region: States, needs: Sequence[Need]) -> States:
         """The states of every loop in ``region`` that meets all ``needs``, and some from which a path leads to one."""
         # A run may stay in a state for ever, if that alone meets every need.
         resting = self._graph.within(region, lambda state: self._circuit.every(need.excused(state) for need in needs))
@@ -85,7 +104,7 @@ class Fairness:
                     del hull[state]
         return hull
 
-    def _able_to_meet(self, need: _Need, hull: States) -> States:
+    def _able_to_meet(self, need: Need, hull: States) -> States:
         graph = self._graph
 
         def meets(state: int) -> Sets:

@@ -44,7 +44,7 @@ class StateGraph:
         program = opened.program
         self._guards: Final = [program.graph.both(instance.conjuncts) for instance in program.instances]
         self.successors: Final[dict[int, list[Edge]]] = {}
-        self.idle_steps: Final[dict[int, list[Edge]]] = {}
+        self._idle_steps: Final[dict[int, list[Edge]]] = {}
         """The valid steps that change nothing. No property sees them, but a comparison of runs does."""
         self._predecessors: Final[defaultdict[int, list[Edge]]] = defaultdict(list)
         self._events: Final[defaultdict[int, States]] = defaultdict(dict)
@@ -54,7 +54,16 @@ class StateGraph:
 
     def occurring(self, event: int) -> Sets:
         """The sets at which the violation with this number occurs."""
-        return self.union(self.within(self._events[event], self.reached.__getitem__))
+        return self.union(self.with_event(event))
+
+    def with_event(self, event: int) -> States:
+        """The reached states in which or from which the violation with this number occurs."""
+        return self.within(self._events[event], self.reached.__getitem__)
+
+    def unable_to_reach(self, goal: Node) -> States:
+        """The reached states from which no path leads to ``goal``."""
+        able = self.before(self.satisfying(goal), self.reached)
+        return self.within(self.reached, lambda state: ~able.get(state, self.none))
 
     def satisfying(self, condition: Node) -> States:
         """The reached states in which ``condition`` is true."""
@@ -63,6 +72,14 @@ class StateGraph:
     def before(self, targets: States, inside: States) -> States:
         """``targets``, and the states from which a path ``inside`` leads to one."""
         return self._closure(targets, self._predecessors.__getitem__, inside)
+
+    def after(self, sources: States) -> States:
+        """``sources``, which must be reached, and the states to which a path leads from one."""
+        return self._closure(sources, self.successors.__getitem__)
+
+    def steps(self, state: int) -> list[Edge]:
+        """The valid steps from a reached state, also those that change nothing."""
+        return [*self.successors[state], *self._idle_steps.get(state, ())]
 
     def within(self, states: States, sets_at: Callable[[int], Sets]) -> States:
         """``states``, each for only those sets that ``sets_at`` gives."""
@@ -138,7 +155,7 @@ class StateGraph:
                 steps += self._steps(state, instance, guard)
         edges = self.successors[state] = [step for step in steps if step.other != state]
         if len(edges) < len(steps):
-            self.idle_steps[state] = [step for step in steps if step.other == state]
+            self._idle_steps[state] = [step for step in steps if step.other == state]
         for edge in edges:
             self.diagrams.count_item()
             self._predecessors[edge.other].append(edge._replace(other=state))

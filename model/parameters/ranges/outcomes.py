@@ -12,7 +12,6 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Set
 from typing import Final, NamedTuple
 
 from model.language import PropertyKind
-from model.language.terms.properties import DOES_NOT_APPLY
 from model.lowering.validity import Undecided
 from model.parameters.budget import Budget
 from model.parameters.points import Point
@@ -28,7 +27,8 @@ from model.parameters.ranges.program import OpenProgram
 from model.parameters.ranges.question import Question
 from model.parameters.ranges.symbolic import SymbolicSearch
 from model.parameters.ranges.trivial import checking_nothing
-from model.results.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict
+from model.results.merging import bare_outcome
+from model.results.verdict import Outcome, Verdict
 
 
 class Result(NamedTuple):
@@ -39,13 +39,6 @@ class Result(NamedTuple):
 
 
 ACCEPTED: Final = Result("", Outcome.HOLDS)
-
-
-def outcome_of(result: PropertyVerdict) -> Outcome:
-    """The outcome of a plain check, as the diagrams would have it. They know nothing of excuses and likely slips."""
-    if result.how == DOES_NOT_APPLY:
-        return Outcome.VACUOUS
-    return Outcome.HOLDS if AS_WRITTEN in result.how else result.outcome
 
 
 class Outcomes:
@@ -111,7 +104,7 @@ class OutcomeSurvey:
         charge(machine, verdict, budget)
         require_complete(verdict)
         self.costs.add(budget.spent - before, verdict.coverage.transitions)
-        return {ACCEPTED, *(Result(result.name, outcome_of(result)) for result in verdict.properties)}
+        return {ACCEPTED, *(Result(result.name, bare_outcome(result)) for result in verdict.properties)}
 
     def open(self, box: Box, *, assuming: bool) -> Opened:
         question = self._question if assuming else self._question.without_assumption

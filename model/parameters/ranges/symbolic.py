@@ -98,14 +98,12 @@ class SymbolicSearch:
             if event.is_violation:
                 yield event.name, graph.occurring(number)
         for name, goal in program.possible:
-            able = graph.before(graph.satisfying(goal), graph.reached)
-            unable = {state: sets & ~able.get(state, graph.none) for state, sets in graph.reached.items()}
-            yield name, graph.union(unable)
+            yield name, graph.union(graph.unable_to_reach(goal))
         fairness = Fairness(graph, program.machine)
         for name in dict.fromkeys(claim.property.name for claim in program.live):
             self._budget.tell(f"checking {name} in {len(graph.reached):,} states of many sets at once")
             claims = (claim for claim in program.live if claim.property.name == name)
-            by_claim = {(name, claim.shown): fairness.violating(claim) for claim in claims}
+            by_claim = {(name, claim.shown): graph.union(fairness.failing_runs(claim).starts) for claim in claims}
             self.violating_claims.update(by_claim)
             sets = self._diagrams.circuit.some(by_claim.values())
             self.undecided[name] = sets & self._invalid

@@ -13,13 +13,14 @@ from typing import Final
 
 from model.language import Property, PropertyKind
 from model.language.terms.open_values import term_of
-from model.lowering.ground import Graph, Node, parts
+from model.lowering.ground import Graph, parts
 from model.lowering.trivial import GOALS, demanded, is_audited, may_be_valid
 from model.lowering.validity import counterexample
 from model.parameters.budget import Budget
 from model.parameters.ranges.circuit import Sets
 from model.parameters.ranges.graph import StateGraph
 from model.parameters.ranges.program import OpenProgram
+from model.results.node import Node
 
 _COST_PER_NODE: Final = 5e-5
 """To put a question to z3, which takes longer than its answer."""

@@ -10,9 +10,9 @@ import pytest
 import gangproof
 from gangproof import Between, Outcome, cli
 from gangproof.runtime.errors import UsageError
-from model.difference.over_ranges import doubts
+from model.difference.over_ranges import survey
 from model.language import Machine, Sort, after, all_, implies, ite, require, sum_
-from model.parameters.ranges import rows
+from model.parameters.ranges import census, rows
 
 pytestmark = pytest.mark.extended
 
@@ -100,9 +100,10 @@ def test_a_repair_that_breaks_another_property_is_told_at_the_nearest_set():
 
 def test_a_repair_that_turns_the_waiting_jobs_away_is_not_called_a_success():
     found = changed("strict", "rejecting")
-    assert counts(found, "starts") == {"healed": STUCK, "hollow": STUCK}
+    none_accepted = sum(min(sizes) == quota for *sizes, quota in SETS)
+    assert counts(found, "starts") == {"healed": STUCK, "hollow": STUCK, "became_vacuous": none_accepted}
     assert found.label == "NO WORSE"
-    assert "trigger" in found.reason
+    assert "no longer tested" in found.reason
     assert "trigger" in changed("strict", "rejecting", size=(1, 3), quota=3).reason
 
 
@@ -152,7 +153,7 @@ def test_the_lengths_follow_a_size_with_a_range():
 
 def test_a_range_may_be_for_one_side():
     found = gangproof.diff(pool, new_parameters={"quota": Between(1, 8)}, rule="strict")
-    assert counts(found, "starts") == {"broke": 1}
+    assert counts(found, "starts") == {"broke": 1, "became_vacuous": 1}
     assert found.ranges.one_sided == {"quota": "new"}
     with pytest.raises(UsageError, match="another range"):
         gangproof.diff(pool, old_parameters={"quota": Between(1, 2)}, new_parameters={"quota": Between(1, 8)})
@@ -183,7 +184,7 @@ def test_an_assumption_leaves_out_the_same_sets_on_both_sides(rule):
     ],
 )
 def test_bad_input_is_refused(options, cause):
-    with pytest.raises(gangproof.errors.UserError, match=cause):
+    with pytest.raises(gangproof.UserError, match=cause):
         changed("strict", "right", **options)
 
 
@@ -264,7 +265,9 @@ def test_ending_an_event_that_repeated_is_a_right_repair(most):
 def test_rows_have_each_set():
     table = changed("strict", "lax").rows()
     assert [(*row["size"], row["quota"]) for row in table] == SETS
-    assert Counter(row["within_quota"] for row in table) == {"broke": OVERFULL, "holds": len(SETS) - OVERFULL}
+    all_fit = sum(sum(sizes) <= quota for *sizes, quota in SETS)
+    words = Counter(row["within_quota"] for row in table)
+    assert words == {"broke": OVERFULL, "vacuous": all_fit, "holds": len(SETS) - OVERFULL - all_fit}
     table = gangproof.check(pool, rule="strict", **BOX).rows()
     assert [row["starts"] == "violated" for row in table] == [quota in sizes for *sizes, quota in SETS]
 
@@ -352,7 +355,10 @@ def test_rejecting_a_set_that_had_no_fault_is_a_cost_also_for_a_variation_alone(
 
 def test_a_property_whose_premise_no_longer_occurs_is_not_called_a_success():
     found = edited("silent")
-    assert (found.label, counts(found, "within_limit")) == ("NO WORSE", {"healed": 36, "hollow": 36})
+    assert (found.label, counts(found, "within_limit")) == (
+        "NO WORSE",
+        {"healed": 36, "hollow": 36, "became_vacuous": 36},
+    )
 
 
 def test_a_set_that_the_old_spec_rejects_is_repeated_with_check():
@@ -587,7 +593,7 @@ def looser_in_one_set(a: int = 2, b: int = 3):
 def test_one_set_with_an_unchecked_old_statement_is_found(monkeypatch):
     assert gangproof.diff(with_spare, looser_in_one_set, a=7, b=1).outcome is Outcome.VACUOUS
     assert gangproof.diff(with_spare, looser_in_one_set, **GRID).outcome is Outcome.VACUOUS
-    monkeypatch.setattr(doubts, "_MAX_TRIED", 2)
+    monkeypatch.setattr(survey, "_MAX_SOUGHT", 2)
     assert gangproof.diff(with_spare, looser_in_one_set, **GRID).outcome is Outcome.UNKNOWN
 
 
@@ -657,3 +663,108 @@ def test_no_base_is_guessed_for_a_rejected_set_if_the_variation_computes_its_val
     # At spare=3 the base would have the limit 6, and no fault. With the default limit of 3, it has two.
     found = gangproof.diff(variation, steps=Between(1, 5), spare=Between(0, 3))
     assert (found.ranges.covered.searched, found.ranges.only_old) == (15, 0)
+    assert "name both specs" in found.reason
+
+
+def test_a_goal_that_some_sets_lose_is_in_the_headline():
+    def with_goal(**values):
+        new = gangproof.vary(counter, limit=9, **values)
+
+        @new.sometimes
+        def reports():
+            return new.state.is_reported
+
+        return new
+
+    def quiet(**values):
+        new = with_goal(**values)
+        return new.add_guard("report", lambda: new.state.count == 5)
+
+    found = gangproof.diff(with_goal, quiet, steps=Between(1, 9))
+    assert (found.outcome, counts(found, "reports")) == (Outcome.HOLDS, {"became_vacuous": 8})
+    assert "reports in 8 sets" in found.reason
+
+
+def test_a_remaining_violation_is_kept_beside_an_undecided_set():
+    def spec(steps: int = 2, limit: int = 1, is_new: bool = False):
+        m = counter(steps, limit)
+        m.scope("long", "Many steps.", steps=9)
+        return m
+
+    for options in ({"steps": Between(2, 9)}, {"scopes": True}):
+        found = gangproof.diff(spec, new_parameters={"is_new": True}, max_states=6, **options)
+        assert (found.outcome, found.still_violated) == (Outcome.UNKNOWN, ("within_limit",))
+        assert found["within_limit"].new.trace is not None
+
+
+def leaky(size: int = 2, quota: int = 5, slack: int = 1, leak: int = 0) -> Machine:
+    """`small` exceeds the quota by the slack. With a leak, so does `large`, but only at one size."""
+    m = Machine("leaky")
+    used = m.scalar("used", range(20), init=0)
+
+    @m.action
+    def small():
+        require(used < quota + slack)
+        used.next = used + 1
+
+    @m.action
+    def large():
+        require(used == 0, used + size <= quota + ite(used + size == 7, leak, 0))
+        used.next = size
+
+    @m.terminal
+    def ended():
+        return used > 0
+
+    @m.always
+    def within_quota():
+        return used <= quota
+
+    return m
+
+
+@pytest.mark.parametrize("most_doubtful", [500, 0])
+def test_a_property_is_worse_if_it_is_worse_in_one_set(most_doubtful, monkeypatch):
+    monkeypatch.setattr(census, "_MAX_DOUBTFUL", most_doubtful)
+    box = {"size": Between(1, 9), "quota": Between(1, 9)}
+    found = gangproof.diff(leaky, new_parameters={"leak": 1}, **box)
+    assert (found.label, found.worse, counts(found, "within_quota")) == (
+        "WORSE",
+        ("within_quota",),
+        {"still": 81, "worse": 1},
+    )
+    assert found.part_with(found["within_quota"].new).point == {"size": 7, "quota": 6}
+    assert found.most_calls["large"] == (0, 1)
+    assert gangproof.to_json(found)["ranges"]["costs"]["large"] == {"at": {"size": 7, "quota": 6}, "sets": 1}
+    repaired = gangproof.diff(leaky, old_parameters={"leak": 1}, **box)
+    assert (repaired.label, repaired.outcome) == ("BETTER", Outcome.HOLDS)
+
+
+def test_sets_that_nothing_has_proved_no_worse_make_the_answer_unknown(monkeypatch):
+    def with_metric(**values):
+        new = gangproof.vary(leaky, **values)
+        is_seen = new.scalar("is_seen", bool, init=False)
+
+        @new.action
+        def look():
+            require(~is_seen)
+            is_seen.next = True
+
+        return new
+
+    box = {"size": Between(1, 4), "quota": Between(1, 9)}
+    monkeypatch.setattr(census, "_DIAGRAMS_SHARE", 1e9)
+    assert gangproof.diff(with_metric, **box).outcome is Outcome.HOLDS
+    monkeypatch.setattr(census, "_MAX_DOUBTFUL", 10)
+    monkeypatch.setattr(census, "_SAMPLE_OF_DOUBTFUL", 2)
+    found = gangproof.diff(with_metric, **box)
+    assert found.outcome is Outcome.UNKNOWN
+    assert 0 < counts(found, "within_quota")["perhaps_worse"] < 36
+
+
+def test_a_report_states_the_options_and_the_assumption(tmp_path):
+    rule = "sum(size) != quota + 1"
+    words = ["diff", f"{__file__}:pool", "size=1..3", "quota=1..4", "--new", "rule=lax", "--assume", rule]
+    assert cli.run([*words, "--junit", str(tmp_path / "a.xml"), "--sarif", str(tmp_path / "a.sarif")]) == 0
+    assert shlex.join(words) in (tmp_path / "a.xml").read_text()
+    assert rule in json.loads((tmp_path / "a.sarif").read_text())["runs"][0]["properties"]["assumptions"][0]

@@ -10,6 +10,8 @@ from hypothesis import strategies as st
 import gangproof
 from gangproof import Between, Outcome
 from gangproof.runtime.errors import UserError
+from model.difference.over_ranges import symbolic
+from model.difference.result import Trend
 from model.language import SpecError, choose, require
 from model.parameters.ranges import census
 from model.semantics import Semantics
@@ -18,7 +20,9 @@ from tests.helpers.model.range_specs import BOX, Job, recipes, spec_of
 RANGES = {"size": (Between(1, 2), Between(-1, 1)), "limit": Between(1, 3)}
 POINTS = [BOX.point(numbers) for numbers in itertools.product(*BOX.ranges.values())]
 EDITED = ["start", "stop", "refund", "claim", "goal", "trigger", "end", "rejects", "spend", "initial", "fairness"]
-WORDS = {(True, False): "healed", (False, True): "broke", (True, True): "still violated"}
+SELECTIONS = [None, "safe,reached", "steady,reachable", "arrives,passes", "answers,settles"]
+OF_TREND = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse"}
+IN_TABLE = ["healed", "broke", "worse", "perhaps worse", "still violated", "unknown"]
 
 
 def declared(recipe, extra=None):
@@ -57,73 +61,129 @@ def accepts(spec, point):
         return False
 
 
+def word_of(change):
+    """What the manual says of a property in a row, from the plain diff alone."""
+    old, new = change.old.outcome, change.new.outcome
+    if Outcome.UNKNOWN in (old, new):
+        return "unknown"
+    if new is Outcome.VIOLATED:
+        return OF_TREND.get(change.trend, "still violated") if old is Outcome.VIOLATED else "broke"
+    is_repair = new is Outcome.HOLDS or change.new.kind == "finitely_often"
+    return "healed" if old is Outcome.VIOLATED and is_repair else new.value
+
+
 def row_of(point, found):
-    """What the manual says of a row, from the plain diff alone."""
     had_fault = any(change.old.outcome is Outcome.VIOLATED for change in found.properties)
     row = {**point, "old_had_fault": had_fault, "loses_run": not had_fault and found.only_old.trace is not None}
     row["gains_run"] = not had_fault and found.only_new.trace is not None
     row["lost_actions"] = () if had_fault else tuple(sorted(found.old.coverage.fired - found.new.coverage.fired))
-    for change in found.properties:
-        outcomes = (change.old.outcome, change.new.outcome)
-        word = WORDS.get(tuple(outcome is Outcome.VIOLATED for outcome in outcomes), "fine")
-        row[change.name] = "unknown" if Outcome.UNKNOWN in outcomes else word
-    return row
+    return row | {change.name: word_of(change) for change in found.properties}
 
 
-def compare(old, new, monkeypatch):
+def outcome_of(changes):
+    """A fault in any set counts, and so does a use in any."""
+    outcomes = {change.outcome for change in changes}
+    if any(change.new.outcome in (Outcome.HOLDS, Outcome.VIOLATED) for change in changes):
+        outcomes.discard(Outcome.VACUOUS)
+    return worst(outcomes)
+
+
+def worst(outcomes):
+    return next((bad for bad in (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS) if bad in outcomes), Outcome.HOLDS)
+
+
+def compare_headline(found, plain, admitted):
+    """``admitted`` are the properties that fail in a set which only the new spec accepts."""
+    outcomes = set()
+    for name in (change.name for change in found.properties):
+        changes = [one[name] for one in plain]
+        words = set(map(word_of, changes))
+        outcome = Outcome.VIOLATED if name in admitted else outcome_of(changes)
+        outcomes.add(outcome)
+        assert found[name].outcome is outcome
+        assert (name in found.broke) == ("broke" in words or name in admitted)
+        if name not in found.broke:
+            assert (name in found.worse) == ("worse" in words)
+            assert (name in found.still_violated) == any(change.is_still_violated for change in changes)
+        if name in found.healed:
+            assert words <= {"healed", "holds", "vacuous", "unknown"}
+        if name in found.better:
+            assert any(name in one.better for one in plain)
+        is_lost_somewhere = any(name in one.became_vacuous and one[name].new.kind != "finitely_often" for one in plain)
+        is_news = name in (*found.broke, *found.still_violated) or is_lost_somewhere
+        if is_news and name in found.new.selected:  # a headline lists only a few of many
+            assert name in found.reason
+    fired = set().union(*(one.new.coverage.fired for one in plain))
+    never_run = {part for one in plain for part in one.never_run if part not in fired}
+    assert {part for part in never_run if "when block" not in part} <= set(found.never_run) <= never_run
+    assert found.outcome is worst({*outcomes, Outcome.VACUOUS if found.never_run else Outcome.HOLDS})
+
+
+def compare_costs(found, plain):
+    for action, figures in found.most_calls.items():
+        increases = [one.most_calls[action].increase for one in plain]
+        assert figures.increase == (max(increases) if max(increases) > 0 else min(increases))
+        if figures.increase:
+            assert found.ranges.sets_like(action, figures) == sum(own * figures.increase > 0 for own in increases)
+
+
+def compare(old, new, only, monkeypatch):
     """Return the kinds of finding that some sets have, and others do not."""
     accepted = [(point, accepts(old, point), accepts(new, point)) for point in POINTS]
-    plain = [(point, gangproof.diff(old, new, **point)) for point, *both in accepted if all(both)]
-    if not plain:
+    points = [point for point, *both in accepted if all(both)]
+    if not points:
         with pytest.raises(UserError, match="no set"):
             gangproof.diff(old, new, **RANGES)
         return set()
-    rows = [row_of(point, found) for point, found in plain]
+    plain = [gangproof.diff(old, new, only=only, **point) for point in points]
+    alone = (gangproof.check(new, only=only, **point) for point, before, after in accepted if after and not before)
+    admitted = {result.name for one in alone for result in one.properties if result.outcome is Outcome.VIOLATED}
+    rows = list(map(row_of, points, plain))
     words = Counter(item for row in rows for item in row.items())
-    hollow = Counter(
-        change.name
-        for (_, found), row in zip(plain, rows, strict=True)
-        for change in found.properties
-        if row[change.name] == "healed"
-        and change.new.kind != "finitely_often"
-        and (
-            change.has_lost_a_trigger
-            or (change.new.outcome is Outcome.VACUOUS and "checks nothing" not in change.new.how)
-        )
-    )
+    monkeypatch.setattr(symbolic, "_LEAST_WORK_FOR_CALLS", 1e9)
     for share in (1e9, 0):  # the diagrams never give up, or at once
         monkeypatch.setattr(census, "_DIAGRAMS_SHARE", share)
-        found = gangproof.diff(old, new, **RANGES)
+        found = gangproof.diff(old, new, only=only, **RANGES)
         counts = gangproof.to_json(found)["ranges"]
         assert found.ranges.ended_by is None
         assert (counts["sets"], counts["searched"]) == (len(POINTS), len(plain))
         assert counts["only_old"] == sum(before and not after for _, before, after in accepted)
         assert counts["only_new"] == sum(after and not before for _, before, after in accepted)
         assert counts["loses_run"] == words["loses_run", True]
-        for change in found.properties:
-            own = counts["changes"].get(change.name, Counter())
-            expected = [words[change.name, word] for word in (*WORDS.values(), "unknown")]
-            assert [own[key] for key in ("healed", "broke", "still", "unknown")] == expected
-            assert own["hollow"] == hollow[change.name]
-            assert (change.name in found.broke) == bool(own["broke"] or own["admitted"])
-            if change.name not in found.broke and not own["unknown"]:
-                assert (change.name in found.still_violated) == bool(own["still"])
-        fine = {"holds": "fine", "vacuous": "fine"}
-        assert [{key: fine.get(value, value) for key, value in row.items()} for row in found.rows()] == rows
+        assert found.rows() == rows
+        (_, *headings), table = found.ranges.table
+        cells = {
+            (name, heading): int(count) for name, *row in table for heading, count in zip(headings, row, strict=True)
+        }
+        for name in (change.name for change in found.properties):
+            assert [cells.get((name, word), 0) for word in IN_TABLE] == [words[name, word] for word in IN_TABLE]
+            healed = [one[name] for one in plain if one[name].old.outcome is Outcome.VIOLATED]
+            healed = [change for change in healed if word_of(change) in ("healed", "vacuous")]
+            hollow = [change for change in healed if change.has_lost_a_trigger or word_of(change) == "vacuous"]
+            own = counts["changes"].get(name, Counter())
+            assert (own["healed"], own["hollow"]) == (len(healed), len(hollow))
+        compare_headline(found, plain, admitted)
+        compare_costs(found, plain)
     return {word if isinstance(word, str) else key for (key, word), count in words.items() if count < len(rows)}
 
 
 @pytest.mark.parametrize(
-    "examples", [pytest.param(6, marks=pytest.mark.extended), pytest.param(60, marks=pytest.mark.slow)]
+    "examples", [pytest.param(6, marks=pytest.mark.extended), pytest.param(40, marks=pytest.mark.slow)]
 )
 def test_both_routes_agree_with_a_plain_diff_of_each_set(examples, monkeypatch):
     depending = set()
 
     @settings(max_examples=examples, phases=[Phase.generate])  # one example takes some seconds
-    @given(recipes, recipes, st.sets(st.sampled_from(EDITED), max_size=3), st.sampled_from([None, "guard", "idle"]))
-    def agree(recipe, other, edited, extra):
+    @given(
+        recipes,
+        recipes,
+        st.sets(st.sampled_from(EDITED), max_size=3),
+        st.sampled_from([None, "guard", "idle"]),
+        st.sampled_from(SELECTIONS),
+    )
+    def agree(recipe, other, edited, extra, only):
         changed = recipe | {key: other[key] for key in edited}
-        depending.update(compare(declared(recipe), declared(changed, extra), monkeypatch))
+        depending.update(compare(declared(recipe), declared(changed, extra), only, monkeypatch))
 
     agree()
     # Otherwise a search that ignores the values would pass.

@@ -1,0 +1,175 @@
+"""``diff --draws``: seeks a set of other sizes and values at which the change makes something worse.
+
+It is the campaign of ``check --draws`` on the new spec, with another judge. A violation at a drawn set is a fault only
+if a plain diff of that set says so. A new spec that violates nothing there needs no diff, so green draws cost no more
+than those of `check`.
+"""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from gangproof.designs.check.draws import keeps_no_state, search_around
+from gangproof.designs.diff.repeating import diff_command
+from gangproof.designs.diff.sides import Side
+from gangproof.designs.selection import restricted_difference
+from gangproof.designs.spec_functions import base_of
+from gangproof.designs.specs import Instance
+from gangproof.runtime.deadline import OutOfTime
+from model.difference import Difference
+from model.difference.over_ranges.plain import COST_TO_COMPARE, Compare
+from model.difference.result import DRAWN
+from model.difference.scopes import uncompared
+from model.difference.tally import as_newly_accepted, summary_of
+from model.language import Machine
+from model.language.terms.components import Scope
+from model.parameters.budget import Budget
+from model.parameters.building import Failure, machine_at
+from model.parameters.draws.campaign import Campaign, Fault
+from model.parameters.draws.counterexamples import Found
+from model.parameters.draws.faults import with_missing_actions
+from model.parameters.draws.search import DrawnSearch
+from model.parameters.ranges.one_set import Rejection, charge, search_set
+from model.results.drawn import Draws, UndeclaredViolation
+from model.results.main_properties import main_properties
+from model.results.verdict import Outcome
+from specs._support.families import builder
+
+_MAX_STATES: Final = 50_000
+"""Of either spec, at a set that violates only what both specs violate at the declared sizes too."""
+_MAX_STATES_AT_A_FAULT: Final = 1_000_000
+"""At a set with a further violation. The old spec must be searched to the end, to show that it lacks that."""
+
+
+class ChangeDrawing:
+    """The draws around ``instance``, which is the new spec at the main set.
+
+    ``compare`` is the plain diff of all properties, and ``names`` are those that count, if not all do.
+    """
+
+    _search: DrawnSearch
+
+    def __init__(
+        self, sides: Sequence[Side], instance: Instance, declared: Difference, compare: Compare, names: Sequence[str]
+    ) -> None:
+        self._sides: Final = sides
+        self._instance: Final = instance
+        self._declared: Final = declared
+        self._compare: Final = compare
+        self._names: Final = names
+        self._parts: Final[dict[tuple[object, ...], Difference]] = {}
+        """The plain diffs that are red or undecided, by their values."""
+
+    def run(self, count: int, limits: Budget) -> Difference:
+        """Return the difference in the declared sets and in up to ``count`` drawn ones."""
+        main = self._declared.scopes[0]
+        fixed = {name for side in self._sides for name in side.given}
+        judge = functools.partial(self._judged, limits)
+        try:
+            self._search = search_around(
+                self._instance, main.new.coverage.fired, limits.deadline, limits.tell, fixed, judge
+            )
+        except OutOfTime as why:
+            return replace(summary_of([*self._declared.scopes, self._unfinished(why)]), draws=Draws(count))
+        leading = main_properties(main.machines[1], self._names)
+        campaign = Campaign(self._search, None, leading, count, may_open=lambda: keeps_no_state(self._instance))
+        parts = []
+        try:
+            campaign.run()
+        except OutOfTime as why:
+            parts.append(self._unfinished(why))
+        counted, others = campaign.faults()
+        if counted is not None:
+            parts = [self._part(counted.found)]
+        else:
+            parts += itertools.islice(self._undecided(), 1)
+        draws = Draws(
+            count,
+            explored=len(campaign.searched),
+            cut_short=sum(not search.is_complete for search in campaign.searched),
+            not_drawn={name: value for name, value in main.new.parameters.items() if name not in campaign.varied},
+            ran_out_of=None if counted else campaign.ran_out_of,
+            undeclared=tuple(map(self._undeclared, others)),
+        )
+        warnings = [violation.warning for violation in draws.undeclared]
+        found = summary_of([*self._declared.scopes, *parts])
+        return replace(found, draws=draws, warnings=(*found.warnings, *warnings, *filter(None, [self._search.crash])))
+
+    def _judged(self, limits: Budget, found: Found) -> Found:
+        """Keep the violations that the change has brought in, or made worse."""
+        declared = self._declared
+        left_out = {change.name for change in self._selected(declared).left_out}
+        violated = set(found.violated) - left_out
+        # The search of the new spec has not checked the old statement of a property.
+        if not violated and not any(change.is_redefined for change in declared.properties):
+            return replace(found, violations=())
+        is_familiar = violated <= set(declared.still_violated)
+        most = _MAX_STATES if is_familiar else _MAX_STATES_AT_A_FAULT
+        part = self._compared(found, replace(limits, max_states=min(most, limits.max_states or most)))
+        if part is None:
+            return replace(found, violations=(), search=replace(found.search, states=0))
+        selected = self._selected(part)
+        is_complete = part.old.coverage.complete and part.new.coverage.complete
+        is_undecided = any(change.outcome is Outcome.UNKNOWN for change in selected.properties)
+        if selected.violations or (is_undecided and (is_complete or not is_familiar)):
+            self._parts[tuple(found.point.values())] = part
+        faults = (change.new for change in selected.violations if change.new)
+        marked = with_missing_actions(faults, found.machine, part.new.coverage.fired, self._search.fired)
+        return replace(found, violations=marked, search=replace(found.search, is_complete=is_complete))
+
+    def _compared(self, found: Found, limits: Budget) -> Difference | None:
+        """The plain diff at a drawn set. None if the old spec fails there, or the new one has no initial state."""
+        point = {**self._instance.values, **found.search.parameters}
+        sides = [side.at(point) for side in self._sides]
+        new, budget = found.machine, self._search.budget
+        old = base_of(new) if len(sides) == 1 else _machine_of(sides[0], budget)
+        if old is None or (isinstance(old, Failure) and (old.is_crash or old.is_refusal)):
+            return None
+        part = None if isinstance(old, Failure) else self._difference(old, new, limits)
+        if part is None and (alone := self._difference(new, new, limits)) is not None:
+            part = as_newly_accepted(alone)
+        if part is None:
+            return None
+        command = diff_command(sides, self._names, is_new_alone=part.is_newly_accepted)
+        drawn = {name: value for name, value in point.items() if name not in self._sides[-1].given}
+        return replace(part, scope=Scope(DRAWN, "The simplest set found with this fault.", drawn), command=command)
+
+    def _difference(self, old: Machine, new: Machine, limits: Budget) -> Difference | None:
+        found = search_set(functools.partial(self._compare, old, new, limits), {})
+        if isinstance(found, Rejection):
+            return None
+        charge(old, found.old, self._search.budget)
+        charge(new, found.new, self._search.budget)
+        self._search.budget.spent += COST_TO_COMPARE
+        limits.deadline.check()
+        return found
+
+    def _selected(self, found: Difference) -> Difference:
+        return restricted_difference(found, self._names) if self._names else found
+
+    def _part(self, found: Found) -> Difference:
+        return self._parts[tuple(found.point.values())]
+
+    def _undecided(self) -> Iterator[Difference]:
+        """Yield those without an undeclared value, such as a 0."""
+        for part in self._parts.values():
+            if not self._search.space.undeclared({**self._search.space.given, **part.point}):
+                yield part
+
+    def _undeclared(self, fault: Fault) -> UndeclaredViolation:
+        properties = tuple(dict.fromkeys([fault.violation.name, *fault.found.violated]))
+        command = self._part(fault.found).command
+        return UndeclaredViolation(properties, fault.found.search.parameters, command, needs=tuple(fault.undeclared))
+
+    def _unfinished(self, why: OutOfTime) -> Difference:
+        rest = uncompared(*self._declared.machines, str(why), is_refinement=False)
+        return replace(rest, scope=Scope(DRAWN, "The draws that were not made.", {}))
+
+
+def _machine_of(side: Side, budget: Budget) -> Machine | Failure:
+    assert side.with_values is not None, "the draws need the function of each spec"
+    return machine_at(builder(side.with_values, {}), side.with_values.values, budget)

@@ -1,0 +1,181 @@
+"""What can be true of a change at one set of values. An answer about many sets follows from a `Tally` of these."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Hashable, Iterator
+from typing import Final, NamedTuple, cast
+
+from model.difference.result import Difference, MostCalls, PropertyChange, Trend
+from model.language import PropertyKind
+from model.results.merging import bare_outcome
+from model.results.verdict import Outcome, PropertyVerdict
+
+
+class Kind(enum.Enum):
+    """The kinds of fact. Each value is the word for it in JSON."""
+
+    # Who accepts the set. All kinds after the next group are only for sets that both specs accept.
+    BOTH = "both"
+    ONLY_OLD = "only_old"
+    ONLY_NEW = "only_new"
+
+    # The one spec that accepts the set violates this property, or any if the fact has no subject.
+    FAULT_IN_DROPPED_SET = "rejected"
+    FAULT_IN_ADDED_SET = "admitted"
+
+    # What became of a property. ADDED and REMOVED mean that it is violated in the one spec that has it.
+    HEALED = "healed"
+    BROKE = "broke"
+    STILL = "still"
+    ADDED = "added"
+    REMOVED = "removed"
+    UNKNOWN = "unknown"
+    BECAME_VACUOUS = "became_vacuous"
+    """This is never said of `finitely_often`, where ending the event is a right repair, nor if the spec excuses it."""
+    EMPTIED = "emptied"
+    """It has both HEALED and BECAME_VACUOUS."""
+    HOLLOW = "hollow"
+    """It is EMPTIED, or has healed for some arguments only because their trigger no longer occurs."""
+
+    # The trend of a property that is STILL violated.
+    WORSE = "worse"
+    PERHAPS_WORSE = "perhaps_worse"
+    BETTER = "better"
+    """With ranges, only its example counts. The diagrams have it wherever the property may be better."""
+
+    # The verdict of the new spec. Of a redefined property, it violates only the old statement, or its own.
+    HOLDS = "holds"
+    VACUOUS = "vacuous"
+    ONLY_AS_RESTATED = "only_as_restated"
+    VIOLATED_AS_STATED = "violated_as_stated"
+
+    # Other things that give a property the exit status 3 or 4. A LOST one is UNTESTED, because it is gone or redefined.
+    UNDECIDED = "undecided"
+    UNTESTED = "untested"
+    LOST = "lost"
+
+    # The specs state a property differently. It is UNCHECKED if the new spec was not checked against the old statement.
+    REDEFINED = "redefined"
+    UNCHECKED = "unchecked"
+
+    # The cost, only for a SOUND set, in which the old spec violates nothing.
+    SOUND = "sound"
+    LOSES_RUN = "loses_run"
+    GAINS_RUN = "gains_run"
+    LOSES_ACTION = "loses_action"
+
+    # For any set. The subject of CALLS is an action and its `MostCalls`, which differ. They are known if it is COSTED.
+    OLD_RUN = "old_run"
+    NEW_RUN = "new_run"
+    EFFECT = "effect"
+    COSTED = "costed"
+    CALLS = "calls"
+
+    HINT = "hint"
+    """It is not counted. The answer needs a plain diff for each subject, such as an action that fires in few sets."""
+
+
+class Fact(NamedTuple):
+    """``subject`` is the property or action that it is about, if any."""
+
+    kind: Kind
+    subject: Hashable = ""
+
+    @property
+    def cost(self) -> tuple[str, MostCalls]:
+        """The subject of CALLS."""
+        return cast("tuple[str, MostCalls]", self.subject)
+
+
+FAULT_OF: Final = {Kind.ONLY_OLD: Kind.FAULT_IN_DROPPED_SET, Kind.ONLY_NEW: Kind.FAULT_IN_ADDED_SET}
+"""The kind for a violation in a set that only one spec accepts."""
+_OF_TREND: Final = {Trend.WORSE: Kind.WORSE, Trend.UNKNOWN: Kind.PERHAPS_WORSE, Trend.BETTER: Kind.BETTER}
+
+
+def facts_of(found: Difference) -> Iterator[Fact]:
+    """Yield the facts of a plain diff."""
+    yield Fact(Kind.BOTH)
+    for change in found.properties:
+        for kind in (*_of_verdicts(change), *_of_statements(change), *_of_outcome(change)):
+            yield Fact(kind, change.name)
+    yield from _of_runs(found)
+    if not found.has_no_effect:
+        yield Fact(Kind.EFFECT)
+    if found.most_calls:
+        yield Fact(Kind.COSTED)
+    yield from (Fact(Kind.CALLS, cost) for cost in found.costs)
+
+
+def facts_of_one_spec(only: Kind, found: Difference) -> Iterator[Fact]:
+    """Yield the facts of a set that ``only`` one spec accepts, which was compared with itself."""
+    yield Fact(only)
+    for name in found.still_violated:
+        yield from (Fact(FAULT_OF[only]), Fact(FAULT_OF[only], name))
+
+
+def _of_verdicts(change: PropertyChange) -> Iterator[Kind]:
+    old, new = (None if result is None else bare_outcome(result) for result in (change.old, change.new))
+    if new is Outcome.HOLDS or new is Outcome.VACUOUS:
+        yield Kind(new.value)
+    became_vacuous = old in (Outcome.HOLDS, Outcome.VIOLATED) and _is_untested(change.new)
+    if became_vacuous:
+        yield Kind.BECAME_VACUOUS
+    if Outcome.UNKNOWN in (old, new):
+        yield Kind.UNKNOWN
+    elif old is Outcome.VIOLATED and new is Outcome.VIOLATED:
+        yield Kind.STILL
+        if change.trend in _OF_TREND:
+            yield _OF_TREND[change.trend]
+    elif new is Outcome.VIOLATED:
+        yield Kind.ADDED if old is None else Kind.BROKE
+    elif old is Outcome.VIOLATED:
+        yield Kind.REMOVED if new is None else Kind.HEALED
+        if became_vacuous:
+            yield Kind.EMPTIED
+        if became_vacuous or change.has_lost_a_trigger:
+            yield Kind.HOLLOW
+
+
+def _is_untested(result: PropertyVerdict | None) -> bool:
+    return result is not None and result.outcome is Outcome.VACUOUS and result.kind != PropertyKind.FINITELY_OFTEN.value
+
+
+def _of_statements(change: PropertyChange) -> Iterator[Kind]:
+    own_statement = change.new_statement or change.new
+    if own_statement and own_statement.outcome is Outcome.VIOLATED:
+        yield Kind.VIOLATED_AS_STATED
+    elif change.old_statement and change.old_statement.outcome is Outcome.VIOLATED:
+        yield Kind.ONLY_AS_RESTATED
+    if change.is_redefined:
+        yield Kind.REDEFINED
+        if change.old_statement is None:
+            yield Kind.UNCHECKED
+
+
+def _of_outcome(change: PropertyChange) -> Iterator[Kind]:
+    if change.outcome is Outcome.UNKNOWN and change.trend is None:
+        yield Kind.UNDECIDED
+    elif change.outcome is Outcome.VACUOUS:
+        yield Kind.UNTESTED
+        # A set that excuses a goal leaves it out, and another set may reach it.
+        is_excused_goal = change.new is None and change.old and change.old.kind == PropertyKind.SOMETIMES.value
+        if change.is_lost and not is_excused_goal:
+            yield Kind.LOST
+
+
+def _of_runs(found: Difference) -> Iterator[Fact]:
+    loses_run = found.only_old is not None and found.only_old.trace is not None
+    gains_run = found.only_new.trace is not None
+    if loses_run:
+        yield Fact(Kind.OLD_RUN)
+    if gains_run:
+        yield Fact(Kind.NEW_RUN)
+    if any(change.old and change.old.outcome is Outcome.VIOLATED for change in found.properties):
+        return
+    yield Fact(Kind.SOUND)
+    if loses_run:
+        yield Fact(Kind.LOSES_RUN)
+    if gains_run:
+        yield Fact(Kind.GAINS_RUN)
+    yield from (Fact(Kind.LOSES_ACTION, name) for name in found.old.coverage.fired - found.new.coverage.fired)

@@ -1,0 +1,202 @@
+"""Counts the `facts` of many sets, and derives one `Difference` from them. It serves scopes, draws and ranges.
+
+Each set is judged by itself first. Otherwise an old violation in one would hide a new one in another. A fault in any
+set counts, and so does a use in any. So the gravest kind of fact that some set has decides a property, and the example
+of that fact supplies the verdicts and the run.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any, Final
+
+from model.difference.comparing import never_run, no_longer_firing
+from model.difference.facts import Fact, Kind, facts_of
+from model.difference.result import NO_EFFECT, Difference, Failures, Inclusion, MostCalls, PropertyChange, Trend
+from model.results.covered import in_sets
+from model.results.merging import merged
+from model.results.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict, trace_rank
+
+_EFFECTS: Final = (Fact(Kind.EFFECT), Fact(Kind.ONLY_OLD), Fact(Kind.ONLY_NEW))
+_WITH_A_RUN: Final = (Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE, Kind.PERHAPS_WORSE)
+
+
+@dataclass
+class Tally:
+    """The ``counts`` of sets with each fact, and the plain diff of one. Each plain diff has a ``scope``."""
+
+    counts: Counter[Fact] = field(default_factory=Counter)
+    examples: dict[Fact, Difference] = field(default_factory=dict, repr=False, compare=False)
+    unsettled: dict[str, str] = field(default_factory=dict)
+    """The properties that are undecided for a reason that no fact tells, with that reason."""
+    _ranks: dict[Fact, tuple[Any, ...]] = field(default_factory=dict, repr=False, compare=False)
+
+    def offer(self, part: Difference, facts: Iterable[Fact], distance: int = 0) -> None:
+        """Keep ``part`` for those of its ``facts`` for which it is the nearest set, or has the shortest run."""
+        for fact in facts:
+            rank = _rank(part, fact, distance)
+            if fact not in self.examples or rank < self._ranks[fact]:
+                self.examples[fact], self._ranks[fact] = part, rank
+
+    def count(self, kind: Kind, subject: str = "") -> int:
+        """The number of sets with this fact."""
+        return self.counts[Fact(kind, subject)]
+
+    def of(self, kind: Kind) -> dict[str, int]:
+        """The number of sets for each property or action that has a fact of this ``kind``."""
+        found = {str(fact.subject): count for fact, count in self.counts.items() if fact.kind is kind}
+        return {name: found[name] for name in sorted(found) if name and found[name]}
+
+    @property
+    def violating(self) -> dict[str, int]:
+        """For each property, the sets that both specs accept, and in which the new one violates it."""
+        total = sum((Counter(self.of(kind)) for kind in (Kind.BROKE, Kind.STILL, Kind.ADDED)), Counter[str]())
+        return dict(sorted(total.items()))
+
+    def example(self, name: str, *kinds: Kind) -> PropertyChange | None:
+        """What became of a property in the example of the first of these ``kinds`` that has one."""
+        parts = (self.examples.get(Fact(kind, name)) for kind in kinds)
+        return next((part[name] for part in parts if part is not None), None)
+
+    def summary(self, parts: Sequence[Difference]) -> Difference:
+        """The difference in all sets. The ``parts`` have each example that both specs accept, the main set first."""
+        old = merged([ScopeVerdict(part.scope, part.old, part.machines[0]) for part in parts if part.scope])
+        new = merged([ScopeVerdict(part.scope, part.new, part.machines[1]) for part in parts if part.scope])
+        admitted = (part for fact, part in self.examples.items() if fact.kind is Kind.FAULT_IN_ADDED_SET)
+        shown = {id(part): part for part in (*parts, *admitted)}.values()
+        typical = {change.name: change for part in reversed(shown) for change in part.properties}
+        names = dict.fromkeys(change.name for part in shown for change in part.properties)
+        edits = {(edit.kind, edit.name): edit for part in reversed(parts) for edit in part.edits}
+        unused = (name for part in parts for name in never_run(*part.machines, part.edits, new))
+        has_no_effect = not any(self.counts[fact] or fact in self.examples for fact in _EFFECTS)
+        return replace(
+            parts[0],
+            old=old,
+            new=new,
+            properties=tuple(self._change(typical[name], old) for name in names),
+            edits=tuple(edits.values()),
+            only_new=_shortest([part.only_new for part in parts]),
+            only_old=parts[0].only_old and _shortest([part.only_old for part in parts if part.only_old]),
+            warnings=_warnings(parts, old, new, has_no_effect=has_no_effect),
+            never_run=tuple(dict.fromkeys(unused)),
+            has_no_effect=has_no_effect,
+            most_calls={**parts[0].most_calls, **greatest_changes(self.examples)},
+            scope=None,
+            scopes=tuple(shown),
+        )
+
+    def _change(self, typical: PropertyChange, old: Verdict) -> PropertyChange:
+        """What became of a property in all sets, given what became of it in one."""
+        name = typical.name
+        doubt = self._doubt(typical) or self.example(name, Kind.LOST)
+        if broken := self.example(name, Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE):
+            return self._with_own_statement(broken)
+        if still := self._still_violated(name):
+            return self._with_own_statement(replace(still, elsewhere=doubt))
+        if doubt:
+            return doubt
+        change = self.example(name, Kind.HOLDS, Kind.UNTESTED, Kind.VACUOUS) or typical
+        hollow, redefined = self.example(name, Kind.HOLLOW), self.example(name, Kind.REDEFINED) or change
+        return replace(
+            change,
+            old=next((result for result in old.properties if result.name == name), None),
+            is_redefined=redefined.is_redefined,
+            has_lost_a_trigger=hollow is not None and hollow.has_lost_a_trigger,
+        )
+
+    def _still_violated(self, name: str) -> PropertyChange | None:
+        """It is no worse only if that is proved for each set."""
+        if in_doubt := self.example(name, Kind.PERHAPS_WORSE):
+            return in_doubt
+        examples = filter(None, (self.example(name, Kind.BETTER), self.example(name, Kind.STILL)))
+        still = min(examples, key=lambda change: change.holds_only_as_restated, default=None)
+        if still and (count := self.count(Kind.PERHAPS_WORSE, name)):
+            return replace(still, failures=Failures(Trend.UNKNOWN, limit=f"{in_sets(count)} need a diff of their own"))
+        return still
+
+    def _doubt(self, typical: PropertyChange) -> PropertyChange | None:
+        """The change in a set in which the property is undecided. That set need not have a plain diff."""
+        name = typical.name
+        if undecided := self.example(name, Kind.UNDECIDED):
+            return undecided
+        count = self.count(Kind.UNDECIDED, name)
+        if not (why := f"it is undecided in {in_sets(count)}" if count else self.unsettled.get(name)):
+            return None
+        known = typical.new or typical.old
+        assert known is not None
+        unknown = PropertyVerdict(name, known.kind, Outcome.UNKNOWN, why)
+        return PropertyChange(name, typical.old and unknown, unknown)
+
+    def _with_own_statement(self, change: PropertyChange) -> PropertyChange:
+        """A property holds as restated only if no set violates the new statement."""
+        violated = self.example(change.name, Kind.VIOLATED_AS_STATED)
+        if violated and change.holds_only_as_restated:
+            return replace(change, new_statement=violated.new_statement or violated.new)
+        return change
+
+
+def summary_of(parts: Sequence[Difference]) -> Difference:
+    """The difference in all ``parts``, each of which is the plain diff of one set."""
+    tally = Tally()
+    for part in parts:
+        facts = (
+            {Fact(Kind.FAULT_IN_ADDED_SET, name) for name in part.broke}
+            if part.is_newly_accepted
+            else set(facts_of(part))
+        )
+        tally.counts.update(facts)
+        tally.offer(part, facts)
+    return tally.summary([part for part in parts if not part.is_newly_accepted])
+
+
+def as_newly_accepted(found: Difference) -> Difference:
+    """Turn the diff of the new spec with itself into one with an old spec that has avoided its faults by rejecting."""
+    changes = []
+    for name in found.still_violated:
+        violation = found.new[name]
+        rejected = PropertyVerdict(name, violation.kind, Outcome.VACUOUS, "the old spec rejects this set")
+        changes.append(PropertyChange(name, rejected, violation))
+    return replace(found, properties=tuple(changes), is_newly_accepted=True)
+
+
+def greatest_changes(facts: Iterable[Fact]) -> dict[str, MostCalls]:
+    """For each action whose most calls change, the greatest increase. Without one, the greatest decrease."""
+
+    def weight(cost: tuple[str, MostCalls]) -> tuple[bool, float, float, float]:
+        _, figures = cost
+        old, new = (math.inf if figure is None else figure for figure in figures)
+        return figures.increase > 0, abs(figures.increase), new, -old
+
+    return dict(sorted((fact.cost for fact in facts if fact.kind is Kind.CALLS), key=weight))
+
+
+def _rank(part: Difference, fact: Fact, distance: int) -> tuple[Any, ...]:
+    if fact.kind in (Kind.STILL, Kind.BETTER):
+        return part[str(fact.subject)].holds_only_as_restated, distance
+    if fact.kind is Kind.UNDECIDED:
+        # A violation matters most. Otherwise the old spec must not seem to hold if a set leaves that open.
+        change = part[str(fact.subject)]
+        old, new = (result and result.outcome for result in (change.old, change.new))
+        return new is not Outcome.VIOLATED, old is not Outcome.UNKNOWN, distance
+    if fact.kind in _WITH_A_RUN and fact.subject != "" and (violation := part[str(fact.subject)].new):
+        return distance, trace_rank(violation)
+    return (distance,)
+
+
+def _shortest(inclusions: Sequence[Inclusion]) -> Inclusion:
+    if refuted := [inclusion for inclusion in inclusions if inclusion.trace is not None]:
+        return min(refuted, key=lambda inclusion: len(inclusion.trace or ()))
+    return next((inclusion for inclusion in inclusions if inclusion.outcome is Outcome.UNKNOWN), inclusions[0])
+
+
+def _warnings(parts: Sequence[Difference], old: Verdict, new: Verdict, *, has_no_effect: bool) -> tuple[str, ...]:
+    """Only the merged verdicts say which actions and when blocks no set runs."""
+    of_one_set = {text for part in parts for text in part.old.warnings + part.new.warnings}
+    of_one_set |= {text for part in parts for text in no_longer_firing(part.old, part.new)}
+    if not has_no_effect:
+        of_one_set.add(NO_EFFECT)
+    others = (text for part in parts for text in part.warnings if text not in of_one_set)
+    return tuple(dict.fromkeys((*old.warnings, *new.warnings, *others, *no_longer_firing(old, new))))
