@@ -10,7 +10,8 @@ shows a new fault only in four cases:
 3. An action breaks the property that never does so in the follower.
 4. After the first calls, the follower can no longer fail or get stuck.
 
-Any other new run leaves the answer open. Two faults that always occur in the same order look like one.
+Any other new run leaves the answer open, unless it only takes calls earlier than an old one: see `postponing`.
+If the old fault comes first in every run, it hides a new one from this search.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ import numpy as np
 
 from model.difference.failing_states import FailingStates
 from model.difference.graphs import Mask, Path, ending_at, leaving, mask_of, reached, reaching, shortest_path
+from model.difference.postponing import fails_anyway
 from model.difference.together import Together
 from model.results.trace import Trace
 
@@ -73,7 +75,20 @@ class _Search:
         alone = together.unshared(followed & self._failed & ~together.all_in(follower.lost), follower.failed)
         if alone.any():
             return self._to(alone, ends)
-        return next(self._after_refusal(followed, ends, self._can_fail, self._failed), None)
+        path = next(self._after_refusal(followed, ends, self._can_fail, self._failed), None)
+        return None if path is None or self._fails_anyway(followed, ends) else path
+
+    def _fails_anyway(self, followed: Mask, ends: Mask) -> bool:
+        together, count = self._together, len(self._leader.failed)
+        nodes = np.unique(together.refusing[(followed & ~ends)[together.refusing]])
+        # The cause of a deadlock may be any step of its run, and so may be the early call.
+        if not self._leader.blames_a_step or not together.complete or (together.sets[nodes] < 0).any():
+            return False
+        starts = zip(together.states[nodes].tolist(), together.sets[nodes].tolist(), strict=True)
+        partners = together.leader.partners_in(together.follower.side)
+        judged = mask_of(together.states[followed & (together.sets == partners[together.states])], count)
+        can_fail = mask_of(together.states[self._can_fail], count)
+        return fails_anyway(self._leader, self._follower, starts, can_fail, judged)
 
     def _by_another_action(self, followed: Mask, ends: Mask) -> Iterator[Path]:
         together, graph, known = self._together, self._graph, self._follower.breaking_actions

@@ -1,6 +1,7 @@
 """Better or worse, for a property that both specs violate."""
 
 import itertools
+from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
@@ -101,6 +102,50 @@ def test_a_service_that_never_ends_and_actions_that_one_spec_lacks(old, new, tre
     assert difference(service(**old), service(**new))["is_whole"].trend is trend
 
 
+def test_a_call_that_only_comes_earlier_is_not_at_fault():
+    slip = gangproof.vary("reservation", instances=2, size=2, quota=3).drop_guard("admit", "fits_quota")
+    early = gangproof.vary(slip)
+    s = early.state
+
+    @early.action
+    def launch(i: s.Instance):
+        require(s.status[i] == s.Status.ABSENT)
+        s.status[i] = s.Status.REQUESTED
+
+    found = difference(slip, early)
+    assert found.only_new.trace.steps[-1].action == "launch"
+    assert found["quota_never_exceeded"].trend is Trend.SAME
+
+
+def test_an_order_that_a_repair_forbids_is_never_no_worse():
+    def queue(latest):
+        """A second job is admitted beside the first, up to the phase ``latest``. It overfills the queue later."""
+        m = Machine("queue")
+        first, second = m.scalar("first", range(3), init=0), m.scalar("second", range(3), init=0)
+
+        @m.action
+        def advance():
+            first.next = (first + 1) % 3
+
+        @m.action
+        def admit():
+            require(second == 0, first <= latest)
+            second.next = 1
+
+        @m.action
+        def grow():
+            require(second == 1, first == 2)
+            second.next = 2
+
+        @m.always
+        def fits():
+            return second < 2
+
+        return m
+
+    assert difference(queue(latest=1), queue(latest=2))["fits"].trend not in NO_WORSE
+
+
 def two_loops(exits):
     """From 0, a run enters the loop of 1 and 2, or that of 3 and 4. Fairness ends a loop that has an exit."""
     m = Machine("two_loops")
@@ -198,7 +243,7 @@ def is_counterexample(machine, name, trace):
 
 @examples
 @given(changed_tables())
-def test_an_invariant_is_no_worse_exactly_if_no_failing_run_is_new(tables):
+def test_an_invariant_is_no_worse_if_no_failing_run_is_new_and_only_if_the_same_calls_can_fail(tables):
     old, new = tables
     found = difference(old.machine(), new.machine())
     if "never_bad" in found.still_violated:
@@ -211,7 +256,12 @@ def test_an_invariant_is_no_worse_exactly_if_no_failing_run_is_new(tables):
                 if (state, call) in new.steps and new.bad not in (state, other)
             }
         is_new = any(state == new.bad != other for state, other in pairs)
-        assert (found["never_bad"].trend in NO_WORSE) == (not is_new)
+        is_no_worse = found["never_bad"].trend in NO_WORSE
+        assert is_no_worse or is_new
+        for calls in sequences(4):
+            if is_no_worse and new.bad in new.after(0, calls):
+                only_those = replace(old, steps={step: to for step, to in old.steps.items() if step[1] in calls})
+                assert old.bad in reachable(only_those, 0)
         assert found["never_enters"].trend is found["never_bad"].trend
 
 
