@@ -20,7 +20,7 @@ def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: 
     """Find gangs that cannot be admitted or that can deadlock.
 
     INPUT is manifests, a queue configuration, native JSON, or a Ray cluster YAML.
-    docs/clusters/lint.md lists the rules.
+    docs/clusters/reviewing.md lists the rules.
 
     Exit status: 0 no findings, 1 findings, 2 bad input.
     """

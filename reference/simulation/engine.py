@@ -117,7 +117,7 @@ def _refuse_features(
     used = {feature for app in gangs for feature in gang_features(app)} & (RULES - known)
     for number, job in enumerate(job for job in workload.jobs if used and not job.has_controller):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
-            expected = f"only features that {who} supports; see docs/placements/simulation.md"
+            expected = f"only features that {who} supports; see reference/simulation/README.md"
             raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")
 
 

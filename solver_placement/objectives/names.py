@@ -1,4 +1,4 @@
-"""The phases of each named objective. docs/placements/placement.md defines them."""
+"""The phases of each named objective. solver_placement/README.md defines them."""
 
 from __future__ import annotations
 

@@ -27,8 +27,8 @@ def test_each_command_has_a_row_for_each_visible_option():
 
 
 def test_help_text_is_not_taken_for_markup():
-    text = "Use --time-limit or `a --b *`, as in etl-* and <name>; see docs/clusters/lint.md."
+    text = "Use --time-limit or `a --b *`, as in etl-* and <name>; see docs/clusters/reviewing.md."
     assert GENERATOR["_markdown"](text) == (
         r"Use `--time-limit` or `a --b *`, as in etl-\* and \<name>; "
-        "see [docs/clusters/lint.md](../clusters/lint.md)."
+        "see [docs/clusters/reviewing.md](../clusters/reviewing.md)."
     )

@@ -1,4 +1,4 @@
-"""Verify a cluster at its real size. docs/clusters/reviewing.md defines the questions and the runs."""
+"""Verify a cluster at its real size. gangproof/analysis/README.md defines the questions and the runs."""
 
 from typing import TYPE_CHECKING
 

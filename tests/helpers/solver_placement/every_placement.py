@@ -1,7 +1,7 @@
 """Tiny clusters with every feature, all their valid placements, and the objective values of each.
 
 The enumeration shares nothing with the solver: objectives are computed from names, as
-docs/placements/placement.md defines them.
+solver_placement/README.md defines them.
 """
 
 from __future__ import annotations

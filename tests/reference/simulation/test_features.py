@@ -156,7 +156,7 @@ def test_every_instant_is_valid_and_every_metric_is_that_of_the_log(policy: str,
 
 
 def test_the_page_says_what_each_policy_knows() -> None:
-    page = (ROOT / "docs" / "placements" / "simulation.md").read_text(encoding="utf-8")
+    page = (ROOT / "reference" / "simulation" / "README.md").read_text(encoding="utf-8")
     assert " | ".join(f"`{policy}`" for policy in SUPPORTED_FEATURES) in page
     for feature in frozenset().union(*SUPPORTED_FEATURES.values()):
         assert (

@@ -7,11 +7,12 @@ import pytest
 import gangproof
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import main
+from gangproof.output.text import to_text
 from gangproof.placements.wording.placement import caveat_lines
 from gangproof.review.actions import actions
 from gangproof.review.build import review, with_fixes
 from gangproof.review.deadlock import deadlock_of
-from gangproof.review.effects import doubts_text
+from gangproof.review.effects import doubt_list
 from gangproof.review.fixes.report import describe, fix_lines
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.overview import pools, queue_bars
@@ -139,7 +140,7 @@ def test_caveats_that_differ_only_in_the_name_share_a_line():
 def test_a_caution_of_both_sides_is_given_once():
     changed = gangproof.what_if(STUCK, drain=["gpu-2"]).comparison
     before, after = replace(changed.before, cautions=("old",)), replace(changed.after, cautions=("old", "new"))
-    lines = doubts_text(replace(changed, before=before, after=after)).splitlines()
+    lines = to_text([doubt_list(replace(changed, before=before, after=after))]).splitlines()
     assert {"caution, before and after: old", "caution, after: new"} <= set(lines)
 
 
