@@ -13,14 +13,14 @@ from gangproof.output.text import MAX_ROWS, first_rows
 _MARKUP: Final = re.compile(r"[\\`*\[\]<>&~$#!]|(?<!\w)_|_(?!\w)")
 _LIST_OR_RULE: Final = re.compile(r"^(\d+(?=[.)](?: |$))|(?=[-+]))")
 """Where a backslash keeps a paragraph from becoming a list or a rule."""
-_MENTION: Final = re.compile(r"((?<![A-Za-z0-9])@\w[\w/-]*)")
-"""GitHub notifies the person even after a backslash, but not in code."""
+_MENTION: Final = re.compile(r"(\S*@\w\S*)")
+"""A word with a mention. GitHub notifies the person even after a backslash, but not in code."""
 _WORD: Final = re.compile(r"(?:\w\([^()]*\)|\S)+")
 """A call is one word, even with spaces between its arguments."""
 _CODE: Final = re.compile(
-    r"(\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)"
+    r"((?:\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)+)"
 )
-"""An assignment, a name with an underscore, a call, or an option."""
+"""An assignment, a name with an underscore, a call, or an option. Two code spans may not touch."""
 
 
 def to_markdown(blocks: Iterable[Block]) -> str:
@@ -59,10 +59,7 @@ def _block(block: Block) -> str:
 
 def prose(text: str) -> str:
     """Escape ``text``, and set its names and values as code."""
-    words = []
-    for word in _WORD.findall(text):
-        # A mention could otherwise lose its first characters to a code span, and name someone else.
-        words.append(code(word) if _MENTION.search(word) else _with_code(_CODE, word))
+    words = (code(word) if _MENTION.search(word) else _with_code(_CODE, word) for word in _WORD.findall(text))
     return _LIST_OR_RULE.sub(r"\1\\", " ".join(words))
 
 

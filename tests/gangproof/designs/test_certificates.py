@@ -59,4 +59,4 @@ def test_no_certificate_is_written_without_a_proof(capsys: pytest.CaptureFixture
     assert "nothing is proved by induction" in " ".join(capsys.readouterr().out.split())
     assert not file.exists()
     assert run(["prove", "gang", "apps=1", "--certificate", str(tmp_path / "no" / "file")]) == 2
-    assert "cannot be written: directory" in capsys.readouterr().err
+    assert "cannot be written: the directory" in capsys.readouterr().err

@@ -11,10 +11,14 @@ from tests.helpers.gangproof.launcher import launcher
 pytestmark = pytest.mark.extended
 
 
-def test_one_table_has_the_main_properties_and_the_others_that_do_not_hold():
-    view = gangproof.check(launcher, gate="closed")._repr_html_()
-    assert view.count("<table") == 1
-    assert re.findall(r"<tr><td>(\w+)", view) == ["within_quota", "deadlock_free", "every_gang_ends", "whole_gangs"]
+def test_the_main_properties_and_the_others_that_do_not_hold_are_not_folded():
+    unfolded, _, _ = gangproof.check(launcher, gate="closed")._repr_html_().partition("<details")
+    assert list(dict.fromkeys(re.findall(r"<tr><td>([a-z]\w+)", unfolded))) == [
+        "within_quota",
+        "deadlock_free",
+        "every_gang_ends",
+        "whole_gangs",
+    ]
 
 
 def test_a_drawn_fault_has_one_row_and_its_command(tmp_path):

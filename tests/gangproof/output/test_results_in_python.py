@@ -2,7 +2,6 @@
 
 import os
 import sys
-import warnings
 
 import pytest
 
@@ -21,15 +20,13 @@ class Job(Sort):
 
 
 @pytest.mark.extended
-def test_a_result_that_does_not_hold_is_false_or_warns():
+def test_only_a_result_that_holds_is_true():
     broken = gangproof.vary("gang").drop_guard("allocate", "total")
-    with pytest.warns(UserWarning, match="VIOLATED") as caught:
-        assert gangproof.check(broken)
-    assert caught[0].filename == __file__
+    assert not gangproof.check(broken)
+    assert not gangproof.check("gang", max_states=5)
     assert not gangproof.diff(broken)
-    with warnings.catch_warnings(action="error"):
-        assert gangproof.check("gang")
-        assert gangproof.diff("gang", "gang")
+    assert gangproof.check("gang")
+    assert gangproof.diff("gang", "gang")
 
 
 def test_a_repr_is_short_except_that_of_a_cluster():

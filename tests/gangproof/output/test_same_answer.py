@@ -1,10 +1,11 @@
-"""The command, `print` and the view of each type of result have the same headline and warnings."""
+"""The command, `print`, Markdown and the view of each type of result have the same headline and warnings."""
 
 import html
 import re
 from pathlib import Path
 
 import pytest
+from markdown_it import MarkdownIt
 
 import gangproof
 from gangproof.cli import run
@@ -95,8 +96,17 @@ def words(text: str) -> str:
     return " ".join(re.findall(r"\w+", without_times(text).lower()))
 
 
+def without_tags(fragment: str) -> str:
+    return html.unescape(re.sub(r"<[^>]*>", " ", fragment))
+
+
 def view_of(result: object) -> str:
-    return html.unescape(re.sub(r"<[^>]*>", " ", result._repr_html_()))
+    return without_tags(result._repr_html_())
+
+
+def comment_of(result: object) -> str:
+    rendered = MarkdownIt("commonmark").enable("table").render(result.markdown())
+    return without_tags(re.sub("</?code>", "", rendered))
 
 
 def test_every_type_of_result_is_tried() -> None:
@@ -124,6 +134,7 @@ def test_print_and_the_view_say_what_the_command_says(name, function, commands, 
         assert status not in (2, 70), err
     (result,) = results
     assert type(result).__name__ == name
+    assert bool(result) == (status == 0)
     paragraphs = without_times(out).split("\n\n")
     headline = next(paragraph for paragraph in paragraphs if "\n--" not in paragraph)
     headline = re.sub(r"(?m)^(Details|old|new): .*|\d+ distinct states.*", "", headline)  # a command, and sizes
@@ -131,7 +142,7 @@ def test_print_and_the_view_say_what_the_command_says(name, function, commands, 
     warnings = [line.partition(": ")[2] for line in err.splitlines()]
     warnings += re.findall(r"^warning: (.*)", out, re.MULTILINE)
     assert warnings or not ("unrelated" in commands or "slip" in commands)
-    for shown in map(words, (str(result), view_of(result))):
+    for shown in map(words, (str(result), view_of(result), comment_of(result))):
         assert [line for line in (*clauses, *warnings) if words(line) not in shown] == []
 
 
