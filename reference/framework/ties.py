@@ -77,8 +77,9 @@ class NodeChoices(Choices):
     def again(self) -> NodeChoices:
         return NodeChoices(replace(self._nodes, after_scan=lambda: None, reached=set()), self.script)
 
-    def node(self, pod: str, owner: Hashable, tied: Sequence[Candidate]) -> str:
-        """Return the node of a pod, or "" if none is ``tied``. Pods with the same ``owner`` are equal."""
+    def node(self, pod: str, owner: Hashable, nodes: Sequence[T], describe: Callable[[T], Candidate]) -> str:
+        """Return the name of one of the tied ``nodes``, or "" if there is none. Pods with one ``owner`` are equal."""
+        tied = [describe(node) for node in nodes]
         if owner != self._owner:
             self._owner, self._first_of_owner = owner, self.made
         if not tied:
@@ -147,8 +148,8 @@ class DrawnTies(NodeChoices):
     def again(self) -> DrawnTies:
         return DrawnTies(self._seed)
 
-    def node(self, pod: str, owner: Hashable, tied: Sequence[Candidate]) -> str:
-        return self._chance.choice(tied).name if tied else ""
+    def node(self, pod: str, owner: Hashable, nodes: Sequence[T], describe: Callable[[T], Candidate]) -> str:
+        return describe(self._chance.choice(nodes)).name if nodes else ""
 
     def domain(self, tied: Sequence[T]) -> T:
         return self._chance.choice(tied)

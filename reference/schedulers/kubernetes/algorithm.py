@@ -14,7 +14,6 @@ from dataclasses import dataclass, field
 from reference.cluster import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
-from reference.framework.ties import Candidate as TiedNode
 from reference.framework.ties import NodeChoices
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import best_nodes, find_node, why_unschedulable
@@ -257,15 +256,17 @@ class Algorithm:
     def find(self, pod: Pod, nodes: Sequence[NodeInfo] | None) -> NodeInfo | None:
         """Find a node for one pod, through the index if possible."""
         everywhere = self.snapshot.infos if nodes is None else nodes
-        if nodes is None and self.options.indexed and self.index.answers(pod):
-            best = self.index.find(pod)
-        else:
-            best = find_node(self.snapshot, pod, everywhere, self.options)
+        is_indexed = nodes is None and self.options.indexed and self.index.answers(pod)
         if self.ties is None:
-            return best
-        tied = best_nodes(self.snapshot, pod, everywhere, self.options, may_sample=self.ties.is_sampled) if best else ()
+            return self.index.find(pod) if is_indexed else find_node(self.snapshot, pod, everywhere, self.options)
+        if is_indexed and self.index.knows_ties(pod, may_sample=self.ties.is_sampled):
+            tied = self.index.ties(pod)
+        elif is_indexed and self.index.find(pod) is None:
+            tied = []
+        else:
+            tied = best_nodes(self.snapshot, pod, everywhere, self.options, may_sample=self.ties.is_sampled)
         owner = pod.name.rpartition("|")[0]  # its gang and task group
-        name = self.ties.node(pod.name, owner, [TiedNode(info.node.name, info.key, info.pods) for info in tied])
+        name = self.ties.node(pod.name, owner, tied, NodeInfo.as_tied)
         return self.snapshot.by_name.get(name)
 
 

@@ -15,6 +15,7 @@ import itertools
 
 from reference.framework.scores import default_spread_rules, normalised, topology_spread_scores
 from reference.framework.spreading import domains_of, group_places, shortlist
+from reference.framework.ties import ALWAYS_SCORED_NODES
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
@@ -23,6 +24,8 @@ from reference.schedulers.kubernetes.snapshot import Snapshot
 
 Bucket = tuple[int, int]
 """The number of untolerated taints, and the weight of the matching preferences."""
+Head = tuple[Bucket, int, int]
+"""The best node of a bucket: the bucket, the node's other scores, and its rank."""
 
 
 class Kind:
@@ -94,15 +97,31 @@ class Kind:
 
     def best(self, options: Options) -> int | None:
         """Return the rank of the best node."""
-        heads: list[tuple[Bucket, int, int]] = []
+        heads = self._heads()
+        if len(heads) < 2:
+            return heads[0][2] if heads else None
+        return _winner(heads, options)
+
+    def all_best(self, options: Options) -> list[int]:
+        """Return the ranks of the nodes with the best total score, in order."""
+        if not (heads := self._heads()):
+            return []
+        totals = _totals(heads, options)
+        most = max(totals)
+        best = {bucket: score for (bucket, score, _), total in zip(heads, totals, strict=True) if total == most}
+        found: list[int] = []
+        for bucket, score in best.items():
+            found += [rank for rank, own in enumerate(self.scores) if own == score and self.buckets[rank] == bucket]
+        return sorted(found)
+
+    def _heads(self) -> list[Head]:
+        heads: list[Head] = []
         for bucket, heap in self.heaps.items():
             while heap and self.scores[heap[0][1]] != -heap[0][0]:
                 heapq.heappop(heap)
             if heap:
                 heads.append((bucket, -heap[0][0], heap[0][1]))
-        if len(heads) < 2:
-            return heads[0][2] if heads else None
-        return _winner(heads, options)
+        return heads
 
     def best_with_spreading(self, spec: PodSpec, snapshot: Snapshot, options: Options) -> int | None:
         """Return the rank of the best node for a pod of this kind that has default constraints."""
@@ -125,8 +144,13 @@ class Kind:
         return _winner(heads, options) if heads else None
 
 
-def _winner(heads: list[tuple[Bucket, int, int]], options: Options) -> int:
-    """Add the scores of each bucket to the other scores of its head, and return the rank of the best."""
+def _winner(heads: list[Head], options: Options) -> int:
+    """Return the rank of the best head."""
+    return -max((total, -rank) for total, (_, _, rank) in zip(_totals(heads, options), heads, strict=True))[1]
+
+
+def _totals(heads: list[Head], options: Options) -> list[int]:
+    """Add the scores of each bucket to the other scores of its head."""
     most_taints, most_preferences = max(b[0] for b, _, _ in heads), max(b[1] for b, _, _ in heads)
     weights = options.weights
 
@@ -134,7 +158,7 @@ def _winner(heads: list[tuple[Bucket, int, int]], options: Options) -> int:
         taints = weights[Plugin.TAINT_TOLERATION] * normalised(bucket[0], most_taints, True)
         return score + taints + weights[Plugin.NODE_AFFINITY] * normalised(bucket[1], most_preferences, False)
 
-    return -max((total(bucket, score), -rank) for bucket, score, rank in heads)[1]
+    return [total(bucket, score) for bucket, score, _ in heads]
 
 
 class Index:
@@ -170,7 +194,18 @@ class Index:
         snapshot.rollback(mark)
         return best
 
-    def _best(self, spec: PodSpec) -> NodeInfo | None:
+    def knows_ties(self, pod: Pod, *, may_sample: bool) -> bool:
+        """Return whether ``ties`` supports a pod that the index ``answers``."""
+        profile = self.options.profile
+        is_sampled = may_sample and len(self.snapshot.infos) > ALWAYS_SCORED_NODES and not profile.scores_all_nodes
+        is_spread = default_spread_rules(pod.spec.neighbours, profile.default_spread)
+        return not (is_sampled or is_spread or self.snapshot.nominated)
+
+    def ties(self, pod: Pod) -> list[NodeInfo]:
+        """Return the same nodes as ``findnode.best_nodes``."""
+        return [self.snapshot.infos[rank] for rank in self._kind(pod.spec).all_best(self.options)]
+
+    def _kind(self, spec: PodSpec) -> Kind:
         key = (spec.request, spec.constraints, spec.preferred_node_affinity)
         kind = self.kinds.get(key)
         if kind is None or not kind.catch_up(self.snapshot, self.options):
@@ -178,6 +213,10 @@ class Index:
             if len(self.kinds) >= self.MAX_KINDS:
                 del self.kinds[next(iter(self.kinds))]
             kind = self.kinds[key] = Kind(spec, self.snapshot, self.options)
+        return kind
+
+    def _best(self, spec: PodSpec) -> NodeInfo | None:
+        kind = self._kind(spec)
         rank = kind.best(self.options)
         if rank is not None and default_spread_rules(spec.neighbours, self.options.profile.default_spread):
             rank = kind.best_with_spreading(spec, self.snapshot, self.options)

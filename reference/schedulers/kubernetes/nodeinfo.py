@@ -6,6 +6,7 @@ from typing import Self
 
 from reference.cluster import Node
 from reference.framework.node_state import NodeState
+from reference.framework.ties import Candidate
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 
 
@@ -18,6 +19,10 @@ class NodeInfo(NodeState):
         super().__init__(node)
         self.rank = rank
         self.pods: dict[str, Pod] = {}
+
+    def as_tied(self) -> Candidate:
+        """Return what the choice among tied nodes may look at."""
+        return Candidate(self.node.name, self.key, self.pods)
 
     def add(self, pod: Pod) -> None:
         """Put ``pod`` on the node."""

@@ -14,11 +14,12 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.framework.neighbourhood import company, selects
-from reference.framework.ties import Candidate, NodeChoices
+from reference.framework.ties import NodeChoices
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import Filters
 from reference.schedulers.kubernetes.groups import Group, Registry, Unit
+from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.snapshot import Snapshot
 from reference.schedulers.kubernetes.victims import Candidates
@@ -162,8 +163,8 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit], ties: NodeChoi
     worst = found[max(len(found) - enough, 0)][0]
     best = (each for cost, each in found if cost == found[0][0] or (cost <= worst and cost[0] == 0))
     tied = {each.nominations[0][1]: each for each in best}
-    infos = (snapshot.by_name[name] for name in tied)
-    return tied[ties.node(pod.name, pod.name, [Candidate(info.node.name, info.key, info.pods) for info in infos])]
+    infos = [snapshot.by_name[name] for name in tied]
+    return tied[ties.node(pod.name, pod.name, infos, NodeInfo.as_tied)]
 
 
 def _on_node(

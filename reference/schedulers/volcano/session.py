@@ -440,11 +440,9 @@ class Session:
         tied = self._tied(task, nodes, near)
         if self.ties.nodes is None:
             return tied[0] if tied else None
-        owner, candidates = (
-            (task.job.name, task.role, task.shape),
-            [Candidate(n.name, n.amounts, n.tasks) for n in tied],
-        )
-        return self.nodes.get(self.ties.nodes.node(task.name, owner, candidates))
+        owner = task.job.name, task.role, task.shape
+        name = self.ties.nodes.node(task.name, owner, tied, lambda node: Candidate(node.name, node.amounts, node.tasks))
+        return self.nodes.get(name)
 
     def _tied(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> list[NodeInfo]:
         """Return every node that upstream may choose, starting with ours."""

@@ -47,8 +47,8 @@ def test_a_binding_can_name_its_node(system):
 class EveryNode(NodeChoices):
     """Takes no two nodes and no two orders for the same."""
 
-    def node(self, pod, owner, tied):
-        return self.choose([each.name for each in tied]) if tied else ""
+    def node(self, pod, owner, nodes, describe):
+        return self.choose([describe(each).name for each in nodes]) if nodes else ""
 
     def discard(self, attempt):
         pass

@@ -5,12 +5,13 @@ from __future__ import annotations
 import itertools
 from dataclasses import replace
 from random import Random
+from unittest import mock
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from reference.cluster import Cluster, Node, Resources
+from reference.cluster import Cluster, Node, Placement, Resources
 from reference.schedulers import schedule
 from reference.schedulers.kubernetes import (
     Edition,
@@ -22,7 +23,7 @@ from reference.schedulers.kubernetes import (
     Scheduler,
     ScoringStrategy,
 )
-from reference.schedulers.kubernetes.findnode import find_node
+from reference.schedulers.kubernetes.findnode import best_nodes, find_node
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.invariants import broken_by, broken_invariants
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
@@ -121,6 +122,8 @@ def test_the_index_answers_as_the_plain_rule(seed: int, options: Options) -> Non
         pod = Pod(f"p{i}", draw.choice(kinds))
         found = index.find(pod)
         assert found is find_node(snapshot, pod, snapshot.infos, options)
+        if index.knows_ties(pod, may_sample=True):
+            assert index.ties(pod) == best_nodes(snapshot, pod, snapshot.infos, options)
         if found is not None:
             tried.append((snapshot.mark(), pod))
             snapshot.assume(pod, found.node.name)
@@ -132,6 +135,17 @@ def test_the_index_changes_nothing(seed: int, options: Options) -> None:
     with_index, without = World(Random(seed), options), World(Random(seed), replace(options, indexed=False))
     for _ in range(30):
         assert with_index.step() == without.step()
+
+
+@settings(max_examples=example_count(30), deadline=None)
+@given(clusters(max_nodes=6, max_apps=5), st.sampled_from(ScoringStrategy), SEEDS)
+def test_the_index_draws_the_same_ties(cluster: Cluster, strategy: ScoringStrategy, seed: int) -> None:
+    def placement() -> Placement:
+        return schedule(cluster, "kubernetes", scoring_strategy=strategy, tie_seed=seed).placement
+
+    with_index = placement()
+    with mock.patch.object(Index, "answers", return_value=False):
+        assert placement() == with_index
 
 
 @settings(max_examples=example_count(30), deadline=None)
