@@ -40,6 +40,14 @@ STEP = 0.1
 """Deterministic seconds of a second attempt that count as one step."""
 
 
+MAX_PRESOLVED = 1_000
+"""The most variables of a `TightModel` that CP-SAT presolves. At 10,000, presolve took most of a search."""
+
+
+class TightModel(cp_model.CpModel):
+    """A model without symmetry whose linear relaxation is nearly exact, so that presolve finds little to improve."""
+
+
 class Outcome(enum.Enum):
     """The result of a run: a proven optimum, a solution, no solution yet, or proven infeasibility."""
 
@@ -215,10 +223,12 @@ def _search(model: cp_model.CpModel, attempt: Attempt, watch: Watch, progress: _
     parameters.linearization_level = 2 if attempt.all_linear else 1
     # This part of presolve adds in 32 bits, and earlier parts may have multiplied our rows.
     parameters.presolve_inclusion_work_limit = 0
-    if attempt.is_quick:
+    is_tight = isinstance(model, TightModel) and len(model.proto.variables) > MAX_PRESOLVED
+    parameters.cp_model_presolve = not is_tight
+    parameters.stop_after_first_solution = attempt.is_quick
+    if attempt.is_quick or is_tight:
         parameters.symmetry_level = 0
         parameters.cp_model_probing_level = 0
-        parameters.stop_after_first_solution = True
     status = interruptibly(solver, model, watch, progress)
     response = solver.response_proto
     if status == cp_model.MODEL_INVALID:

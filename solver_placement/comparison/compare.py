@@ -88,7 +88,7 @@ class Studies:
     most_gangs: bool = False
     """Whether the number of gangs breaks the ties of the objective ``amount``, before any ``nodes``."""
     defers_witness: bool = field(default=False, kw_only=True)
-    """Whether the witnesses are sought only when somebody reads them. They then get the time that was left."""
+    """Whether the witnesses, and on many nodes the regrets, are sought only when somebody reads them."""
     moves_whole_jobs: bool = field(default=False, kw_only=True)
     """Whether the move of a pod stops its whole job, as under Slurm."""
 
@@ -103,6 +103,7 @@ class SamePodsOptimum:
     busy_nodes: tuple[int, int]
 
 
+@lazy_fields("regrets")
 @dataclass(frozen=True, slots=True)
 class PolicyResult:
     """One policy's result. ``refusals`` are its validation errors.
@@ -344,17 +345,29 @@ def _with_losses(
         contender.on_stranding(result.stranding)
     if not has_regrets:
         return replace(result, losses=losses, regrets=Regrets(order=order.text if losses and losses.has_loss else ""))
-    regrets = find_regrets(yardstick, best, order, _share(allowance.deadline), allowance.calls)
+    seconds = _share(allowance.deadline) - time.monotonic()
+
+    def seek() -> Regrets:
+        regrets = find_regrets(yardstick, best, order, time.monotonic() + seconds, allowance.calls)
+        return _with_obstacles(regrets, search, policy, result.placement)
+
+    # On few nodes, the witness may use all the time that is left, so the regrets must have had theirs.
+    if studies.defers_witness and len(yardstick.cluster.nodes) > MANY_NODES:
+        return replace_lazily(
+            result, losses=losses, regrets=Later(cache(interruptible("the search for regrets")(seek)))
+        )
+    return replace(result, losses=losses, regrets=seek())
+
+
+def _with_obstacles(regrets: Regrets, search: LossSearch, policy: Policy, placement: Placement) -> Regrets:
+    """Say what keeps each refused gang out, and withhold the regrets that rest on an order which the policy lacks."""
     found = tuple(
-        search.with_obstacles(regret, search.rules.holders(regret.gang))
-        if regret.gang in result.placement.pending
-        else regret
+        search.with_obstacles(regret, search.rules.holders(regret.gang)) if regret.gang in placement.pending else regret
         for regret in regrets.found
         if not search.contradicts_order(regret, policy)
     )
     withheld = sum(regret.cost for regret in regrets.found) - sum(regret.cost for regret in found)
-    regrets = replace(regrets, found=found, unexplained=regrets.unexplained + withheld, has_other_order=bool(withheld))
-    return replace(result, losses=losses, regrets=regrets)
+    return replace(regrets, found=found, unexplained=regrets.unexplained + withheld, has_other_order=bool(withheld))
 
 
 def _studied(
@@ -378,7 +391,7 @@ def _studied(
             preferences.append(Preference(objectives))
         else:
             preferences.append(under_preference(cluster, placement, outcomes, objectives, _share(deadline)))
-    return replace(result, ties=ties, preferences=tuple(preferences))
+    return replace_lazily(result, ties=ties, preferences=tuple(preferences))
 
 
 def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> PolicyResult:

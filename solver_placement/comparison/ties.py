@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from reference.cluster import Cluster, Placement
 from reference.validate import validate
 from solver_placement.comparison.optima import Optima
-from solver_placement.comparison.yardstick import Standing, Yardstick
+from solver_placement.comparison.yardstick import Standing, Yardstick, decisive
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +42,7 @@ def worst_tie(
     worst_placement = usual
     is_complete = outcomes.is_complete
     for placement in outcomes.placements:
-        yardstick = Yardstick(cluster, placement, objectives)
+        yardstick = Yardstick(cluster, placement, decisive(objectives))  # a final `nodes` is no part of the gap
         left = deadline - time.monotonic()
         if validate(cluster, placement) or (left <= 0 and optima.known(yardstick) is None):
             is_complete = False

@@ -15,6 +15,7 @@ from ortools.sat.python import cp_model
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.problem import Packing, Pattern, packing_of
 from solver_placement.classes.question import Question, census
+from solver_placement.engine import TightModel
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
 
@@ -166,7 +167,7 @@ class ByPattern(Exact):
     """Each node of class c holds one of ``patterns[c]``, a current pattern of its class, or nothing."""
 
     def __init__(self, question: Question, window: Window, patterns: Mapping[int, Sequence[Pattern]]) -> None:
-        super().__init__(question, window, cp_model.CpModel())
+        super().__init__(question, window, TightModel())
         for c, nodes in window.nodes.items():
             now = Counter(window.held(c))
             counts = {p: self.variable(len(nodes), now[p]) for p in dict.fromkeys(((), *now, *patterns[c]))}

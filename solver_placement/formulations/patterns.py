@@ -14,7 +14,7 @@ from ortools.sat.python import cp_model
 from reference.cluster.cards import GaveUp
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import NodeClass, Packing, Pattern, Problem, packing_of
-from solver_placement.engine import set_hint
+from solver_placement.engine import TightModel, set_hint
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
 
 MAX_CLASSES = 500
@@ -104,7 +104,7 @@ class PatternModel:
     def __init__(self, problem: Problem, patterns: Sequence[Sequence[Pattern]]) -> None:
         self.problem = problem
         self.patterns = patterns
-        self.model = cp_model.CpModel()
+        self.model = TightModel()
         self.gangs = add_gangs(self.model, problem)
         self.counts: list[list[cp_model.IntVar]] = []
         supply: list[tuple[list[cp_model.IntVar], list[int]]] = [([], []) for _ in problem.pods]

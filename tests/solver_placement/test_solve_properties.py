@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from dataclasses import replace
+from unittest import mock
 
 import pytest
 from hypothesis import given, settings
@@ -69,6 +70,18 @@ def test_each_model_finds_the_optimum_from_an_empty_start(cluster: Cluster) -> N
         problem.check(found.packing)
         assert (problem.weight(found.packing), found.packing.nodes_used()) == optimum, model
         assert (found.bound, found.nodes_bound) == optimum, model
+
+
+@settings(max_examples=example_count(40))
+@given(cluster=tiny)
+def test_patterns_need_no_presolve(cluster: Cluster) -> None:
+    """Only large models go without it, and enumeration cannot check those."""
+    problem, optimum = reduce_cluster(cluster), best(cluster)
+    most = sum(gang.weight * gang.count for gang in problem.gangs)
+    model, effort = PatternModel(problem, all_patterns(problem) or []), Effort(time.monotonic() + 60, all_linear=True)
+    with mock.patch("solver_placement.engine.MAX_PRESOLVED", 0):
+        found = two_phases(problem, model, Found(problem.empty(), most, 0), effort)
+    assert (problem.weight(found.packing), found.packing.nodes_used()) == (found.bound, found.nodes_bound) == optimum
 
 
 @settings(max_examples=example_count(40))

@@ -101,7 +101,7 @@ def compare_rows(
         for each in found.policies
     }
     results = tuple(
-        runners[each.name].with_statuses(replace(each, doubts=of_input[each.name])) for each in found.policies
+        runners[each.name].with_statuses(replace_lazily(each, doubts=of_input[each.name])) for each in found.policies
     )
     if any(each.doubts for each in results) and not any(each.gap or each.refusals for each in results):
         found = replace_lazily(found, witness_note="no policy falls short in the model, but the real gap is unknown")
@@ -180,9 +180,11 @@ class _Runner:
             return result
         scheduler = scheduler_of(row.policy, row.options)
         if not row.cluster.system or row.policy != default_policy(row.cluster):
-            return replace(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
+            return replace_lazily(result, after_timeouts=scheduler.timeouts_before(row.cluster, self.whole))
         statuses = statuses_in_run(row.cluster, self.whole, scheduler)
-        return replace(result, doubts={**result.doubts, **doubts_of(statuses)}, after_timeouts=timeouts_of(statuses))
+        return replace_lazily(
+            result, doubts={**result.doubts, **doubts_of(statuses)}, after_timeouts=timeouts_of(statuses)
+        )
 
 
 def with_settings_tried(

@@ -129,3 +129,11 @@ def test_a_gang_that_only_the_choice_of_cards_keeps_out_is_not_said_to_have_had_
 def test_the_cards_do_not_excuse_a_policy_that_leaves_an_empty_node_idle():
     (row,) = gp.to_json(gp.compare(shared_gpus(0.4, 0.4), idle, nodes="1:gpus=2", witness=False))["policies"]
     assert {(each["kind"], each["may_need_other_cards"]) for each in row["regrets"]} == {("refusal", False)}
+
+
+def test_nodes_without_room_change_no_regret():
+    """Above 100 nodes, the regrets are sought only when they are read."""
+    few, many = (cluster_of([5, 3, *[1] * extra], gangs(3, 5)) for extra in (0, 100))
+    (at_once,), (deferred,) = (gp.compare(each, "first-fit", witness=False).comparison.policies for each in (few, many))
+    assert [(regret.gang, regret.kind, regret.cost) for regret in deferred.regrets.found] == [("g0", Mistake.NODES, 1)]
+    assert deferred.regrets == at_once.regrets
