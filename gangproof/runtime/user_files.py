@@ -6,6 +6,7 @@ name. Either could give a verdict on stale code.
 
 from __future__ import annotations
 
+import functools
 import os
 import sys
 from collections.abc import Iterator, Sequence
@@ -47,7 +48,13 @@ class SourceOnly(SourceFileLoader):
     """Neither reads nor writes ``__pycache__``."""
 
     def get_code(self, fullname: str) -> CodeType:
-        return self.source_to_code(self.get_data(self.path), self.path)
+        return _compiled(self.get_data(self.path), self.path)
+
+
+@functools.lru_cache(maxsize=32)
+def _compiled(source: bytes, path: str) -> CodeType:
+    """A sweep runs the same file for each point, and what we learn about a code object is kept by its identity."""
+    return compile(source, path, "exec", dont_inherit=True)
 
 
 class _SourceOnlyWithSubmodules(SourceOnly, WithSubmodules):  # type: ignore[misc]  # the stubs of their base disagree

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import functools
 import importlib.util
 import itertools
 import os
@@ -32,7 +33,7 @@ def file_of_module(name: str) -> Path | None:
 def root_of(file: Path) -> Path | None:
     """Return the folder that holds the package of the absolute ``file``, or None if it can be loaded by itself."""
     try:
-        nodes = list(ast.walk(ast.parse(file.read_bytes())))
+        nodes = _imports(file.read_bytes())
     except (OSError, SyntaxError, ValueError):
         return None  # loading it will report the error
     folders = file.parents
@@ -48,7 +49,12 @@ def root_of(file: Path) -> Path | None:
     return folders[depth]
 
 
-def _depth_of_named_package(file: Path, nodes: list[ast.AST]) -> int:
+@functools.lru_cache(maxsize=32)
+def _imports(source: bytes) -> tuple[ast.AST, ...]:
+    return tuple(node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom))
+
+
+def _depth_of_named_package(file: Path, nodes: tuple[ast.AST, ...]) -> int:
     """With ``from lab.helpers import fits``, this is 2 for lab/specs/mine.py. It is 0 if no import names a folder."""
     imported = {node.module or "" for node in nodes if isinstance(node, ast.ImportFrom)}
     imported |= {alias.name for node in nodes if isinstance(node, ast.Import) for alias in node.names}

@@ -65,6 +65,12 @@ class Source:
         return next((each for each in self.ancestors(node) if isinstance(each, Function)), self.tree)
 
 
+@functools.lru_cache(maxsize=4096)
+def nodes_in(node: ast.AST) -> tuple[ast.AST, ...]:
+    """Return what `ast.walk` yields. A sweep audits the same tree at every point."""
+    return tuple(ast.walk(node))
+
+
 @bytecode.per_code
 def remember(code: CodeType) -> list[str]:
     """Keep the lines of the file of ``code``, which may be edited and loaded again while a machine is in use."""

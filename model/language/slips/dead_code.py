@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator
 from typing import TypeAlias
 
 from model.language.python.errors import Location, SpecError
+from model.language.python.source import nodes_in
 from model.language.slips.names import UNKNOWN, File, quoted
 
 Findings: TypeAlias = Iterator[tuple[ast.stmt | ast.expr | ast.excepthandler | ast.pattern, str]]
@@ -30,7 +31,7 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
         case ast.If():
             yield from _repeated_tests(node)
         case ast.For(body=[*_, last]) if isinstance(way_out := _way_out(last), ast.Return | ast.Break):
-            if not any(isinstance(each, ast.Continue) for each in ast.walk(node)):
+            if not any(isinstance(each, ast.Continue) for each in nodes_in(node)):
                 yield way_out, f"this ends the loop of line {node.lineno} in its first round"
         case ast.Match(subject=subject, cases=cases) if file.is_symbolic(subject):
             yield cases[0].pattern, f"match cannot see the value of {quoted(subject)}; use ite() or when()"
@@ -91,7 +92,7 @@ def _reachable_names(nodes: list[ast.AST], helpers: list[ast.FunctionDef]) -> se
     """Return the names that ``nodes`` mention, directly or through ``helpers``."""
     names: set[str] = set()
     for node in nodes:  # which grows
-        new = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)} - names
+        new = {part.id for part in nodes_in(node) if isinstance(part, ast.Name)} - names
         names |= new
         nodes += [helper for helper in helpers if helper.name in new]
     return names
@@ -210,11 +211,11 @@ def _swallowed(
 ) -> Findings:
     """The language cannot see an error of Python's that the spec catches, but it knows which lines have run."""
     statements = [
-        each for top in body for each in ast.walk(top) if isinstance(each, ast.stmt) and _is_effect(each, file)
+        each for top in body for each in nodes_in(top) if isinstance(each, ast.stmt) and _is_effect(each, file)
     ]
     if statements and (
         caught is None
-        or any(file.value(each) in _MISTAKES for each in ast.walk(caught) if isinstance(file.value(each), type))
+        or any(file.value(each) in _MISTAKES for each in nodes_in(caught) if isinstance(file.value(each), type))
     ):
         yield handler, f"this would hide a mistake in line {statements[0].lineno}, and the spec would go on without it"
     for each in statements:
@@ -228,10 +229,10 @@ def _swallowed(
 def _is_effect(statement: ast.stmt, file: File) -> bool:
     """Return whether ``statement`` seems to declare, require, write or return a part of the machine."""
     if isinstance(statement, ast.FunctionDef):
-        return any(isinstance(node, ast.Attribute) for each in statement.decorator_list for node in ast.walk(each))
+        return any(isinstance(node, ast.Attribute) for each in statement.decorator_list for node in nodes_in(each))
     if not isinstance(statement, ast.Expr | ast.Assign | ast.AugAssign | ast.Return):
         return False
     uses = (
-        each for each in ast.walk(statement) if isinstance(each, ast.Call | ast.Subscript | ast.Compare | ast.Attribute)
+        each for each in nodes_in(statement) if isinstance(each, ast.Call | ast.Subscript | ast.Compare | ast.Attribute)
     )
-    return any(file.is_symbolic(node) for each in uses for node in ast.walk(each) if isinstance(node, ast.expr))
+    return any(file.is_symbolic(node) for each in uses for node in nodes_in(each) if isinstance(node, ast.expr))

@@ -13,7 +13,7 @@ from model.language.python import bytecode
 from model.language.python.blocks import is_read
 from model.language.python.errors import Location
 from model.language.python.origins import Call, Site
-from model.language.python.source import Function, source_of
+from model.language.python.source import Function, nodes_in, source_of
 from model.language.slips.names import Comprehension, File, Names, quoted
 from model.language.terms.expressions import Const, Expr, Symbol
 from model.language.terms.walking import children
@@ -88,7 +88,7 @@ class _Flow:
             case ast.Attribute(attr=method):
                 return method not in _COLLECTING
             case ast.Subscript(slice=index, ctx=context):
-                is_selected = isinstance(context, ast.Load) and any(isinstance(n, ast.Name) for n in ast.walk(index))
+                is_selected = isinstance(context, ast.Load) and any(isinstance(n, ast.Name) for n in nodes_in(index))
                 return is_selected or self.may_be_used(parent, is_packed)
             case ast.Tuple() | ast.List() | ast.Dict() | ast.Starred():
                 return self.may_be_used(parent, True)
@@ -131,7 +131,7 @@ class _Flow:
             is_iterated = getattr(file.source.parents[node], "iter", None) is node
             return any(file.is_decision(each) or isinstance(each, Function) for each in between[2 * is_iterated :])
 
-        exits = [each for each in ast.walk(function) if isinstance(each, ast.Return | ast.Continue | ast.Break)]
+        exits = [each for each in nodes_in(function) if isinstance(each, ast.Return | ast.Continue | ast.Break)]
         exits = [each for each in exits if each.lineno > target.lineno and file.source.enclosing(each) is function]
         loads = file.uses(target, ast.Load)
         if any(map(is_optional, (*loads, *file.uses(target, ast.Store), *exits))):

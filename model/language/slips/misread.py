@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Collection
 
 from model.language.python.errors import Location
-from model.language.python.source import Function
+from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
 from model.language.slips.names import UNKNOWN, File, quoted
 
@@ -67,7 +67,7 @@ def _is_outside_bodies(node: ast.AST, file: File) -> bool:
     """Inside a body, `lost` knows what became of an expression."""
     function = file.source.enclosing(node)
     return any(
-        isinstance(each, ast.FunctionDef) and each.decorator_list for each in ast.walk(function) if each is not function
+        isinstance(each, ast.FunctionDef) and each.decorator_list for each in nodes_in(function) if each is not function
     )
 
 
@@ -128,7 +128,7 @@ def _call(node: ast.Call, file: File) -> Findings:
 
 def _unused_elements(node: ast.GeneratorExp, file: File) -> Findings:
     """``all_(x[j] for k in Job)`` is about one job."""
-    names = [each for each in ast.walk(node) if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Load)]
+    names = [each for each in nodes_in(node) if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Load)]
     bound = [(each.target, each.iter) for each in node.generators if file.is_sort(each.iter)]
     for number, (target, sort) in enumerate(bound):
         if isinstance(target, ast.Name) and not target.id.startswith("_"):
@@ -140,7 +140,7 @@ def _unused_elements(node: ast.GeneratorExp, file: File) -> Findings:
 
 def _unused_parameters(node: ast.FunctionDef, file: File) -> Findings:
     """``move(src: Node, dst: Node)`` that reads ``src`` throughout is about one node."""
-    read = {each.id for each in ast.walk(node) if isinstance(each, ast.Name) and file.owner(each) is node}
+    read = {each.id for each in nodes_in(node) if isinstance(each, ast.Name) and file.owner(each) is node}
     sorts = {
         each.arg: file.value(each.annotation)
         for each in node.args.args
@@ -210,7 +210,7 @@ def _late_binding(node: Function | ast.GeneratorExp, file: File) -> Findings:
     body = node.elt if isinstance(node, ast.GeneratorExp) else node.body
     parts = body if isinstance(body, list) else [body]
     around = list(file.source.ancestors(node)) if is_stored else []
-    for name in (each for part in parts for each in ast.walk(part) if isinstance(each, ast.Name) and around):
+    for name in (each for part in parts for each in nodes_in(part) if isinstance(each, ast.Name) and around):
         for store in file.uses(name, ast.Store):
             loop = next(each for each in file.source.ancestors(store) if not isinstance(each, ast.Tuple))
             is_around = loop in around or (isinstance(loop, ast.comprehension) and file.source.parents[loop] in around)

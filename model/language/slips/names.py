@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import builtins
 import enum
+import functools
 import inspect
 import io
 from collections.abc import Callable, Iterator, Mapping
@@ -16,7 +17,7 @@ from model.language.machine.traps import static_attribute
 from model.language.python.bindings import Captured
 from model.language.python.bytecode import is_module_code
 from model.language.python.redirection import code_of
-from model.language.python.source import Function, Source, source_of
+from model.language.python.source import Function, Source, nodes_in, source_of
 from model.language.terms.refused import NoPythonValue
 from model.language.terms.sorts import is_sort
 from model.language.terms.variables import Table, VariableBase
@@ -28,33 +29,20 @@ _LAZY: Final = (map, filter, zip, enumerate, reversed, iter)
 _MAX_DEPTH: Final = 6
 
 
-class File:
-    """One source, with the values that were seen for the names of its functions."""
+class Scopes:
+    """Which variable each name of a source refers to. This follows from the text alone."""
 
     def __init__(self, source: Source) -> None:
         self.source: Final = source
-        self.values: Final[dict[ast.AST, Mapping[str, object]]] = {}
+        self.definitions: Final[dict[str, list[ast.FunctionDef]]] = {}
         self._by_name: Final[dict[str, list[ast.Name]]] = {}
-        self._definitions: Final[dict[str, list[ast.FunctionDef]]] = {}
         self._owners: Final[dict[ast.Name, ast.AST]] = {}
         self._locals: Final[dict[ast.AST, set[str]]] = {}
-        self._symbolic: Final[dict[ast.expr, bool]] = {}
-        self._depth = 0
         for node in source.parents:
             if isinstance(node, ast.Name):
                 self._by_name.setdefault(node.id, []).append(node)
             elif isinstance(node, ast.FunctionDef):
-                self._definitions.setdefault(node.name, []).append(node)
-
-    def nodes(self) -> Iterator[ast.AST]:
-        """Yield the nodes of the spec's functions, and of the top-level statements that contain them."""
-        roots = [root for root in self.values if root is not self.source.tree]
-        if self.source.tree in self.values:
-            tops = [[root, *self.source.ancestors(root)][-2] for root in roots]
-            roots += [top for top in tops if not isinstance(top, ast.ClassDef | ast.FunctionDef)]
-        yield from dict.fromkeys(node for root in roots for node in ast.walk(root))
-
-    # ---- bindings
+                self.definitions.setdefault(node.name, []).append(node)
 
     def owner(self, name: ast.Name) -> ast.AST:
         """Return the function, comprehension or module that binds ``name``."""
@@ -72,7 +60,7 @@ class File:
 
     def _bound(self, scope: Function | Comprehension) -> set[str]:
         if scope not in self._locals:
-            inside = list(ast.walk(scope))
+            inside = list(nodes_in(scope))
             stores = (each for each in inside if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Store))
             own = {each.id for each in stores if next(self._scopes(each)) is scope}
             outer = (each for each in inside if isinstance(each, ast.Nonlocal | ast.Global))
@@ -88,6 +76,33 @@ class File:
     def mentions(self, name: str) -> list[ast.Name]:
         """Return all uses of ``name`` in the file, whatever they refer to."""
         return self._by_name.get(name, [])
+
+
+_scopes_of = functools.lru_cache(maxsize=100)(Scopes)
+
+
+class File:
+    """One source, with the values that were seen for the names of its functions."""
+
+    def __init__(self, source: Source) -> None:
+        self.source: Final = source
+        self.values: Final[dict[ast.AST, Mapping[str, object]]] = {}
+        scopes = _scopes_of(source)
+        self.owner, self.uses, self.mentions = scopes.owner, scopes.uses, scopes.mentions
+        self._definitions: Final = scopes.definitions
+        self._known: Final[dict[ast.AST, object]] = {}
+        self._symbolic: Final[dict[ast.expr, bool]] = {}
+        self._depth = 0
+
+    def nodes(self) -> Iterator[ast.AST]:
+        """Yield the nodes of the spec's functions, and of the top-level statements that contain them."""
+        roots = [root for root in self.values if root is not self.source.tree]
+        if self.source.tree in self.values:
+            tops = [[root, *self.source.ancestors(root)][-2] for root in roots]
+            roots += [top for top in tops if not isinstance(top, ast.ClassDef | ast.FunctionDef)]
+        yield from dict.fromkeys(node for root in roots for node in nodes_in(root))
+
+    # ---- bindings
 
     def assigned(self, name: ast.Name) -> list[ast.expr]:
         """Return all that ``name`` is set to, by assignments and by calls of its function. Empty if some is unknown."""
@@ -125,6 +140,11 @@ class File:
 
     def value(self, node: ast.AST) -> object:
         """Return the value of a literal or of ``name.attribute...``, or UNKNOWN."""
+        if node not in self._known:  # the rules ask only after all ``values`` are recorded
+            self._known[node] = self._value(node)
+        return self._known[node]
+
+    def _value(self, node: ast.AST) -> object:
         match node:
             case ast.Constant(value=value):
                 return value
@@ -218,7 +238,7 @@ class File:
             case ast.Call(func=ast.Attribute(value=inner)) if self.is_symbolic(inner):
                 return True
             case ast.Call(func=function) if (helper := self.definition(function)) is not None:
-                exits = (each for each in ast.walk(helper) if isinstance(each, ast.Return))
+                exits = (each for each in nodes_in(helper) if isinstance(each, ast.Return))
                 results = [each.value for each in exits if each.value and self.source.enclosing(each) is helper]
                 return self._all(results, self.is_symbolic)
             case ast.Call(func=ast.Name() as function):
@@ -245,7 +265,7 @@ class File:
             case ast.Call(func=function):
                 called, helper = self.value(function), self.definition(function)
                 if helper is not None:
-                    yields = (each for each in ast.walk(helper) if isinstance(each, ast.Yield | ast.YieldFrom))
+                    yields = (each for each in nodes_in(helper) if isinstance(each, ast.Yield | ast.YieldFrom))
                     return not helper.decorator_list and any(self.source.enclosing(each) is helper for each in yields)
                 is_tool = isinstance(called, type) and called.__module__ == "itertools"
                 return is_tool or inspect.isgeneratorfunction(called) or any(called is each for each in _LAZY)
@@ -294,7 +314,7 @@ def opened(helper: FunctionType, arguments: Mapping[str, object]) -> tuple[ast.A
     values: dict[str, object] = dict(arguments)
     for name, cell in zip(code.co_freevars, helper.__closure__ or (), strict=True):
         values[name] = next(iter(Captured(cell, name).values), UNKNOWN)
-    assigned = {node.id for node in ast.walk(definition) if isinstance(node, ast.Name) and type(node.ctx) is ast.Store}
+    assigned = {node.id for node in nodes_in(definition) if isinstance(node, ast.Name) and type(node.ctx) is ast.Store}
     file = File(source)
     file.values[source.tree] = helper.__globals__
     file.values[definition] = {name: value for name, value in values.items() if name not in assigned}

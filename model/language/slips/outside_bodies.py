@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.runtime.owners import owner_of
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location
-from model.language.python.source import source_of
+from model.language.python.source import nodes_in, source_of
 from model.language.slips.names import File, Names, opened, quoted
 from model.language.slips.python_objects import lookups
 from model.language.terms.environments import Environment
@@ -45,7 +45,7 @@ def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
 def _search(
     scope: ast.AST, file: File, domains: Collection[object], callers: tuple[FunctionType, ...]
 ) -> Iterator[tuple[Location, str]]:
-    nodes = [node for node in ast.walk(scope) if isinstance(node, ast.Compare | ast.Call | ast.Subscript)]
+    nodes = [node for node in nodes_in(scope) if isinstance(node, ast.Compare | ast.Call | ast.Subscript)]
     nodes = [node for node in nodes if file.source.enclosing(node) is scope]
     calls = [node for node in nodes if isinstance(node, ast.Call)]
     # After `isinstance`, the test may be meant only for Python's own values.

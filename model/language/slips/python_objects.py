@@ -20,7 +20,7 @@ from model.language.data.elements import ElementArray
 from model.language.data.mappings import FixedMapping
 from model.language.machine.machine import Machine
 from model.language.python.errors import Location
-from model.language.python.source import Function
+from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
 from model.language.slips.names import File, opened, parameters, quoted
 from model.language.terms.identity import USE_IS_NONE
@@ -58,7 +58,7 @@ def _is_element(node: ast.expr, file: File, path: tuple[ast.AST, ...] = (), item
         case ast.Name():
             owner = file.owner(node)
             is_parameter = isinstance(owner, Function) and node.id in parameters(owner)
-            if is_parameter and path[0] in ast.walk(owner):
+            if is_parameter and path[0] in nodes_in(owner):
                 return False  # a helper may ask whether it got an optional argument, which `identity` judges
             sources = _sources(node, file) if item is None else [(value, item) for value in file.assigned(node)]
             return bool(sources) and all(_is_element(value, file, path, position) for value, position in sources)
@@ -150,7 +150,7 @@ def _results(helper: ast.AST, file: File) -> list[ast.expr | None]:
         return [helper.body]
     if not (isinstance(helper, ast.FunctionDef) and _ends_with_return(helper.body)):
         return []
-    exits = (node for node in ast.walk(helper) if isinstance(node, ast.Return))
+    exits = (node for node in nodes_in(helper) if isinstance(node, ast.Return))
     return [node.value for node in exits if file.source.enclosing(node) is helper]
 
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from model.language.python.errors import Location
+from model.language.python.source import nodes_in
 from model.language.slips.names import Names
 from model.language.terms.expressions import After, Expr, Lookup, Op, Quantified, Read
 from model.language.terms.properties import Property, PropertyKind
@@ -76,9 +77,9 @@ def _may_be_excluded(at: Location, names: Names) -> bool | None:
             continue
         for node in file.values:
             if isinstance(node, ast.FunctionDef) and node.lineno == at.line:
-                inside = list(ast.walk(node))
+                inside = list(nodes_in(node))
                 helpers = [file.definition(each) for each in inside if isinstance(each, ast.Name)]
-                inside += [each for helper in helpers if helper is not None for each in ast.walk(helper)]
+                inside += [each for helper in helpers if helper is not None for each in nodes_in(helper)]
                 return any(map(file.is_decision, inside))
     return None
 
@@ -99,7 +100,7 @@ def _repeated_value(cls: str, member: str, names: Names, default: Location | Non
                 case ast.Assign(targets=targets, value=value) if member in map(ast.unparse, targets):
                     is_alias = isinstance(value, ast.Name) and value.id in {
                         ast.unparse(target)
-                        for each in ast.walk(file.source.parents[statement])
+                        for each in nodes_in(file.source.parents[statement])
                         for target in getattr(each, "targets", ())
                     }
                     return None if is_alias or len(targets) > 1 else Location(file.source.file, statement.lineno)

@@ -17,7 +17,7 @@ from model.language.python import bytecode
 from model.language.python.blocks import is_read
 from model.language.python.bytecode import is_module_code
 from model.language.python.errors import Location, definition
-from model.language.python.source import source_of
+from model.language.python.source import nodes_in, source_of
 from model.language.terms.properties import PropertyKind
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ def _is_mentioned_in_its_cell(function: CodeType) -> bool:
     source = source_of(function)
     statements = () if source is None else source.tree.body
     top_level = (each for each in statements if not isinstance(each, ast.FunctionDef | ast.ClassDef))
-    nodes = (node for statement in top_level for node in ast.walk(statement))
+    nodes = (node for statement in top_level for node in nodes_in(statement))
     return any(isinstance(node, ast.Name) and node.id == function.co_name for node in nodes)
 
 

@@ -142,3 +142,16 @@ def test_mistakes(words: str, message: str, tmp_path: Path, monkeypatch: pytest.
     assert run(["sweep", "gang", *words.split()]) == 2
     assert message in capsys.readouterr().err
     assert Path("notes").read_text() == "mine"
+
+
+def test_module_state_does_not_outlive_a_point(tmp_path: Path) -> None:
+    """A worker compiles the file once, but runs it again for each point. A second call here would add a slot."""
+    file = tmp_path / "counting.py"
+    counting = TOY.replace(
+        '    m = Machine("toy")', '    m = Machine("toy")\n    leak = bool(CALLS)\n    CALLS.append(jobs)'
+    )
+    file.write_text(f"CALLS = []\n{counting}")
+    points = gangproof.sweep(f"{file}:toy", {"jobs": [2, 3, 4]}, workers=1).points
+    assert [(point.verdict, point.distinct_states) for point in points] == [("holds", 3), ("holds", 4), ("holds", 5)]
+    file.write_text(f"CALLS = [0]\n{counting}")
+    assert gangproof.sweep(f"{file}:toy", {"jobs": [2]}, workers=1).points[0].verdict == "violated"
