@@ -15,7 +15,7 @@ from typing import Any, Final
 
 from model.difference.comparing import never_run, no_longer_firing
 from model.difference.facts import Fact, Kind, facts_of
-from model.difference.result import NO_EFFECT, Difference, Failures, Inclusion, MostCalls, PropertyChange, Trend
+from model.difference.result import NO_EFFECT, Difference, Inclusion, MostCalls, PropertyChange, Trend
 from model.results.covered import in_sets
 from model.results.merging import merged
 from model.results.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict, trace_rank
@@ -91,12 +91,12 @@ class Tally:
     def _change(self, typical: PropertyChange, old: Verdict) -> PropertyChange:
         """What became of a property in all sets, given what became of it in one."""
         name = typical.name
-        doubt = self._doubt(typical) or self.example(name, Kind.LOST)
         if broken := self.example(name, Kind.BROKE, Kind.ADDED, Kind.FAULT_IN_ADDED_SET, Kind.WORSE):
             return self._with_own_statement(broken)
-        if still := self._still_violated(name):
-            return self._with_own_statement(replace(still, elsewhere=doubt))
-        if doubt:
+        undecided, lost = self._undecided(typical), self.example(name, Kind.LOST)
+        if still := self._still_violated(name, undecided):
+            return self._with_own_statement(replace(still, elsewhere=lost if still.failures else undecided or lost))
+        if doubt := undecided or lost:
             return doubt
         change = self.example(name, Kind.HOLDS, Kind.UNTESTED, Kind.VACUOUS) or typical
         hollow, redefined = self.example(name, Kind.HOLLOW), self.example(name, Kind.REDEFINED) or change
@@ -107,17 +107,23 @@ class Tally:
             has_lost_a_trigger=hollow is not None and hollow.has_lost_a_trigger,
         )
 
-    def _still_violated(self, name: str) -> PropertyChange | None:
+    def _still_violated(self, name: str, undecided: PropertyChange | None) -> PropertyChange | None:
         """It is no worse only if that is proved for each set."""
-        if in_doubt := self.example(name, Kind.PERHAPS_WORSE):
-            return in_doubt
+        if perhaps_worse := self.example(name, Kind.PERHAPS_WORSE):
+            return perhaps_worse
         examples = filter(None, (self.example(name, Kind.BETTER), self.example(name, Kind.STILL)))
         still = min(examples, key=lambda change: change.holds_only_as_restated, default=None)
-        if still and (count := self.count(Kind.PERHAPS_WORSE, name)):
-            return replace(still, failures=Failures(Trend.UNKNOWN, limit=f"{in_sets(count)} need a diff of their own"))
-        return still
+        if still is None or still.failures is None:
+            return still
+        if count := self.count(Kind.PERHAPS_WORSE, name):
+            limit = f"{in_sets(count)} would each need a diff of their own; give narrower ranges"
+        elif undecided:
+            limit = "it is undecided in another set"
+        else:
+            return still
+        return replace(still, failures=replace(still.failures, trend=Trend.UNKNOWN, limit=limit))
 
-    def _doubt(self, typical: PropertyChange) -> PropertyChange | None:
+    def _undecided(self, typical: PropertyChange) -> PropertyChange | None:
         """The change in a set in which the property is undecided. That set need not have a plain diff."""
         name = typical.name
         if undecided := self.example(name, Kind.UNDECIDED):

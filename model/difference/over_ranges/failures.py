@@ -106,7 +106,7 @@ class _FailingSteps:
 
 def _steps_with(side: Observed, event: int, state: int) -> Iterator[tuple[Hashable, Sets]]:
     for step in side.graph.steps(state):
-        for number, condition in side.program.instances[step.instance].events:
+        for number, condition in side.lowered[step.instance].events:
             if number == event:
                 yield side.label(step), step.sets & side.graph.where(condition, state)
 

@@ -31,6 +31,8 @@ class Observed:
     def __init__(self, own: Outcomes, other: Outcomes) -> None:
         self.graph: Final = own.search.graph
         self.program: Final = own.opened.program
+        self.lowered: Final = {instance.number: instance for instance in self.program.instances}
+        """The program lacks the instances that can never fire."""
         self.machine: Final = own.opened.machine
         cells, others = _cells_by_name(own), _cells_by_name(other)
         self._shared: Final = [cells[key] for key in sorted(cells.keys() & others.keys())]

@@ -4,16 +4,20 @@ import itertools
 from collections import Counter
 
 import pytest
-from hypothesis import Phase, given, settings
+from hypothesis import Phase, assume, given, settings
 from hypothesis import strategies as st
 
 import gangproof
 from gangproof import Between, Outcome
+from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UserError
+from model.difference.facts import Fact, Kind
 from model.difference.over_ranges import symbolic
 from model.difference.result import Trend
 from model.language import SpecError, choose, require
+from model.parameters.budget import Budget
 from model.parameters.ranges import census
+from model.parameters.ranges.opening import open_box
 from model.semantics import Semantics
 from tests.helpers.model.range_specs import BOX, Job, recipes, spec_of
 
@@ -25,10 +29,10 @@ OF_TREND = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse"}
 IN_TABLE = ["healed", "broke", "worse", "perhaps worse", "still violated", "unknown"]
 
 
-def declared(recipe, extra=None):
+def declared(recipe, extra=None, variant=0):
     """``extra`` adds what a plain diff hides or treats apart: a variable, a choice, or a step that changes nothing."""
 
-    def spec(size: tuple[int, ...] = (1, 1), limit: int = 2):
+    def spec(size: tuple[int, ...] = (1, 1), limit: int = 2, variant: int = variant):
         if extra is None:
             return spec_of(recipe)(size, limit)
         new = gangproof.vary(spec_of(recipe)(size, limit))
@@ -188,6 +192,36 @@ def test_both_routes_agree_with_a_plain_diff_of_each_set(examples, monkeypatch):
     agree()
     # Otherwise a search that ignores the values would pass.
     assert {"healed", "broke", "still violated"} <= depending
+
+
+@pytest.mark.parametrize(
+    "examples", [pytest.param(8, marks=pytest.mark.extended), pytest.param(80, marks=pytest.mark.slow)]
+)
+def test_what_the_diagrams_prove_no_worse_is_no_worse_in_a_plain_diff(examples):
+    trends = Counter()
+
+    @settings(max_examples=examples, phases=[Phase.generate])
+    @given(recipes, recipes, st.sets(st.sampled_from(EDITED), min_size=1, max_size=2), st.sampled_from([None, "guard"]))
+    def agree(recipe, other, edited, extra):
+        changed = recipe | {key: other[key] for key in edited}
+        # With another value of a parameter, a plain diff checks each statement only in its own spec, like this chart.
+        old, new, budget = declared(recipe), declared(changed, extra, variant=1), Budget(Deadline(None))
+        programs = [open_box(spec, BOX, budget).programs for spec in (old, new)]
+        assume(all(programs))
+        chart = symbolic.chart_of(BOX, *programs, budget)
+        members = list(itertools.product(*BOX.ranges.values()))
+        proved = {}  # one set for each combination of properties that are proved although the runs differ
+        for numbers, facts in zip(members, chart.facts_of(members), strict=True):
+            names = {name for kind, name in facts if kind is Kind.STILL and Fact(Kind.PERHAPS_WORSE, name) not in facts}
+            if names and facts & {Fact(Kind.OLD_RUN), Fact(Kind.NEW_RUN)}:
+                proved[frozenset(names)] = BOX.point(numbers)
+        for names, point in proved.items():
+            found = gangproof.diff(old, new, **point)
+            trends.update(found[name].trend for name in names)
+            assert {found[name].trend for name in names} <= {Trend.SAME, Trend.BETTER}, (point, names)
+
+    agree()
+    assert trends[Trend.SAME]
 
 
 @pytest.mark.parametrize(
