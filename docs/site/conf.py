@@ -33,15 +33,14 @@ HERE = Path(__file__).parent
 LINK = re.compile(r"\[(?P<text>[^\]\n]+)\]\((?P<target>[^)\s#:]+)\)")
 SUBPAGES = {
     "docs/install": ["/examples/*/README"],
-    "docs/results/findings": ["/specs/reproducing"],
+    "docs/results/findings": ["/specs/reproducing", "/solver_placement/small_scope/README"],
     "docs/placements/comparing": ["/solver_placement/README", "/solver_placement/comparison/README"],
     "docs/placements/own-scheduler": ["/reference/external/README"],
     "docs/placements/simulation": ["/reference/simulation/README"],
     "docs/clusters/snapshot": ["/gangproof/review/snapshots/README"],
     "docs/clusters/fixes": ["/gangproof/review/README"],
     "docs/reference/designs": ["/specs/*/README"],
-    "docs/reference/schedulers": ["schedulers/*", "/reference/schedulers/**"],
-    "docs/reference/releases": ["/gangproof/systems/README"],
+    "docs/reference/schedulers": ["/reference/schedulers/**", "/gangproof/systems/README"],
     "bench/README": ["live/README"],
     "ARCHITECTURE": ["/gangproof/analysis/README"],
     "notebooks/README": ["data/README"],

@@ -44,7 +44,10 @@ def advisories(subject: Subject) -> tuple[Advisory, ...]:
         found += _kueue(question.settings.kueue)
         found.append(
             Advisory(
-                "kueue-quota-above-nodes", text, tuple(unbacked_quotas(question)), "docs/reference/schedulers/kueue.md"
+                "kueue-quota-above-nodes",
+                text,
+                tuple(unbacked_quotas(question)),
+                "reference/schedulers/kueue/README.md",
             )
         )
     elif subject.system is System.VOLCANO and question.settings.volcano:

@@ -104,7 +104,7 @@ class PatternModel:
     def __init__(self, problem: Problem, patterns: Sequence[Sequence[Pattern]]) -> None:
         self.problem = problem
         self.patterns = patterns
-        self.model = TightModel()
+        self.model: cp_model.CpModel = TightModel()
         self.gangs = add_gangs(self.model, problem)
         self.counts: list[list[cp_model.IntVar]] = []
         supply: list[tuple[list[cp_model.IntVar], list[int]]] = [([], []) for _ in problem.pods]

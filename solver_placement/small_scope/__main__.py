@@ -1,4 +1,4 @@
-"""Run all scopes, and write ``results.json`` and docs/results/small-scope.md."""
+"""Run all scopes, and write ``results.json`` and this folder's README.md."""
 
 from __future__ import annotations
 
@@ -29,9 +29,7 @@ def main() -> None:
     with ProcessPoolExecutor(WORKERS) as pool:
         rows = list(pool.map(row, SCOPES))
     RESULTS.write_text(json.dumps(rows, indent=1) + "\n", encoding="utf-8")
-    Path(__file__).resolve().parents[2].joinpath("docs", "results", "small-scope.md").write_text(
-        page(rows), encoding="utf-8"
-    )
+    Path(__file__).with_name("README.md").write_text(page(rows), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Renders the results as docs/results/small-scope.md."""
+"""Renders the results as this folder's README.md."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ RESULTS = Path(__file__).with_name("results.json")
 _HEAD = """# All small clusters
 
 This page shows where Kubernetes misses a gang that could be placed. Every cluster and workload up to a small size is
-enumerated, up to renaming, and [solved exhaustively](../../solver_placement/small_scope/truth.py). Policies break ties
+enumerated, up to renaming, and [solved exhaustively](truth.py). Policies break ties
 by name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
 fits are counted.
 
 `python -m solver_placement.small_scope` regenerates this page and
-[its data](../../solver_placement/small_scope/results.json), which has the
+[its data](results.json), which has the
 sizes of each scope, the counts for the other policies, and the smallest case that each misses.
 Most scopes have up to 4 nodes and 4 pods.
 
@@ -36,7 +36,7 @@ pods, selectors, rules between roles, or composites of unequal groups.
 
 
 def page(rows: Sequence[Mapping[str, Any]]) -> str:
-    """Return docs/results/small-scope.md for the rows of ``results.json``."""
+    """Return this folder's README.md for the rows of ``results.json``."""
     return "".join([_HEAD, *_promise(rows), _CONCLUSION])
 
 

@@ -1,4 +1,4 @@
-"""A table of docs/results.md: how many logs are refused after one record was corrupted, in each format.
+"""A table of bench/README.md: how many logs are refused after one record was corrupted, in each format.
 
 Each log must conform before it is corrupted. If it still does, the interpreter replays the run that explains it.
 ``pytest -s`` prints these cases.
@@ -185,7 +185,7 @@ def test_how_many_corrupted_logs_are_refused(name: str, ask_ray: Any, monkeypatc
 def check_row(name: str, refused: Counter[str]) -> None:
     row = f"| {name} | {' | '.join(str(refused[how]) for how in KINDS)} |"
     print(row)
-    assert row in (ROOT / "docs" / "results.md").read_text()
+    assert row in (ROOT / "bench" / "README.md").read_text()
 
 
 @pytest.mark.parametrize("edition", ["", "current"])

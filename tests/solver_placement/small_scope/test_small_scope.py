@@ -51,7 +51,7 @@ def test_the_data_are_of_these_scopes_and_the_page_is_of_the_data() -> None:
     for each in ROWS:
         for counts in each["policies"].values():
             assert counts["always"] + counts["sometimes"] + counts["never"] == each["feasible"] <= each["worlds"]
-    docs = ROOT / "docs" / "results" / "small-scope.md"
+    docs = ROOT / "solver_placement" / "small_scope" / "README.md"
     assert docs.read_text(encoding="utf-8") == page(ROWS)
 
 
