@@ -45,6 +45,8 @@ class Mutant:
     """A mutation, and the parts of one machine that it changes. Parts are given by their identity."""
 
     mutation: Mutation
+    action: str
+    """The first action that it changes."""
     dropped: frozenset[int] = frozenset()
     """Guards and writes."""
     changes: Mapping[int, Change] = field(default_factory=dict)
@@ -52,8 +54,11 @@ class Mutant:
     key: Hashable = None
     """Identifies the edit of the source. Unlike the name, it does not depend on the sizes."""
 
-    def applied_to(self, machine: Machine) -> Machine:
-        """Return a mutated copy of ``machine``, which must be the one that this mutant was generated from."""
+    def applied_to(self, machine: Machine, *, only_actions: bool = False) -> Machine:
+        """Return a mutated copy of ``machine``, which must be the one that this mutant was generated from.
+
+        A slip in a helper also changes the properties that call it, except with ``only_actions``.
+        """
         mutated = copy.copy(machine)
         mutated.actions = [
             replace(
@@ -65,6 +70,8 @@ class Mutant:
         ]
         rewriter = _Rewriter(mutated, self.changes)
         mutated.actions = [rewriter.action(action.name) for action in machine.actions]
+        if only_actions:
+            rewriter = _Rewriter(mutated, {})
         for claims in _CLAIMS:
             setattr(mutated, claims, [rewriter.property(claim) for claim in getattr(machine, claims)])
         return mutated
@@ -124,9 +131,8 @@ def _dropped_guards(machine: Machine) -> Iterator[Mutant]:
         function = _function(guard.origin, action.name)
         mutation = _mutation(MutationKind.GUARD, function, f"drop the guard `{text}`", guard.at)
         seen[place] += 1  # the text of a guard without a name may contain a size
-        yield Mutant(
-            mutation, frozenset(id(guard) for _, guard in uses), key=(place, guard.name or seen[place], "guard")
-        )
+        key = place, guard.name or seen[place], "guard"
+        yield Mutant(mutation, action.name, frozenset(id(guard) for _, guard in uses), key=key)
 
 
 def _dropped_writes(machine: Machine) -> Iterator[Mutant]:
@@ -140,7 +146,7 @@ def _dropped_writes(machine: Machine) -> Iterator[Mutant]:
         text = _source_text(update.origin) or update.variable.label
         function = _function(update.origin, action.name)
         mutation = _mutation(MutationKind.WRITE, function, f"drop the write `{text}`", update.at)
-        yield Mutant(mutation, frozenset(id(update) for _, update in uses), key=(place, "write"))
+        yield Mutant(mutation, action.name, frozenset(id(update) for _, update in uses), key=(place, "write"))
 
 
 # ---- expressions
@@ -160,7 +166,7 @@ class _Slip:
 
 
 def _changed_expressions(machine: Machine, chosen: dict[Hashable, str]) -> Iterator[Mutant]:
-    in_actions: dict[Hashable, Mutation] = {}
+    in_actions: dict[Hashable, tuple[Mutation, str]] = {}
     changes: dict[Hashable, dict[int, Change]] = defaultdict(dict)
     claims = [claim for name in _CLAIMS for claim in getattr(machine, name)]
     in_claims = [part for claim in claims for part in (claim.trigger, claim.condition) if part is not None]
@@ -168,12 +174,12 @@ def _changed_expressions(machine: Machine, chosen: dict[Hashable, str]) -> Itera
     confusions = Confusions(machine, [*roots, *in_claims], chosen)
     for action in machine.actions:
         for slip in _slips_below(_expressions_of(action), confusions):
-            in_actions.setdefault(slip.key, _mutation_of(slip, action.name))
+            in_actions.setdefault(slip.key, (_mutation_of(slip, action.name), action.name))
             changes[slip.key][id(slip.expr)] = slip.change
     for slip in _slips_below(in_claims, confusions):
         changes[slip.key][id(slip.expr)] = slip.change
-    for key, mutation in in_actions.items():
-        yield Mutant(mutation, changes=changes[key], key=key)
+    for key, (mutation, name) in in_actions.items():
+        yield Mutant(mutation, name, changes=changes[key], key=key)
 
 
 def _expressions_of(action: Action) -> Iterator[Expr]:

@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 from functools import cached_property
+from typing import Any
 
 from gangproof.analysis.proofs.demands import demands
 from gangproof.analysis.verification.bounds import Claim, Room
@@ -68,7 +69,8 @@ class Proof(ABC):
         return False
 
 
-ProofFactory = Callable[[Rules, Model, Callable[[str], bool]], Proof]
+ProofFactory = Callable[[Any, Model, Callable[[str], bool]], Proof]
+"""The first argument is the ``Rules`` of the proof's own system."""
 
 
 class Counting(Proof):

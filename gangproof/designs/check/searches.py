@@ -123,7 +123,7 @@ class OneSet(Search):
         return _described(verdict, self.machine, exploration.names, self._assumption)
 
     def _with_vacuity(self, verdict: Verdict, exploration: Exploration) -> Verdict:
-        from model.explore.vacuity import vacuity, with_vacuity
+        from model.mutants.vacuity import vacuity, with_vacuity
 
         # If the search had finished before the stop, the verdict must still list the mutants as untried.
         if exploration.stop and exploration.stop() and verdict.outcome is Outcome.UNKNOWN:

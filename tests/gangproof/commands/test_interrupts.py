@@ -33,14 +33,14 @@ def large():
     return gang(apps=5, size=2, nodes=3, capacity=4, quota=8)
 
 def interrupted():
-    vacuity = importlib.import_module("model.explore.vacuity")
-    generate = vacuity.generic_mutants
+    vacuity = importlib.import_module("model.mutants.vacuity")
+    generate = vacuity.generate
 
     def signalled(machine):
         os.kill(os.getpid(), signal.SIGTERM)
         return generate(machine)
 
-    vacuity.generic_mutants = signalled
+    vacuity.generate = signalled
     return gang()
 
 def soon_interrupted():

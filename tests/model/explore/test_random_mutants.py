@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from model.language import Machine, SpecError
 from model.language.machine.checks import check_action
-from model.language.variations.generic_mutants import generic_mutants
+from model.mutants.generation import generate
 from model.strategies import machines
 from tests.helpers.model.random_agreement import check_agreement
 from tests.helpers.samples import example_count
@@ -29,10 +29,9 @@ RANDOM = settings(
 @RANDOM
 @given(machines(200), st.data())
 def test_the_explorer_agrees_on_mutants(machine: Machine, data: st.DataObject) -> None:
-    edit = data.draw(st.sampled_from(generic_mutants(machine))).edit
-    changed = [edit.change(a) if a.name == edit.action else a for a in machine.actions]
-    assert sum(a is not b for a, b in zip(changed, machine.actions, strict=True)) == 1
-    machine.actions = changed
+    mutants = generate(machine)
+    assume(mutants)
+    machine = data.draw(st.sampled_from(mutants)).applied_to(machine)
     try:
         for action in machine.actions:
             check_action(machine, action)

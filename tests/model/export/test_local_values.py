@@ -12,7 +12,7 @@ from model.export.promela import promela
 from model.export.tla import tla
 from model.language import Machine, Sort, Variation, all_, choose, in_order, let, require, then, when
 from model.language.storage.digest import digest
-from model.language.variations.generic_mutants import generic_mutants
+from model.mutants.generation import generate
 from model.prove.any_size.prover import prove_any_size
 from model.results.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
@@ -312,9 +312,9 @@ def test_a_guard_after_a_loop_follows_a_variation(spec):
 
 def test_the_digest_sees_every_change(spec):
     base = spec(GANG)(2)
-    edits = [each.edit for each in generic_mutants(base) if each.edit.action == "cycle"][::7]
+    mutants = [each for each in generate(base) if each.action == "cycle"][::3]
     assert digest(base) == digest(spec(GANG)(2))
-    assert digest(base) not in {digest(Variation(base).apply(each)) for each in edits[:1] + edits[2:]}
+    assert digest(base) not in {digest(each.applied_to(base)) for each in mutants}
     nested = "for _ in in_order(range(2)):\n  free.next = 0\n{}\n  charged.next = 1"
     assert digest(spec(nested.format("  then()"))()) != digest(spec(nested.format("for _ in in_order(range(2)):"))())
 

@@ -14,9 +14,9 @@ from typing import Any
 import pytest
 
 from model.explore import explore
-from model.explore.vacuity import vacuity
 from model.language import Machine, PropertyKind
 from model.language.mutation import drop_guard
+from model.mutants.vacuity import vacuity
 from model.parameters.smt.solving import Deadline, OutOfTime
 from model.prove import prove
 from model.results.verdict import Outcome

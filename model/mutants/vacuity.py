@@ -18,9 +18,10 @@ import numpy as np
 from model.explore.coverage.distinct import distinct
 from model.explore.explorer import Exploration
 from model.explore.search.search import INTERRUPTED
-from model.language import Const, Expr, Machine, Property, PropertyKind, Read, SpecError, Variation
+from model.language import Const, Expr, Machine, Property, PropertyKind, Read, SpecError
 from model.language.terms.walking import walk
-from model.language.variations.generic_mutants import GenericMutant, generic_mutants, paired_guards
+from model.mutants.faults import Fault, paired_guards, single_faults
+from model.mutants.generation import generate
 from model.results.vacuity import Broken, Vacuity
 from model.results.verdict import CHECKS_NOTHING, Outcome, Verdict
 
@@ -91,10 +92,12 @@ def vacuity(
     started = time.perf_counter()
     bounds = _Bounds(time_limit, started - verdict.coverage.seconds, stop, max_memory, threads)
     machine = build()
-    singles, pairs = generic_mutants(machine), paired_guards(machine)
+    slips = generate(machine)
+    singles = single_faults(machine, slips)
     search, mutants = _MutantSearch(machine, verdict, bounds, progress), len(singles)
     search.run(singles, notes_unchanged=True)
     if search.left and search.stopped_by is None:
+        pairs = paired_guards(machine, slips)
         mutants += len(pairs)
         search.run(pairs, notes_unchanged=False)
     undecided, budget = search.undecided()
@@ -136,7 +139,7 @@ class _MutantSearch:
         self._inconclusive: dict[str, tuple[int, str]] = {}
         """For each property: how many mutants left it undecided, and the first one's reason."""
 
-    def run(self, mutants: Sequence[GenericMutant], *, notes_unchanged: bool) -> None:
+    def run(self, mutants: Sequence[Fault], *, notes_unchanged: bool) -> None:
         """Try mutants, the most promising first, until no property is left or a limit is reached."""
         pending = list(enumerate(mutants))
         while self.left and pending:
@@ -148,9 +151,9 @@ class _MutantSearch:
             pending.remove(chosen)
             self._try(chosen[1], notes_unchanged)
 
-    def _try(self, mutant: GenericMutant, notes_unchanged: bool) -> None:
-        self._tried_by_action[mutant.edit.action] += 1
-        exploration = _explored(self._machine, mutant, self.left, self._state_budget, self._bounds)
+    def _try(self, mutant: Fault, notes_unchanged: bool) -> None:
+        self._tried_by_action[mutant.action] += 1
+        exploration = _explored(mutant, self.left, self._state_budget, self._bounds)
         if exploration is None:
             return
         self.tried += 1
@@ -158,14 +161,14 @@ class _MutantSearch:
         breaks = [name for name in self.left if _breaks(result, name)]
         for name in breaks:
             trace = result[name].trace
-            self.broken[name] = Broken(name, mutant.edit.what, None if trace is None else len(trace))
+            self.broken[name] = Broken(name, mutant.what, None if trace is None else len(trace))
             self.left.remove(name)
         for name in self.left:
             if result[name].outcome is Outcome.UNKNOWN:
                 times, why = self._inconclusive.get(name, (0, result.coverage.budget or result[name].how))
                 self._inconclusive[name] = times + 1, why
         if notes_unchanged and not breaks and self._changes_nothing(exploration):
-            self.unchanged.append(mutant.edit.what)
+            self.unchanged.append(mutant.what)
         if self._progress is not None:
             self._progress(self.tried, len(self.left))
 
@@ -202,18 +205,14 @@ def _variables(p: Property) -> frozenset[str]:
     return frozenset(part.variable.name for expr in exprs for part in walk(expr) if isinstance(part, Read))
 
 
-def _rank(
-    number: int, mutant: GenericMutant, relevant: frozenset[str], taken: Counter[str]
-) -> tuple[bool, int, int, int]:
-    return not mutant.touches & relevant, taken[mutant.edit.action], mutant.order, number
+def _rank(number: int, mutant: Fault, relevant: frozenset[str], taken: Counter[str]) -> tuple[bool, int, int, int]:
+    return not mutant.touches & relevant, taken[mutant.action], mutant.order, number
 
 
-def _explored(
-    base: Machine, mutant: GenericMutant, left: list[str], state_budget: int, bounds: _Bounds
-) -> Exploration | None:
+def _explored(mutant: Fault, left: list[str], state_budget: int, bounds: _Bounds) -> Exploration | None:
     """Explore the mutant for the properties ``left``; None if it is not a valid spec."""
     try:
-        machine = Variation(base).apply(mutant.edit)
+        machine = mutant.build()
         machine.properties = [p for p in machine.properties if p.name in left]
         return bounds.explore(machine, state_budget)
     except SpecError:

@@ -12,15 +12,15 @@ from typing import Any
 import pytest
 
 from model.explore import explore
-from model.explore.vacuity import vacuity, with_vacuity
 from model.language import Expr, Machine, Sort, all_, choose, implies, require, sum_
-from model.language.variations.generic_mutants import generic_mutants, paired_guards
+from model.mutants.faults import Fault, paired_guards, single_faults
+from model.mutants.generation import generate
+from model.mutants.vacuity import vacuity, with_vacuity
 from model.results.vacuity import Vacuity
 from model.results.verdict import Outcome, Verdict
 from model.semantics import explore as slowly
 from specs._support.loading import spec_builder
 from specs.gang import gang
-from tests.helpers.model.mutated import mutated
 
 pytestmark = pytest.mark.extended
 
@@ -75,6 +75,11 @@ def check_vacuity(build: Callable[[], Machine], plain: Verdict, **options: Any) 
     return with_vacuity(plain, vacuity(build, plain, **options))
 
 
+def faults_of(machine: Machine) -> dict[str, Fault]:
+    slips = generate(machine)
+    return {fault.what: fault for fault in (*single_faults(machine, slips), *paired_guards(machine, slips))}
+
+
 @cache
 def checked() -> tuple[Verdict, Verdict, Vacuity]:
     plain = explore(jobs())
@@ -93,16 +98,16 @@ def test_a_property_that_no_mutant_breaks_is_vacuous() -> None:
     result = verdict["always_true"]
     assert result.outcome is Outcome.VACUOUS
     assert result.how == f"all {plain.coverage.distinct_states} states; none of {found.tried} mutants breaks it"
-    assert found.mutants == len(generic_mutants(jobs())) + len(paired_guards(jobs()))
+    assert found.mutants == len(faults_of(jobs()))
     assert found.tried > found.mutants // 2
 
 
 def test_reported_mutants_violate_their_properties() -> None:
     """The interpreter confirms each reported mutant."""
     _, _, found = checked()
-    every = {m.edit.what: m for m in generic_mutants(jobs())}
+    every = faults_of(jobs())
     for broken in found.broken:
-        golden = slowly(mutated(jobs, every[broken.mutant].edit))
+        golden = slowly(every[broken.mutant].build())
         if broken.property == "all_done":
             assert "all_done" not in golden.reached
         else:
@@ -111,15 +116,15 @@ def test_reported_mutants_violate_their_properties() -> None:
 
 def test_mutants_without_effect_are_reported() -> None:
     _, _, found = checked()
-    every = {m.edit.what: m for m in generic_mutants(jobs())}
+    every = faults_of(jobs())
     plain = slowly(jobs())
     for what in found.unchanged:
-        golden = slowly(mutated(jobs, every[what].edit))
+        golden = slowly(every[what].build())
         assert set(golden.distance) == set(plain.distance)
         assert golden.fired == plain.fired
-    assert any("take without the guard sum_(held[k] for k in Job) <= 4" in what for what in found.unchanged)
-    assert any("finish without the guard ~done[j]" in what for what in found.unchanged)
-    assert not any("take without the guard held[j] < 2" in what for what in found.unchanged)
+    assert any("take: drop the guard `sum_(" in what for what in found.unchanged)
+    assert any("finish: drop the guard `~done[j]`" in what for what in found.unchanged)
+    assert not any("take: drop the guard `held[j] < 2`" in what for what in found.unchanged)
 
 
 def test_deadlock_is_skipped_if_every_state_is_terminal() -> None:
@@ -186,7 +191,7 @@ def test_a_violation_beyond_a_mutants_budget_is_undecided() -> None:
     found = verdict.vacuity
     assert found is not None
     assert (found.unbroken, found.undecided) == ((), ("small", "not_negative"))
-    assert found.budget == "1 mutant was not explored to the end: state budget of 50,272 ran out"
+    assert found.budget == "2 mutants were not explored to the end: state budget of 50,272 ran out"
     assert verdict.outcome is Outcome.UNKNOWN
     assert verdict["small"].outcome is Outcome.HOLDS
     # In a smaller domain, the same mutant violates it.
@@ -214,7 +219,7 @@ def test_it_stops_within_a_mutant() -> None:
 def test_memory_is_bounded_in_mutants_too() -> None:
     plain = explore(far())
     found = vacuity(far, plain, threads=1, max_memory=750_000)
-    assert found.budget == "1 mutant was not explored to the end: memory budget of 750,000 bytes ran out"
+    assert found.budget == "2 mutants were not explored to the end: memory budget of 750,000 bytes ran out"
     assert "small" in found.undecided
 
 
@@ -249,8 +254,34 @@ def test_a_doubly_guarded_property_is_not_vacuous() -> None:
     assert verdict.outcome is Outcome.HOLDS
     assert verdict.vacuity is not None
     (small,) = [b for b in verdict.vacuity.broken if b.property == "small"]
-    assert small.mutant.startswith("up without the guards x < 4 and x != 4 (")
+    assert small.mutant.startswith("up: drop the guard `x < 4` and drop the guard `x != 4` (")
     assert small.trace_length == 5
+
+
+def test_a_slip_in_a_helper_does_not_change_the_property_that_calls_it() -> None:
+    def build() -> Machine:
+        m = Machine("shared")
+        x = m.scalar("x", range(4), init=0)
+
+        def is_in_range() -> Expr:
+            return (x <= 3) & (x != 5)
+
+        @m.action
+        def turn() -> None:
+            require(is_in_range())
+            x.next = (x + 1) % 4
+
+        @m.always
+        def in_range() -> Expr:
+            return is_in_range() | (x > 7)
+
+        return m
+
+    machine = build()
+    assert all(
+        slowly(fault.build()).violated.keys() <= {"deadlock_free", "values_in_range"}
+        for fault in faults_of(machine).values()
+    )
 
 
 def test_violated_properties_are_skipped() -> None:
