@@ -8,10 +8,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    from ortools.sat.python import cp_model
 
 
 class Watch:
@@ -47,17 +43,6 @@ class Watch:
             bound = min(bound, self.max_weight)
         if self._tell is not None:
             self._tell(weight, bound)
-
-    def solve(
-        self,
-        solver: cp_model.CpSolver,
-        model: cp_model.CpModel,
-        progress: cp_model.CpSolverSolutionCallback | None = None,
-    ) -> int:
-        """Run ``solver``, so that ``stop`` can end it, and Ctrl-C raises KeyboardInterrupt."""
-        from solver_placement.engine import interruptibly
-
-        return int(interruptibly(solver, model, self, progress))
 
 
 @dataclass(frozen=True, slots=True)

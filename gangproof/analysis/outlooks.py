@@ -50,11 +50,6 @@ _MAY_BE_OVERTAKEN: Final = (
 )
 
 
-def with_start_status(analysis: Analysis, found: Diagnosis) -> Diagnosis:
-    """Return a diagnosis with its start status. Those of ``prospects`` have it already."""
-    return _with_status(analysis.support, found, analysis.victim_races.get(found.gang, ""))
-
-
 def _with_status(support: Support, found: Diagnosis, race: str) -> Diagnosis:
     if found.starts_in_likeliest_order:
         return found.with_status(start_status(support, found.gang, race=race or _MAY_BE_OVERTAKEN))

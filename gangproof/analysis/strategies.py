@@ -99,7 +99,7 @@ def place(counts: Mapping[tuple[str, str], int], *, takes_turns: bool = True) ->
                 offered = {other.pods[0] for other in actions if other.event is Event.BIND and other.pods}
                 requests = _requests({pod: n for pod, n in counts.items() if pod in offered}, takes_turns)
                 return replace(each, pods=requests) if requests else None
-            if each.event is Event.BIND and each.subjects and not each.node and each.subjects not in done:
+            if each.event is Event.BIND and each.subjects and each.subjects not in done:
                 done.add(each.subjects)
                 own = {gang.name for gang in state.members[each.subjects[0]][0]}
                 if count := sum(n for (gang, _), n in counts.items() if gang in own):

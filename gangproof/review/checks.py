@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final
 
 from gangproof.analysis.verification import Event, Result, Violation
 from model.results.trace import Step, Trace, Value
@@ -27,12 +27,6 @@ _STATES: Final = {
 
 _Cell = tuple[str, str]
 """A gang, and the name of one of its counts in the trace."""
-
-
-class _Abstraction(NamedTuple):
-    mapping: tuple[tuple[str, str], ...]
-    dropped: tuple[str, ...]
-    command: str
 
 
 @dataclass(frozen=True)
@@ -77,17 +71,6 @@ class Check:
     def counterexamples(self) -> list[PropertyVerdict]:
         """The violated property with the trace of its first violation, or nothing."""
         return [each for each in self.verdict.properties if each.trace is not None]
-
-    @property
-    def abstraction(self) -> _Abstraction:
-        """Deprecated: the cluster is verified as it is, so nothing is mapped. Use ``result.caveats``."""
-        dropped = tuple(dict.fromkeys(each.text for each in self.result.caveats))
-        return _Abstraction((), dropped, f"gangproof review --system {self.system} INPUT")
-
-    @property
-    def unreached(self) -> list[str]:
-        """Deprecated: always empty, because a check is never vacuous."""
-        return []
 
     def claim(self, name: str) -> str:
         """Return the statement of the property ``name``, or "" if this check is about another."""

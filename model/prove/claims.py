@@ -7,14 +7,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from model.language import PropertyKind
 from model.lowering.lower import Event, EventKind, Program
 from model.parameters.smt.arithmetic import Formula
 from model.prove.encoding import Encoding, View
 from model.results.node import Node
-
-NOT_PROVED = (PropertyKind.POSSIBLE, PropertyKind.EVENTUALLY, PropertyKind.LEADS_TO, PropertyKind.FINITELY_OFTEN)
-"""The kinds of properties that only exploration decides."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,4 +98,4 @@ def violated_by(encoding: Encoding, claim: Claim, view: View, chosen: Formula) -
     return encoding.words.some(bad)
 
 
-__all__ = ["NOT_PROVED", "Claim", "claims", "premise_name", "premises", "violated_by", "violated_in"]
+__all__ = ["Claim", "claims", "premise_name", "premises", "violated_by", "violated_in"]

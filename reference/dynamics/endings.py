@@ -42,14 +42,14 @@ class Endings:
             state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
         return state
 
-    def end_pods(self, state: State, workloads: tuple[str, ...], node: str, pod: str) -> State:
+    def end_pods(self, state: State, workloads: tuple[str, ...], pod: str) -> State:
         """End the next pods of the workloads that are ending, or the first pods of another."""
         stage = self.controllers.stage(state, workloads[0]) if workloads else None
         if stage and not (pod and stage.pods[1:]):
             return self.finish(state, workloads)
         steps = in_steps(state.pods_of(workloads[0])) if workloads else state.ending
         single = tuple(each for pods in steps for each in pods if each.name == pod)
-        now = single or next((pods for pods in steps if pods[0].node == node), steps[0])
+        now = single or steps[0]
         name = now[0].application or now[0].name
         text = f"a pod of {name} ends" if len(now) == 1 else f"{len(now)} pods of {name} end"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))

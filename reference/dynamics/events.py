@@ -44,8 +44,6 @@ class Action:
     """The most pods that a BIND places."""
     is_certain: bool = True
     """False if a run may rest although this action is enabled."""
-    node: str = ""
-    """The node that wins if a BIND's scores are tied."""
     pods: tuple[tuple[str, str], ...] = ()
     """For a BIND without subjects, the gang and task group of each request, in order. An EVICT has one request."""
     pod: str = ""

@@ -34,7 +34,6 @@ from reference.dynamics.first_state import read_state, without_uncreated
 from reference.dynamics.loops import Loop, LoopDetector
 from reference.dynamics.meter import charge
 from reference.dynamics.pods import first_pods, in_node_order, is_held
-from reference.dynamics.released import bind_preferring
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.state import Gang, State
 from reference.dynamics.ties import distinct_nodes, is_futile
@@ -134,12 +133,6 @@ class Model:
 
     # Actions
 
-    def actions(self, state: State) -> list[Action]:
-        """Deprecated: ``Transitions.actions`` also has the races that a snapshot leaves open."""
-        from reference.dynamics.transitions import released_actions  # it builds on this module
-
-        return released_actions(self, state)
-
     def endings(self, state: State) -> list[Action]:
         """Return a FINISH action for each workload that can finish, or complete a stage."""
         found, looping = [], {state.gangs[name].workload for name in state.looping & state.gangs.keys()}
@@ -195,11 +188,11 @@ class Model:
                 after = self._decisions.apply(state, cycle)
                 return replace(after.changed(), broken=after.broken)
             case Event.BIND:
-                return self._bind_some(state, action.subjects, action.count, action.node)
+                return self._bind_some(state, action.subjects, action.count)
             case Event.FINISH:
                 return self._endings.finish(state, action.subjects)
             case Event.POD_END:
-                return self._endings.end_pods(state, action.subjects, action.node, action.pod)
+                return self._endings.end_pods(state, action.subjects, action.pod)
             case _:
                 return self.expire(state, next(each for each in self.timers(state) if (each.gang,) == action.subjects))
 
@@ -355,11 +348,11 @@ class Model:
     def outcomes(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after any step but a whole cycle, for each choice of nodes and reactions."""
         step = partial(self.next_state, state, action)
-        first, is_only_outcome = (step(), False) if action.node else self._watched(state, step)
+        first, is_only_outcome = self._watched(state, step)
         yield first
         if is_only_outcome:
             return
-        is_placing = action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node
+        is_placing = action.event in (Event.CYCLE, Event.BIND) and action.subjects
         nodes = self._distinct_nodes(state, pods_end) if is_placing else None
         has_ties = nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes))
         if has_ties or self._may_evict_otherwise(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
@@ -492,7 +485,7 @@ class Model:
         after = self._decisions.apply(state, cycle)
         return replace(after.changed(), broken={**state.broken, **after.broken})
 
-    def _bind_some(self, state: State, workloads: Iterable[str], count: int, first: str = "") -> State:
+    def _bind_some(self, state: State, workloads: Iterable[str], count: int) -> State:
         apps = []
         for gang in (gang for name in workloads for gang in state.members[name][0]):
             if gang.left and count > 0 and self.scheduler.places_singly(gang):
@@ -500,7 +493,7 @@ class Model:
                 count -= sum(group.max_pods for group in apps[-1].task_groups)
         self.before_cycle()
         cluster = replace(self.cluster_of(state), applications=tuple(apps))
-        cycle = bind_preferring(self.scheduler, cluster, first) if first else self.scheduler.bind(cluster)
+        cycle = self.scheduler.bind(cluster)
         cells = (*cycle.placement.assignments, *cycle.placement.partial)
         placement = replace(cycle.placement, assignments=(), admitted=(), partial=cells)
         state = self._decisions.apply(state, replace(cycle, placement=placement))

@@ -38,7 +38,7 @@ class Cycle:
     memory: Hashable = field(default=None, kw_only=True)
     """What the scheduler keeps for its next cycle, and no snapshot shows."""
     has_preempted: bool = field(default=False, kw_only=True)
-    """Deprecated in favour of ``first_part``. Whether it has evicted pods of waiting gangs."""
+    """Whether it has evicted pods of waiting gangs."""
     first_part: Cycle | None = field(default=None, kw_only=True)
     """Its decisions before it preempts a gang to which it has just given pods.
 
@@ -90,8 +90,6 @@ class Scheduler:
     """Its memory when no gang has waited."""
     requests_race = False
     """Whether gangs that are submitted together request their pods in no fixed order."""
-    reclaims_by_pod = False
-    """Deprecated: pods end in any order under every scheduler."""
     interleaves = False
     """Whether pods that exist already are placed in no fixed order, unless they are in a gang."""
     races: frozenset[str] = frozenset()
@@ -139,8 +137,6 @@ class Scheduler:
             yield Action(Event.ENQUEUE)
         if self.interleaves or not state.is_settling:
             yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
-        for node in self.tied_nodes(state):
-            yield from (replace(each, node=node) for each in self.single_bindings(state))
 
     def single_bindings(self, state: State) -> list[Action]:
         """Return the action that binds one pod, for each workload whose waiting pods are placed singly."""
@@ -187,10 +183,6 @@ class Scheduler:
     def has_tied_pods(self, waiting: Application | None) -> bool:
         """Return whether ``choices`` decide the order of a gang's waiting pods, and that order can matter."""
         return False
-
-    def tied_nodes(self, state: State) -> Sequence[str]:
-        """Deprecated in favour of ``draws_nodes``. Return the nodes that may win a tie for a single pod."""
-        return ()
 
     def alternatives(self, state: State, names: Collection[str]) -> Iterable[State]:
         """Return other first states that a snapshot cannot tell from this one, and that differ for these gangs."""

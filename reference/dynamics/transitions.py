@@ -185,11 +185,3 @@ def _together(event: Event, names: Sequence[str], is_certain: bool = True) -> li
     if len(names) > 1:
         groups.insert(0, tuple(names))
     return [Action(event, each, is_certain=is_certain) for each in groups]
-
-
-def released_actions(model: Model, state: State) -> list[Action]:
-    """Return the actions in the form of ``Model.actions``: one subject each, and no choice of pod or node."""
-    offered = Transitions(model, any_arrival=True).actions(replace(state, is_settling=False))
-    plain = (replace(each, pod="") for each in offered if not (each.subjects[1:] or each.pods or each.node))
-    others = (Event.CYCLE, Event.TIMEOUT) if state.absent else (Event.CYCLE,)
-    return list(dict.fromkeys(each for each in plain if not (each.subjects and each.event in others)))

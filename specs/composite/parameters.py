@@ -64,6 +64,3 @@ def levels(children: int, min_groups: int, middles: int | tuple[int, ...], middl
         check_size("middle_min", wanted, most=width)
     check_size("min_groups", min_groups, most=sizes[0] if sizes else children)
     return Levels(sizes, least, children, min_groups)
-
-
-MOST_LEVELS = MAX_LEVELS  # released name

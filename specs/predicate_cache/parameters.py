@@ -43,8 +43,3 @@ def check_parameters(
                     f"{name} requires workload=training: expected {usual.value} with workload={workload.value}, "
                     f"found {value.value}"
                 )
-
-
-# Released names.
-MOST_JOBS = MAX_JOBS
-MOST_PODS = MAX_PODS

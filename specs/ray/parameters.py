@@ -112,6 +112,3 @@ class Scope:
     def current(self) -> bool:
         """Whether this is the current edition."""
         return self.edition is Edition.CURRENT
-
-
-MOST_INSTANCES = MAX_INSTANCES  # released name

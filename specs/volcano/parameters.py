@@ -213,6 +213,3 @@ def _each(
     for each in values:
         check_size(name, each, least=least, most=most)
     return values
-
-
-MOST_UNITS = MAX_UNITS  # released name

@@ -133,8 +133,3 @@ def _each(name: str, value: int | Sequence[int], count: int, what: str) -> tuple
     for each in values:
         check_size(name, each)
     return values
-
-
-# Released names.
-MOST_APPS = MAX_APPS
-MOST_NODES = MAX_NODES

@@ -7,7 +7,7 @@ from hypothesis.vendor.pretty import pretty
 
 from reference.cluster import Cluster
 from reference.cluster.features import Feature
-from reference.strategies.rich import rich_clusters
+from tests.helpers.reference.rich_clusters import rich_clusters
 
 
 @settings(max_examples=15)

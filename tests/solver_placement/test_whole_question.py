@@ -23,7 +23,6 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.features import Feature, features
-from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 from reference.validate.gangs import shares_fit
 from solver_placement import Status, solve
@@ -31,6 +30,7 @@ from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.solve import NEIGHBOURS, SUPPORTED_FEATURES
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 
 pytestmark = pytest.mark.no_cover

@@ -24,7 +24,6 @@ class Rules:
 
     is_atomic = True
     """Whether it binds a gang's minimum all at once."""
-    picks_victims_at_random = False
     evicts_outside_queues = False
     reserves_nodes = False
     """Whether it tries each pod on its own, and reserves a node for one that has to wait."""

@@ -99,8 +99,6 @@ class Trial:
     """The caveats of the admission policies, which ``after`` leaves out."""
     harm: str = ""
     """Why it is no fix, though it meets its goal."""
-    race: object = None
-    """Deprecated, and not read: ``after`` covers what happens between the steps."""
     described: Fix | None = None
     fixes: dict[Question | None, Fix | None] = field(default_factory=dict)
     """``described`` for each problem, with whether it lasts."""

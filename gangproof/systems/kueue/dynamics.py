@@ -61,7 +61,6 @@ class KueueScheduler(Scheduler):
 
     has_admission = True
     interleaves = draws_nodes = True
-    reclaims_by_pod = True
     charges_failed_jobs = False  # its Workload is finished
     races = frozenset({"freed room", "sleeping workloads", "waking queues", "tied nodes", "slow victims"})
 

@@ -79,6 +79,3 @@ class AdvisedPlan:
     def is_certain(self) -> bool:
         """Whether the gang starts in every run, provided that no other work arrives or ends."""
         return self.all_orders_tried and not (self.risk or self.doubts or self.harm.unknown_owners or self.harm.may_end)
-
-
-EvictionTurn = EvictionBatch

@@ -22,7 +22,7 @@ from reference.cluster import Reason, ReasonCode
 from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.framework.reasons import reworded
-from reference.schedulers.ray import SchedulingReply, SchedulingRequest, Source
+from reference.schedulers.ray import SchedulingRequest, Source
 from reference.schedulers.ray.amounts import amount_text
 from reference.schedulers.ray.as_cluster import request_prefix
 from reference.schedulers.ray.dynamics import Demand, Dynamics, evicted_nodes, request_name
@@ -347,11 +347,6 @@ class RayAnalysis:
                 reason = Reason(f"no bundle of placement group {owner} has enough {needs}", ReasonCode.NO_NODE_FITS)
                 outlook, advice = Outlook.NEVER, "No. Enlarge the bundles, or change the request."
             yield Diagnosis(name, reason, outlook, advice, minimum=count - free)
-
-
-def diagnose_ray(request: SchedulingRequest, reply: SchedulingReply | None = None) -> tuple[Diagnosis, ...]:
-    """Diagnose the demand that does not start now. A plain request is named after its bundle. ``reply`` is not used."""
-    return RayAnalysis(request).pending
 
 
 def _without_known_room(name: str, doubt: str) -> Diagnosis:

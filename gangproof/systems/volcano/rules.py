@@ -27,7 +27,6 @@ from reference.schedulers.volcano.snapshot import Snapshot
 class VolcanoRules(Rules):
     """Reads the limits from a session of the reference scheduler on the empty cluster."""
 
-    picks_victims_at_random = True
     evicts_on_other_nodes = False
 
     def __init__(self, inventory: Inventory) -> None:

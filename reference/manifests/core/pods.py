@@ -103,8 +103,6 @@ class Pod:
     """If its service has pods of several revisions, a sentence about that."""
     has_failing_peer: bool = False
     """Whether a pod of its gang has a ``failure``, or may be needed and is lost or may never start."""
-    stated_spec: Field | None = field(default=None, kw_only=True)
-    """Always None. Volumes no longer change ``spec``."""
     claimed: Claimed = field(default=NO_CLAIMS, kw_only=True)
     has_missing_peer: bool = False
     """Whether its workload has fewer pods than it needs, and the others are not known to come."""

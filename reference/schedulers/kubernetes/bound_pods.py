@@ -22,13 +22,6 @@ _INFINITY: Final = 2**63
 """Above every priority and start time."""
 
 
-def load_cluster(
-    scheduler: Scheduler, cluster: Cluster, gangs: Mapping[str, GangStatus], pod_groups: Mapping[str, str]
-) -> dict[str, RunningPod]:
-    """Add nodes and bound pods, and return the pods by their names in the scheduler. See ``Tables.load``."""
-    return Tables(scheduler, cluster, gangs, Kept()).load(pod_groups)
-
-
 class Tables:
     """The cache, the snapshot and the index of a new scheduler, with the nodes of ``cluster``.
 

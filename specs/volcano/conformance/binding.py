@@ -2,7 +2,7 @@
 
 Every task takes one unit of ``vcore``, and its namespace's memory. ``Follower`` checks that each event and session step
 is an enabled action and that the states agree. ``SpecReplayer`` checks the converse.
-`specs.volcano.reclaim.binding` binds preempt and reclaim.
+The tests bind preempt and reclaim.
 
 The reference revisits a ready job while it has untried tasks, even if none fits. The spec visits it once and ignores
 the rest. It also ignores a session without pending tasks. ``preempt``, ``slow_ends`` and ``repaired`` are not bound.

@@ -191,9 +191,3 @@ class Scope:
     def adversary(self) -> bool:
         """Whether anything but the scheduler takes pods or nodes away."""
         return bool(self.deletions or self.bind_failures or self.preemptions or self.node_removals or self.restarts)
-
-
-# Released names.
-MOST_APPS = MAX_APPS
-MOST_SIZE = MAX_SIZE
-MOST_NODES = MAX_NODES

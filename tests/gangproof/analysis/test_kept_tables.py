@@ -11,7 +11,7 @@ import pytest
 
 from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Reason
-from reference.dynamics import Action, Event, Model
+from reference.dynamics import Action, Event, Model, Transitions
 from reference.manifests import load
 from tests.helpers.gangproof.kueue_runs import World
 from tests.helpers.gangproof.small_clusters import snapshot, with_spare_node
@@ -63,7 +63,7 @@ def walk(cluster, random, steps):
             state = model.leave(state, random.choice(state.base.nodes).name)
         elif asks := [(g.name, group) for g in state.gangs.values() for group in g.waiting if not random.randrange(30)]:
             state = model.next_state(state, Action(Event.BIND, pods=tuple(asks)))
-        elif actions := model.actions(state):
+        elif actions := Transitions(model, any_arrival=True).actions(replace(state, is_settling=False)):
             state = model.next_state(state, random.choice(actions))
         states.append(state if model.controllers.competing(state) else model.next_state(state, Action(Event.CYCLE)))
     return cycles

@@ -1,6 +1,5 @@
 """kube-scheduler and Volcano pick any of the nodes with the best score."""
 
-from dataclasses import replace
 from random import Random
 
 import pytest
@@ -35,13 +34,6 @@ def test_a_service_may_take_either_of_two_equal_racks(system, pool):
 
 def test_a_tie_between_equal_nodes_leaves_no_doubt(system):
     assert not pending(with_pods(cluster(system, [2] * 40, gang(20, 2), gang(40)), {}, "g0"))
-
-
-def test_a_binding_can_name_its_node(system):
-    model = Model(cluster(system, [2, 2], replace(gang(2), is_gang=False)), scheduler_of(system))
-    action = Action(Event.BIND, tuple(model.initial.members), node="n1")
-    (state,) = Transitions(model).successors(model.initial, action)
-    assert [pod.node for pod in state.pods.values()] == ["n1"]
 
 
 class EveryNode(NodeChoices):

@@ -88,16 +88,6 @@ def test_every_run_of_the_searches_replays_with_offered_actions(system):
     assert replayed > 10
 
 
-def test_the_released_actions_have_one_subject_and_lead_on():
-    model = Model(snapshot("kubernetes", Random(7).choice), scheduler_of("kubernetes"))
-    state, events = model.unsubmitted(), set()
-    while actions := model.actions(state):
-        assert all(len(each.subjects) <= 1 for each in actions)
-        events.add(actions[-1].event)
-        state = model.next_state(state, actions[-1])
-    assert {Event.ARRIVE, Event.CYCLE} <= events
-
-
 @pytest.mark.parametrize("priority", [0, 1000])
 def test_any_waiting_group_can_get_the_room_that_becomes_free(priority):
     gangs = [gang(2, priority=priority), gang(2, priority=priority, can_preempt=False), gang(2)]

@@ -9,9 +9,9 @@ import pytest
 
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, compare
 from gangproof.cli import run
-from reference.schedulers.all_policies import ALL_POLICIES
 from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
+from tests.helpers.reference.all_policies import ALL_POLICIES
 
 
 @pytest.mark.extended

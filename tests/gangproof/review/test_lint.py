@@ -14,8 +14,8 @@ from gangproof.review.lint.rules import SOURCES, Rule, _Linter
 from reference.cluster import Cluster
 from reference.cluster.features import reduce_to
 from reference.schedulers import SUPPORTED_FEATURES, schedule
-from reference.strategies.rich import rich_clusters
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
+from tests.helpers.reference.rich_clusters import rich_clusters
 
 Json = dict[str, Any]
 POOL = [{"name": f"n{i}", "capacity": {"vcore": 2000}, "labels": {"rack": f"r{i // 2}"}} for i in range(4)]

@@ -25,12 +25,12 @@ from reference.cluster.settings import Settings
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings, PreemptionPolicy, QueueSpec
 from reference.manifests import System
 from reference.schedulers import kueue
-from reference.schedulers.ray.strategies import problems
-from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 from tests.helpers.gangproof.answers import review_json, review_text
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.ray_strategies import problems
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 
 EXAMPLES = ROOT / "examples"

@@ -6,7 +6,6 @@ from collections import deque
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from model.export.peers import Found
 from model.language import Machine, PropertyKind
 from model.lowering.lower import lower
 from model.parameters.smt.solving import Deadline
@@ -16,6 +15,7 @@ from model.prove.encoding import Encoding
 from model.results.verdict import Outcome, Verdict
 from model.semantics import Fault, Semantics, State
 from specs.registry import SHIPPED, mutants
+from tests.helpers.model.peers import Found
 
 _SAFETY = ("always", "step", "deadlock", "range", "write")
 # Every shipped spec, at a size of at most some thousand states.

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from model import semantics
 from model.explore import Exploration
-from model.export.peers import run_spin, run_tlc
 from model.export.promela import promela
 from model.export.tla import tla
 from model.language import Machine, Read, SpecError
@@ -28,6 +27,7 @@ from model.semantics import Semantics
 from model.strategies import wide_machines
 from tests.helpers.model.certificates import checked
 from tests.helpers.model.families import at_size, is_family
+from tests.helpers.model.peers import run_spin, run_tlc
 from tests.helpers.model.peers_agreement import disagreement_of_spin, disagreement_of_tlc, expected
 
 # Words of the tools that read an export, which need not occur in it.

@@ -9,7 +9,7 @@ from typing import Any
 
 from model.language import Machine
 from specs._support.walking import Call
-from specs.yunikorn.current.binding import GROUP, UNIT, Follower
+from tests.helpers.specs.replayers.yunikorn_current_binding import GROUP, UNIT, Follower
 
 _DETAIL = {
     "REJECTED": 202,

@@ -12,9 +12,9 @@ from reference.schedulers.yunikorn import Core, Environment, Event, EventName
 from specs._support.loading import build_spec
 from specs.yunikorn import Edition
 from specs.yunikorn.conformance.binding import Call, Follower, environment_for, subject_for
-from specs.yunikorn.conformance.replayer import FIXED, fingerprint
-from specs.yunikorn.conformance.snapshot import Snapshot
 from tests.helpers.specs.decisions import NOT_IN_THE_REFERENCE
+from tests.helpers.specs.replayers.yunikorn import FIXED, fingerprint
+from tests.helpers.specs.replayers.yunikorn_snapshot import Snapshot
 
 Parameters = tuple[tuple[str, object], ...]
 """Parameters of the spec, hashable: name and value, sorted by name."""

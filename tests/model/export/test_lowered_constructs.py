@@ -14,7 +14,6 @@ import pytest
 from gangproof.testing import assert_holds
 from model import semantics
 from model.explore import explore
-from model.export.peers import missing_for_spin, missing_for_tlc, run_tlc
 from model.export.tla import tla
 from model.language import (
     Expr,
@@ -45,6 +44,7 @@ from model.language.printing.describe import describe
 from model.prove import prove
 from model.prove.any_size.prover import prove_any_size
 from model.results.verdict import Outcome
+from tests.helpers.model.peers import missing_for_spin, missing_for_tlc, run_tlc
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected
 from tests.model.export.test_peers import PEERS, needs
 

@@ -20,7 +20,6 @@ from hypothesis.strategies import SearchStrategy
 
 from model import semantics
 from model.explore import explore
-from model.export.peers import Found, missing_for_spin, missing_for_tlc, run_spin, run_tlc
 from model.export.promela import promela
 from model.export.tla import Module, tla
 from model.language import Expr, Machine, PropertyKind, require
@@ -29,6 +28,7 @@ from model.strategies import live_machines, machines, machines_with_recurrence
 from specs._support.loading import load_spec
 from specs.gang import gang
 from specs.registry import SHIPPED, mutants
+from tests.helpers.model.peers import Found, missing_for_spin, missing_for_tlc, run_spin, run_tlc
 from tests.helpers.model.peers_agreement import (
     MUTANTS,
     SIZES,

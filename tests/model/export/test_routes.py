@@ -6,8 +6,8 @@ from collections import Counter
 import pytest
 from hypothesis import Phase, given, seed, settings
 
-from model.export.peers import missing_for_spin, missing_for_tlc
 from tests.helpers.model.few_examples import a_few
+from tests.helpers.model.peers import missing_for_spin, missing_for_tlc
 from tests.helpers.model.routes import OWN_ROUTES, Routes, machines_for_routes
 from tests.model.export.test_peers import needs
 

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from model.export.peers import missing_for_tlc, run_tlc
 from model.export.tla import Module, tla
 from model.export.tla.derived import Derived
 from model.export.tla.expressions import Writer, hanging
@@ -16,6 +15,7 @@ from model.export.tla.names import Naming
 from model.language import Const, Expr, Machine, Quantified, Sort, Symbol, implies, ite, when
 from model.language.terms.types import BOOL
 from model.semantics import Semantics
+from tests.helpers.model.peers import missing_for_tlc, run_tlc
 from tests.model.export.test_peers import needs
 
 

@@ -4,7 +4,6 @@ from collections import Counter
 
 import pytest
 
-from model.export.peers import missing_for_spin, missing_for_tlc
 from model.language import (
     Machine,
     Sort,
@@ -33,6 +32,7 @@ from model.prove.certificate.write import Invariant, certificate, text_of
 from model.results.errors import FileError
 from model.semantics import explore
 from tests.helpers.model.certificates import checked, lights, with_lemmas, written
+from tests.helpers.model.peers import missing_for_spin, missing_for_tlc
 from tests.helpers.model.routes import OWN_ROUTES, Budget, Routes
 from tests.model.export.test_peers import needs
 

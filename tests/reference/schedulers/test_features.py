@@ -33,10 +33,10 @@ from reference.cluster import (
 )
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.schedulers import POLICIES, SUPPORTED_FEATURES, schedule
-from reference.strategies.rich import rich_clusters
 from reference.validate import validate
 from specs._support.design_rules import RULES as DESIGN_RULES
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 from tests.helpers.samples import example_count
 

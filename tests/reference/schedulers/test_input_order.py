@@ -10,7 +10,7 @@ from hypothesis import example, given, settings
 from reference.cluster import Cluster, Queue, QueueTree
 from reference.cluster.features import reduce_to
 from reference.schedulers import POLICIES, SUPPORTED_FEATURES, kueue, schedule
-from reference.strategies.rich import rich_clusters
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.simulation_runs import crowded
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree
 

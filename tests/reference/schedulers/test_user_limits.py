@@ -10,8 +10,8 @@ from hypothesis import given, settings
 
 from reference.cluster import Assignment, Cluster, Limit, Placement, Queue, QueueTree, RunningPod, User
 from reference.schedulers import SUPPORTED_FEATURES, schedule
-from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.tiny_clusters import cluster, gang, units
 from tests.helpers.samples import example_count
 

@@ -24,8 +24,8 @@ from reference.cluster import TaskGroup as Group
 from reference.cluster.features import RULES, Feature, features, reduce_to, refuse
 from reference.errors import InputError
 from reference.schedulers import schedule
-from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 
 POD = Resources(vcore=1)

@@ -22,8 +22,8 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.features import Feature, features
-from reference.strategies.rich import rich_clusters
 from solver_placement.comparison.shrink import fewer_members, fewer_task_groups, passes
+from tests.helpers.reference.rich_clusters import rich_clusters
 
 RIGID = Application("job", "root", (TaskGroup("worker", 2, Resources(vcore=1), size=2),), min_members=2)
 

@@ -34,10 +34,10 @@ from reference.cluster import (
 )
 from reference.cluster.features import RULES, Feature
 from reference.errors import InputError
-from reference.strategies.rich import rich_clusters
 from reference.validate import Rule, validate
 from solver_placement.explain import SUPPORTED_FEATURES, Constraint, Explanation, Kind, Status, explain_pending, settled
 from solver_placement.explain.constraints import constraints
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.samples import example_count
 
 GPU = "nvidia.com/gpu"

@@ -12,11 +12,11 @@ from hypothesis import strategies as st
 
 from reference.cluster.features import reduce_to
 from reference.schedulers import SUPPORTED_FEATURES
-from reference.schedulers.all_policies import ALL_POLICIES
 from solver_placement import METHODS, OBJECTIVES, compare, explain
 from solver_placement.explain.constraints import constraints
 from solver_placement.explain.edits import all_of
 from solver_placement.formulations import layouts
+from tests.helpers.reference.all_policies import ALL_POLICIES
 from tests.helpers.samples import example_count
 from tests.helpers.solver_placement.every_placement import check_methods, good_placements, tiny
 

@@ -9,8 +9,8 @@ import pytest
 
 from model.language import Machine, Sort, require
 from model.results.trace import NamedState, Value
-from specs._support.replaying import Excused, replay
 from specs._support.walking import Call, Divergence
+from tests.helpers.specs.replayers.replaying import Excused, replay
 
 
 class Cup(Sort):

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from specs._support.loading import build_spec
 from specs._support.walking import Call
-from specs.composite.binding import INTERNAL, Follower, Subject
 from tests.helpers.samples import example_count
 from tests.helpers.specs.kubernetes_faults import FAULTS_OF_HIERARCHIES, Fault, assert_is_found, fault_name
 from tests.helpers.specs.kubernetes_walk import Parameters
 from tests.helpers.specs.kubernetes_walk import given as parameters
+from tests.helpers.specs.replayers.composite_binding import INTERNAL, Follower, Subject
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = pytest.mark.no_cover

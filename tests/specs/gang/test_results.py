@@ -10,7 +10,7 @@ import gangproof
 import specs.gang
 from model.explore import explore
 from model.results.verdict import Outcome
-from specs.gang.life_cycle import life_cycle
+from tests.helpers.specs.gang_life_cycle import life_cycle
 from tests.helpers.specs.tables import found, load, reference, rows, told
 
 REFERENCE = reference(Path(specs.gang.__file__).parent)

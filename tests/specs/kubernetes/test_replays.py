@@ -12,16 +12,16 @@ import pytest
 
 from model.language import Machine
 from specs._support.loading import build_spec
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.composite.mutants import MUTANTS as COMPOSITE_MUTANTS
-from specs.composite.replayer import CompositeReplayer
 from specs.kubernetes import Edition
-from specs.kubernetes.conformance.replayer import KubernetesReplayer
 from specs.kubernetes.mutants import MUTANTS as KUBERNETES_MUTANTS
 from tests.helpers.specs.kubernetes_faults import FAULTS, FAULTS_OF_HIERARCHIES, Fault, assert_is_found, fault_name
 from tests.helpers.specs.kubernetes_walk import given as scope_of
 from tests.helpers.specs.kubernetes_walk import machine_for
+from tests.helpers.specs.replayers.composite import CompositeReplayer
+from tests.helpers.specs.replayers.kubernetes import KubernetesReplayer
+from tests.helpers.specs.replayers.replaying import Replayed, replay
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

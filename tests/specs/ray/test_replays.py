@@ -9,11 +9,11 @@ import pytest
 from model.language import Machine
 from reference.schedulers.ray.instance_manager import step, stuck, subscribers, sync
 from specs._support.loading import build_spec
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.ray import Edition, Timers
-from specs.ray.conformance.replayer import RayReplayer
 from specs.ray.mutants import MUTANTS
+from tests.helpers.specs.replayers.ray import RayReplayer
+from tests.helpers.specs.replayers.replaying import Replayed, replay
 
 pytestmark = pytest.mark.extended
 

@@ -16,12 +16,12 @@ from model.language import Machine
 from reference.schedulers.volcano import Job, Record, Task, TaskStatus, Ties
 from reference.schedulers.volcano.plugins.plugin import Key
 from specs._support.loading import load_spec
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
-from specs.volcano.reclaim.binding import Follower, SpecReplayer, subject_for
 from specs.volcano.reclaim.mutants import MUTANTS
 from tests.helpers.model.mutated import mutated
 from tests.helpers.samples import example_count
+from tests.helpers.specs.replayers.replaying import Replayed, replay
+from tests.helpers.specs.replayers.volcano_reclaim import Follower, SpecReplayer, subject_for
 from tests.helpers.specs.volcano_faults import FAULTS
 
 pytestmark = pytest.mark.extended

@@ -8,10 +8,10 @@ from dataclasses import replace
 import pytest
 
 from reference.schedulers.volcano import Session
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.volcano.conformance.binding import SpecReplayer, subject_for
 from specs.volcano.mutants import MUTANTS
+from tests.helpers.specs.replayers.replaying import Replayed, replay
 from tests.helpers.specs.volcano_faults import FAULTS
 from tests.helpers.specs.volcano_walk import Parameters, machine_for
 

@@ -21,7 +21,6 @@ from specs._support.loading import SpecLoadError, load_spec
 from specs.volcano import Edition, Layout, Namespace, Queue, Session, volcano
 from specs.volcano.parameters import STATIC
 from specs.volcano.reclaim.mutants import MUTANTS
-from specs.volcano.shares import deserved
 from tests.helpers.model.mutated import mutated
 from tests.helpers.specs.samples import one_in
 from tests.helpers.specs.tables import (
@@ -36,6 +35,7 @@ from tests.helpers.specs.tables import (
     vacuous,
     violated,
 )
+from tests.helpers.specs.volcano_shares import deserved
 
 # Coverage tracing would dominate the run time, and other tests cover the same lines.
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]

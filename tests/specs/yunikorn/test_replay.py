@@ -10,15 +10,15 @@ from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.options import Gate as CoreGate
 from reference.schedulers.yunikorn.state import TrackedApplication
 from specs._support.loading import build_spec
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
 from specs.registry import mutants
 from specs.yunikorn import Edition
-from specs.yunikorn.conformance.replayer import CLOSED, Replayer
 from specs.yunikorn.design import Policy
 from specs.yunikorn.parameters import Gate, Queues, Timers
 from tests.helpers.specs.decisions import NOT_IN_THE_REFERENCE
+from tests.helpers.specs.replayers.replaying import Replayed, replay
+from tests.helpers.specs.replayers.yunikorn import CLOSED, Replayer
 from tests.helpers.specs.yunikorn_walk import Parameters, implemented, machine_for, parameters
 from tests.specs.yunikorn.test_faults import (
     completes_before_confirmations,

@@ -15,19 +15,12 @@ from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.kept import Kept
 from reference.schedulers.yunikorn.current.application import Application as CoreApplication
 from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
-from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 
 SHIM_INTERVAL_MS = 1000
 """The shim submits pods once a second (``service.schedulingInterval``)."""
 _Source = tuple[Application | None, Application | None, list[RunningPod]]
 """What is left of a gang, the whole gang, and the bound pods of the application."""
-
-
-def empty_nodes(cluster: Cluster, node_order: NodeOrder | None = None) -> Nodes:
-    """Return the table of the cluster's nodes, without the pods of its queues."""
-    weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
-    return Nodes(cluster.nodes, node_order or NodeOrder(cluster.node_sort_policy), weights=weights)
 
 
 def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool = True) -> Gangs:

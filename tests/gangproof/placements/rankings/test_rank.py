@@ -20,9 +20,9 @@ from reference.cluster import Constraints, Operator, Requirement, RunningPod
 from reference.cluster.features import Feature
 from reference.cluster.neighbours import InterPodConstraints, PodAffinityTerm
 from reference.errors import InputError
-from reference.strategies.rich import rich_clusters
 from tests.helpers.gangproof import review_objects
 from tests.helpers.paths import ROOT
+from tests.helpers.reference.rich_clusters import rich_clusters
 
 EXAMPLES = ROOT / "examples"
 EIGHT_SHAPES = EXAMPLES / "eight-shapes"

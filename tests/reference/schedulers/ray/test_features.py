@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 
-from reference.schedulers.ray.features import FEATURES, deciding, without
-from reference.schedulers.ray.strategies import problems
 from tests.helpers.reference.ray_answers import known
+from tests.helpers.reference.ray_features import FEATURES, deciding, without
+from tests.helpers.reference.ray_strategies import problems
 
 PROBLEMS = 2000
 

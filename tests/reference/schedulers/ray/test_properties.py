@@ -22,8 +22,8 @@ from reference.schedulers.ray import (
 )
 from reference.schedulers.ray.candidates import Candidates
 from reference.schedulers.ray.request import IMPLICIT_PREFIX, InstanceStatus
-from reference.schedulers.ray.strategies import problems
 from tests.helpers.reference.ray_answers import answer, comparable, read
+from tests.helpers.reference.ray_strategies import problems
 
 Json = dict[str, Any]
 

@@ -18,13 +18,13 @@ from hypothesis import HealthCheck, Phase, given, settings
 
 from reference.parsing.document import json_field
 from reference.schedulers.ray import DOUBLES, Edition, NodeKind
-from reference.schedulers.ray.features import FEATURES, deciding
 from reference.schedulers.ray.gcs_snapshot import read_snapshot
 from reference.schedulers.ray.read import Reader
 from reference.schedulers.ray.script import play
-from reference.schedulers.ray.script_strategies import scripts
-from reference.schedulers.ray.strategies import problems
 from tests.helpers.reference.ray_answers import FILES, answer, comparable, read, scenarios
+from tests.helpers.reference.ray_features import FEATURES, deciding
+from tests.helpers.reference.ray_script_strategies import scripts
+from tests.helpers.reference.ray_strategies import problems
 from tests.helpers.samples import example_count
 
 pytestmark = pytest.mark.extended

@@ -23,7 +23,7 @@ from reference.schedulers.ray.instance_manager.observed import HEAD_RESOURCE, Cl
 from reference.schedulers.ray.instance_manager.provider import CloudInstance, CloudUnavailableError
 from reference.schedulers.ray.request import NodeKind
 from reference.schedulers.ray.script import World
-from reference.schedulers.ray.script_strategies import scripts
+from tests.helpers.reference.ray_script_strategies import scripts
 from tests.helpers.samples import example_count
 
 S = InstanceStatus

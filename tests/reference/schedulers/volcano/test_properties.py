@@ -16,9 +16,9 @@ from reference.schedulers.volcano import Edition, Scheduler, Statement, Step, St
 from reference.schedulers.volcano.plugins.shares import Claim, deserved_shares
 from reference.strategies import clusters
 from reference.validate import validate
-from specs.volcano.shares import deserved
 from tests.helpers.reference.volcano_cases import Case, as_placement, cases, picture
 from tests.helpers.samples import example_count
+from tests.helpers.specs.volcano_shares import deserved
 
 pytestmark = pytest.mark.extended
 

@@ -19,10 +19,10 @@ from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from specs._support.loading import build_spec
 from specs._support.walking import Divergence
 from specs.yunikorn import Edition
-from specs.yunikorn.current.binding import Follower
 from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.parameters import Queues, Timers
 from tests.helpers.samples import example_count
+from tests.helpers.specs.replayers.yunikorn_current_binding import Follower
 
 pytestmark = [pytest.mark.extended, pytest.mark.no_cover]
 

@@ -11,12 +11,12 @@ import pytest
 from model.language import Machine
 from reference.schedulers.yunikorn.current import cycle
 from specs._support.loading import build_spec, load_spec
-from specs._support.replaying import Replayed, replay
 from specs._support.walking import Divergence
 from specs.mutant import Mutant
 from specs.registry import mutants
 from specs.yunikorn import Edition
-from specs.yunikorn.current.replayer import FINDING, FIRST_ASK, GIVEN_UP, ONE_EVENT, Replayer
+from tests.helpers.specs.replayers.replaying import Replayed, replay
+from tests.helpers.specs.replayers.yunikorn_current import FINDING, FIRST_ASK, GIVEN_UP, ONE_EVENT, Replayer
 from tests.specs.yunikorn.current.test_binding import (
     no_event_after_the_last_placeholder,
     pending_is_not_counted_at_the_timeout,

@@ -36,8 +36,8 @@ from reference.simulation import make, simulate
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, NodeChange, Workload
 from reference.strategies import clusters
-from reference.strategies.rich import rich_clusters
 from specs._support.loading import load_spec
+from tests.helpers.reference.rich_clusters import rich_clusters
 from tests.helpers.reference.simulation_runs import Case, cases, crowded
 from tests.helpers.reference.tiny_clusters import cluster, gang, leaf, tree, units
 

@@ -7,8 +7,8 @@ from typing import ClassVar
 
 from model.language import Machine
 from specs._support.walking import Call
-from specs.composite.binding import Subject
-from specs.kubernetes.conformance.replayer import CycleReplayer, Rerun
+from tests.helpers.specs.replayers.composite_binding import Subject
+from tests.helpers.specs.replayers.kubernetes import CycleReplayer, Rerun
 
 
 class CompositeReplayer(CycleReplayer[Subject]):

@@ -16,13 +16,13 @@ from typing import ClassVar, Final
 
 from model.language import Machine
 from model.results.trace import NamedState, Value
-from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence
 from specs.ray.conformance.binding import scope_of
-from specs.ray.conformance.branching import BranchingWorld
 from specs.ray.conformance.steps import actions_for, phase_of
 from specs.ray.design import Loop, Node, Order
 from specs.ray.life_cycle import COUNTED, Status
+from tests.helpers.specs.replayers.ray_branching import BranchingWorld
+from tests.helpers.specs.replayers.replaying import Excused
 
 _REST: Final = Loop.REST.name
 _FREE: Final = frozenset(status.name for status in COUNTED)

@@ -15,9 +15,9 @@ from typing import ClassVar, Generic, Protocol, Self, TypeVar
 from model.language import Machine
 from model.results.trace import NamedState, Value
 from model.semantics import State
-from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence, walked
 from specs.kubernetes.conformance.binding import Subject
+from tests.helpers.specs.replayers.replaying import Excused
 
 
 class Code(Protocol):

@@ -25,11 +25,11 @@ from reference.schedulers.yunikorn.current import (
     QueueConfig,
     Request,
 )
-from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence
-from specs.yunikorn.conformance.snapshot import Snapshot
 from specs.yunikorn.current import state as spec
-from specs.yunikorn.current.binding import CYCLE, REMOVAL, UNIT, Sizes, Subject, call_of
+from tests.helpers.specs.replayers.replaying import Excused
+from tests.helpers.specs.replayers.yunikorn_current_binding import CYCLE, REMOVAL, UNIT, Sizes, Subject, call_of
+from tests.helpers.specs.replayers.yunikorn_snapshot import Snapshot
 
 NODE: Final = ("remove_placeholder_of_node", "remove_real_pod_of_node", "unpark_real_pod_of_node", "node_removed")
 """The removal of a node, after its first step."""

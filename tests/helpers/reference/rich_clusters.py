@@ -4,7 +4,7 @@
 weights and reservations, node types, and GPUs by device.
 
     from reference.cluster.features import Feature
-    from reference.strategies.rich import rich_clusters
+    from tests.helpers.reference.rich_clusters import rich_clusters
 
     @given(rich_clusters(frozenset({Feature.TOPOLOGY, Feature.ELASTIC})))
     def test_my_scheduler(cluster): ...

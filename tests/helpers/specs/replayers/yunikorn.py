@@ -17,11 +17,11 @@ from reference.cluster import Application, Cluster, Constraints, Node, Queue, Re
 from reference.schedulers.yunikorn import ApplicationState, Core, Options, Outcome, Record
 from reference.schedulers.yunikorn.partition_state import NotEnabledError
 from reference.schedulers.yunikorn.state import Allocation, Ask
-from specs._support.replaying import Excused
 from specs._support.walking import Call, Divergence
 from specs.yunikorn import design as spec
 from specs.yunikorn.conformance.binding import GROUP, observed, subject_for
-from specs.yunikorn.conformance.snapshot import Snapshot
+from tests.helpers.specs.replayers.replaying import Excused
+from tests.helpers.specs.replayers.yunikorn_snapshot import Snapshot
 
 CLOSED = "completed with the last release"
 
@@ -106,7 +106,7 @@ def _made(core: Core, name: str, a: str, where: Sequence[str]) -> None:
         case "confirm_on_same_node" | "confirm_on_other_node" | "confirm_unschedulable":
             _confirm_replacement(core, name, a, where)
         case _:
-            advice = "add it to specs/yunikorn/conformance/replayer.py"
+            advice = "add it to tests/helpers/specs/replayers/yunikorn.py"
             raise ValueError(f"{name} is not an action that this replayer supports; {advice}")
 
 

@@ -1,0 +1,1 @@
+"""Replay the runs of a spec in its reference scheduler, and compare each step."""
