@@ -120,7 +120,7 @@ def command(
         from gangproof.commands.ci.suites import of_diff
 
         reports.write(lambda: of_diff(shlex.join([*words, *_deciding_options()]), found))
-    return found.outcome.exit_status
+    return found.exit_status
 
 
 def _deciding_options() -> Iterator[str]:

@@ -69,4 +69,5 @@ def _refusals(result: object) -> list[str]:
 
 
 def _violations(result: object) -> list[str]:
-    return list(getattr(result, "violations", ()))
+    """The ``violations`` of a spec are no sentences, and its headline has them."""
+    return [fault for fault in getattr(result, "violations", ()) if isinstance(fault, str)]

@@ -14,7 +14,6 @@ from model.difference.inclusion import MAX_PAIRS, Runs
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.restating import former, with_old_statements
 from model.difference.result import (
-    NEVER_FIRES,
     NO_EFFECT,
     SLIP,
     Change,
@@ -286,9 +285,11 @@ def _block_texts(machine: Machine, actions: Sequence[Action]) -> dict[Location, 
 
 
 def no_longer_firing(old: Verdict, new: Verdict) -> list[str]:
-    """Return a warning for each action that fires only in the old spec."""
-    names = new.never_fired if new.coverage.complete else ()
-    return [f"{name} {NEVER_FIRES}" for name in names if name not in old.never_fired]
+    """Return a warning if some actions fire only in the old spec."""
+    names = [name for name in new.never_fired if name not in old.never_fired and new.coverage.complete]
+    if len(names) > 1:
+        return [f"no longer possible: {', '.join(names)}"]
+    return [f"{name} never fires in the new spec" for name in names]
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:

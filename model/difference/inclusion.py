@@ -15,11 +15,10 @@ import numpy as np
 from model.difference.observing import Observer
 from model.difference.pairs import EMPTY, Follower, Pairs
 from model.difference.parting import parting
-from model.difference.result import Inclusion
+from model.difference.result import Inclusion, Parting
 from model.difference.sides import Check, Side, chunks, sides_of, step_keys
 from model.explore import Exploration
 from model.explore.traces.steps import Numbers
-from model.results.trace import Trace
 from model.results.verdict import Outcome
 from model.semantics import State
 
@@ -63,13 +62,12 @@ class Runs:
         if (found := witness(*sides, self._check)) is None:
             return None
         trace = sides[0].semantics.run(sides[0].raw(found.start), found.instances)
-        why = self._why_no_refinement(found) if self._observed.is_refinement else self._why(trace, sides[1])
-        return Inclusion(leader, Outcome.VIOLATED, trace, why)
-
-    @staticmethod
-    def _why(trace: Trace, follower: Side) -> str:
-        found = parting(trace, follower.semantics, follower.name)
-        return "" if found is None else found.why
+        if self._observed.is_refinement:
+            why: Parting | None = Parting(len(trace), self._why_no_refinement(found))
+        else:
+            why = parting(trace, sides[1].semantics, follower)
+        why = why or Parting(len(trace), f"In the {follower} spec, the last step has another effect")
+        return Inclusion(leader, Outcome.VIOLATED, trace, str(why), why)
 
     def _why_no_refinement(self, found: Witness) -> str:
         old, new, observed = self.sides["old"], self.sides["new"], self._observed
@@ -81,9 +79,9 @@ class Runs:
 
         if found.stuck is None:
             nearest = min(map(differing, old.semantics.initial_states()[:1000]), key=len)
-            return f"The old spec does not start with {', '.join(f'{cell} = {value}' for cell, _, value in nearest)}."
+            return f"The old spec does not start with {', '.join(f'{cell} = {value}' for cell, _, value in nearest)}"
         changes = "; ".join(f"{cell}: {before} -> {after}" for cell, before, after in differing(old.raw(found.stuck)))
-        return f"Under the mapping, the last step is {changes}. No action of the old spec does that."
+        return f"Under the mapping, the last step is {changes}. No action of the old spec does that"
 
     def have_same_graph(self) -> bool:
         """Return whether both machines have the same states, and the same steps that change a state.

@@ -3,20 +3,13 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import NamedTuple
 
+from model.difference.result import Parting
 from model.explain.stepping import Run
 from model.results.trace import NamedState, Step, Trace, named_state, show
 from model.semantics import Fault, Instance, Semantics, State
 
 _MAX_CALLS = 3
-
-
-class Parting(NamedTuple):
-    """The other spec differs at this ``step`` of a run, where 0 is the start. ``why`` says how, in a sentence."""
-
-    step: int
-    why: str
 
 
 def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
@@ -29,16 +22,16 @@ def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
     if not states:
         nearest = min((_differences(other, state, trace.initial) for state in starts), key=len)
         values = ", ".join(f"{cell} = {wanted}" for cell, _, wanted in nearest)
-        return Parting(0, f"The {side} spec does not start with {values}.")
+        return Parting(0, f"The {side} spec does not start with {values}")
     by_action = defaultdict(list)
     for instance in other.instances:
         by_action[instance.action.name].append(instance)
     for number, step in enumerate(trace.steps, 1):
         if step.action not in by_action:
-            return Parting(number, f"The {side} spec has no action {step.action}.")
+            return Parting(number, f"The {side} spec has no action {step.action}")
         same = [instance for instance in by_action[step.action] if _is_call_of(other, instance, step)]
         if not same:
-            return Parting(number, f"In the {side} spec, {step.action} does not take these arguments.")
+            return Parting(number, f"In the {side} spec, {step.action} does not take these arguments")
         results = [other.fire(call, state) for state in states for call in same if other.is_enabled(call, state)]
         if step.fault is not None and any(isinstance(result, Fault) for result in results):
             return None
@@ -47,8 +40,8 @@ def parting(trace: Trace, other: Semantics, side: str) -> Parting | None:
         if not agreeing:
             place = "the last step" if number == len(trace) else f"step {number}"
             if not results:
-                return Parting(number, f"In the {side} spec, {_blocked(other, states[0], same[0], place)}")
-            return Parting(number, f"In the {side} spec, {place} {_other_effect(other, results, step)}.")
+                return _blocked(other, side, states[0], same[0], number)
+            return Parting(number, f"In the {side} spec, {place} {_other_effect(other, results, step)}")
         states = list(dict.fromkeys(agreeing))
     if trace.violated == "deadlock_free" or trace.loop_start == len(trace):
         return _going_on(other, states[0], len(trace), side)
@@ -69,10 +62,10 @@ def _is_call_of(other: Semantics, instance: Instance, step: Step) -> bool:
     return [value for _, value in other.arguments(instance)[:count]] == [value for _, value in step.arguments[:count]]
 
 
-def _blocked(other: Semantics, state: State, instance: Instance, place: str) -> str:
+def _blocked(other: Semantics, side: str, state: State, instance: Instance, step: int) -> Parting:
     arguments = [value for _, value in other.arguments(instance)[: len(instance.action.parameters)]]
     why_not = Run.from_state(other.machine, state, base=other.machine).why_not(instance.action.name, *arguments)
-    return repr(why_not) if place == "the last step" else f"at {place}, {why_not!r}"
+    return Parting(step, f"In the {side} spec, at step {step}, {why_not.headline}", why_not.summary)
 
 
 def _other_effect(other: Semantics, results: list[State | Fault], step: Step) -> str:
@@ -90,4 +83,4 @@ def _going_on(other: Semantics, state: State, last: int, side: str) -> Parting |
     if not calls:
         return None
     listed = " or ".join(calls[:_MAX_CALLS]) + (", among others" if len(calls) > _MAX_CALLS else "")
-    return Parting(last, f"After these steps, the {side} spec can go on with {listed}.")
+    return Parting(last, f"After these steps, the {side} spec can go on with {listed}")

@@ -4,30 +4,23 @@ from __future__ import annotations
 
 import enum
 import math
-import pkgutil
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, ClassVar, Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
-from gangproof.output.notebook import Displayed
-from gangproof.runtime.errors import UnknownKeyError, UsageError
+from gangproof.runtime.errors import UnknownKeyError
 from model.language import Machine
 from model.language.terms.components import Scope
-from model.results.covered import in_sets
 from model.results.drawn import Draws
 from model.results.main_properties import main_properties
 from model.results.trace import Trace, in_steps
-from model.results.verdict import OUT_OF_DATE, Outcome, PropertyVerdict, Verdict, trace_rank
-from model.results.wording import format_values, listed_briefly
+from model.results.verdict import Outcome, PropertyVerdict, Verdict, trace_rank
+from model.results.wording import listed_briefly
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS, Outcome.HOLDS)
 
 DRAWN: Final = "drawn"
 """The name of a scope that the draws have added."""
-NEVER_FIRES: Final = "never fires in the new spec"
-HOLLOW: Final = "only because its trigger no longer occurs"
-_FEWER: Final = "but in fewer runs, and in no new one"
-_MAY_HIDE: Final = "the old fault may hide a new one"
 SLIP: Final = "a spec has a likely slip"
 NO_EFFECT: Final = "The change has no effect at these sizes, so it was not tested"
 
@@ -57,12 +50,27 @@ _TRENDS: Final = {Trend.WORSE: "worse", Trend.UNKNOWN: "perhaps worse", Trend.BE
 
 
 @dataclass(frozen=True, slots=True)
+class Parting:
+    """The other spec first differs at this ``step`` of a run, where 0 is the start. ``sentence`` says how.
+
+    If the step is blocked there, ``facts`` has the guards and the values that decide them, each with its depth.
+    """
+
+    step: int
+    sentence: str
+    facts: tuple[tuple[int, str], ...] = ()
+
+    def __str__(self) -> str:
+        lines = (f"{'  ' * (depth + 1)}{text}" for depth, text in self.facts)
+        return "\n".join([f"{self.sentence}{' by' if self.facts else '.'}", *lines])
+
+
+@dataclass(frozen=True, slots=True)
 class FailingRun:
-    """A run that fails in one spec. The other spec first differs at this ``step``, and ``why`` says how."""
+    """A run that fails in one spec, and where the other parts from it."""
 
     trace: Trace
-    step: int
-    why: str
+    parting: Parting
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,15 +97,6 @@ class MostCalls(NamedTuple):
         """How many more calls the new spec allows. It is infinite if only one spec has a limit."""
         before, after = (math.inf if figure is None else figure for figure in self)
         return 0 if before == after else after - before
-
-
-class Row(NamedTuple):
-    """A row in the table of properties."""
-
-    title: str
-    old: PropertyVerdict | None
-    new: PropertyVerdict | None
-    description: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,16 +173,6 @@ class PropertyChange:
         return outcomes == [Outcome.VIOLATED, Outcome.HOLDS]
 
     @property
-    def rows(self) -> list[Row]:
-        """A row for each statement against which the new spec was checked, the old one first."""
-        if self.old_statement is None:
-            return [Row(self.name, self.old, self.new, self.description)]
-        return [
-            Row(self.name, self.old, self.old_statement, self.description),
-            Row("... as restated", None, self.new_statement, ""),
-        ]
-
-    @property
     def description(self) -> str:
         """The change in a few words."""
         if self.change is not Change.UNCHANGED or self.old is None or self.new is None:
@@ -226,6 +215,8 @@ class Inclusion:
     outcome: Outcome
     trace: Trace | None = None
     why: str = ""
+    parting: Parting | None = None
+    """The parts of ``why``, for a trace."""
 
     @property
     def summary(self) -> str:
@@ -253,9 +244,8 @@ class BrokenScope:
     @property
     def summary(self) -> str:
         """What breaks, and where."""
-        return (
-            f"{_few(self.properties)} {'is' if len(self.properties) == 1 else 'are'} violated in the scope {self.name}"
-        )
+        verb = "is" if len(self.properties) == 1 else "are"
+        return f"{listed_briefly(self.properties)} {verb} violated in the scope {self.name}"
 
     @property
     def warning(self) -> str:
@@ -263,15 +253,12 @@ class BrokenScope:
         return f"{self.summary}. To see it: {self.command}"
 
 
-@dataclass(frozen=True, slots=True, repr=False)
-class Difference(Displayed):
+@dataclass(frozen=True, slots=True)
+class Difference:
     """What a change does. ``only_new`` and ``only_old`` have the shortest runs that only one side allows.
 
     In a refinement check, ``only_new`` is that check and ``only_old`` is None. ``result[name]`` is one property.
     """
-
-    _renderer = "model.difference.views:html"
-    _writer: ClassVar[str] = "gangproof.designs.diff.answer:difference_text"
 
     old: Verdict
     new: Verdict
@@ -305,10 +292,6 @@ class Difference(Displayed):
     """With the option ``draws``, what they have covered."""
     assumption: str = field(default="", kw_only=True)
     """The sets for which this is false were left out."""
-
-    def __bool__(self) -> bool:
-        """True only if the outcome is HOLDS, so that ``assert diff(new)`` tests that nothing got worse."""
-        return self.outcome is Outcome.HOLDS
 
     @property
     def point(self) -> Mapping[str, Any]:
@@ -441,169 +424,13 @@ class Difference(Displayed):
             found.add(Outcome.UNKNOWN)
         return next((each for each in _WORST_FIRST if each in found), Outcome.HOLDS)
 
-    @property
-    def reason(self) -> str:
-        """The outcome's reason in one line, and what makes it mean less."""
-        sentences = [f"{self._finding()} (assuming {self.assumption})" if self.assumption else self._finding()]
-        if (drawn := self.drawn) is not None:
-            sentences.append(f"That is {self.where(drawn)}, which the draws have found")
-        if self.draws and self.draws.undeclared:
-            causes = listed_briefly([violation.cause for violation in self.draws.undeclared])
-            sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
-        if self.has_no_effect:
-            sentences.append(NO_EFFECT)
-        if self.broken_scopes:
-            sentences.append(f"But {self.broken_scopes[0].summary}")
-        return ". ".join(sentences)
-
-    @property
-    def other_warnings(self) -> list[str]:
-        """The warnings that are not in the headline. Those about several actions that have stopped firing are one."""
-        in_headline = [NO_EFFECT, *(scope.warning for scope in self.broken_scopes[:1])]
-        others = [text for text in self.warnings if text not in in_headline]
-        lost = {f"{name} {NEVER_FIRES}": name for name in self.new.never_fired if f"{name} {NEVER_FIRES}" in others}
-        if len(lost) < 2:
-            return others
-        return [f"no longer possible: {', '.join(lost.values())}", *(text for text in others if text not in lost)]
-
-    def _finding(self) -> str:
-        outcome = self.outcome
-        if outcome is Outcome.UNKNOWN and (advice := self.old.what_to_run or self.new.what_to_run):
-            return OUT_OF_DATE + advice
-        groups: dict[str, list[str]] = {}
-        for each in (change.elsewhere or change for change in self.properties):
-            if each.is_lost and each.is_redefined and each.outcome is outcome is Outcome.VACUOUS:
-                groups.setdefault("redefined, and not checked as it was", []).append(each.name)
-            elif each.outcome is outcome and outcome is not Outcome.HOLDS and not each.is_still_violated:
-                is_added = each.change is Change.ADDED
-                groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
-        if self.never_run and outcome is Outcome.VACUOUS:
-            groups["never runs"] = list(self.never_run)
-        leads = {what: "the change breaks" if what == Change.BROKE.value else f"{what}:" for what in groups}
-        words = [f"{leads[what]} {_few(sorted(names, key=self.is_secondary))}" for what, names in groups.items()]
-        if self.refines is outcome:
-            verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
-            words.insert(0, f"{self.names[1]} {verb} {self.names[0]}")
-        if outcome is Outcome.UNKNOWN and self._budget:
-            words.insert(0, self._budget)
-        still = self._unhealed()
-        if outcome is Outcome.HOLDS:
-            unbroken = "no selected property broke" if self.new.selected else "no property broke"
-            unbroken += " at these sizes" if self.broken_scopes and not self.has_no_effect else ""
-            reason = "; ".join([*still, *words, unbroken, *self._harmless_changes()])
-            return f"{reason}. {self.new.caution}" if self.new.caution else reason
-        words += self._new_failures()
-        return "; ".join([*(words or ["the runs were not all compared"]), *still])
-
-    def _new_failures(self) -> list[str]:
-        words = [f"{self._are(self.worse, 'fail')} in a new way"] if self.worse else []
-        if in_doubt := [change.name for change in self.properties if change.trend is Trend.UNKNOWN]:
-            limits = (change.failures.limit for change in self.properties if change.failures)
-            why = next((f"the runs were not all compared: {limit}" for limit in limits if limit), _MAY_HIDE)
-            words.append(f"{self._are(in_doubt, 'fail')} in both specs, and {why}")
-        return words
-
-    def _are(self, names: Sequence[str], verb: str) -> str:
-        """The names as the subject of a regular ``verb``."""
-        return f"{_few(sorted(names, key=self.is_secondary))} {verb}{'s' * (len(names) == 1)}"
-
-    @property
-    def _budget(self) -> str | None:
-        return self.old.coverage.budget or self.new.coverage.budget
-
-    def _unhealed(self) -> list[str]:
-        restated = [change.name for change in self.properties if change.holds_only_as_restated]
-        same = [name for name in self.still_violated if name not in restated and self[name].trend not in _TRENDS]
-        better = [f"{self._are(self.better, 'still fail')}, {_FEWER}"] if self.better else []
-        others = {"still violated": sorted(same, key=self.is_secondary), "holds only as restated": restated}
-        return [*better, *_listed(others)]
-
-    def _harmless_changes(self) -> list[str]:
-        changes = {
-            "left out, and violated": [change.name for change in self.left_out if change.outcome is Outcome.VIOLATED],
-            "healed": [name for name in self.healed if not self[name].has_lost_a_trigger],
-            f"healed {HOLLOW}": [name for name in self.healed if self[name].has_lost_a_trigger],
-            "redefined": [
-                change.name for change in self.properties if change.is_redefined and not change.holds_only_as_restated
-            ],
-        }
-        return _listed(changes)
-
-    @property
-    def label(self) -> str:
-        """The first word of the headline. HOLDS would mislead while the new spec violates a property."""
-        if self.outcome is Outcome.HOLDS and self.still_violated:
-            return "BETTER" if self.better else "NO WORSE"
-        is_only_worse = self.worse and len(self.worse) == len(self.violations)
-        return "WORSE" if is_only_worse else self.outcome.name
-
-    def part_with(self, finding: PropertyVerdict | Inclusion) -> Difference:
+    def part_with(self, finding: PropertyVerdict | Inclusion | None) -> Difference:
         """Return the difference in the scope from which ``finding`` was taken. Without scopes, that is this one."""
         for part in self.scopes:
             verdicts = (verdict for change in part.properties for verdict in (change.old, change.new))
-            if any(finding is own for own in (*verdicts, *part.comparisons)):
+            if finding is not None and any(finding is own for own in (*verdicts, *part.comparisons)):
                 return part
         return self
-
-    def where(self, part: Difference) -> str:
-        """Name one of the ``scopes``, as in "in the scope tight". Without scopes, this is empty."""
-        if part.command:
-            return f"at {format_values(part.point)}"
-        return f"in the scope {part.scope.name}" if part.scope else ""
-
-    def remark_on(self, change: PropertyChange) -> str:
-        """What became of a property in the other sets, for a report that has only the one of ``change``."""
-        return f"Elsewhere: {change.elsewhere.description}" if change.elsewhere else ""
-
-    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
-        """With ranges, one row for each set."""
-        raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
-
-    def markdown(self, name: str | None = None) -> str:
-        """Return the answer as a comment that is fit to post. It has the run of the property ``name``, or the first."""
-        text: str = pkgutil.resolve_name("gangproof.designs.diff.markdown:difference_markdown")(self, name)
-        return text
-
-    @property
-    def extent(self) -> str:
-        """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
-        if self.draws is not None:
-            return self._extent_of_draws(self.draws) if self.outcome is not Outcome.VIOLATED else ""
-        others = len(self.machines[1].scopes)
-        if self.scopes or self.outcome is not Outcome.HOLDS or not others:
-            return ""
-        return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
-
-    def _extent_of_draws(self, draws: Draws) -> str:
-        declared = sum(part.scope is not None and part.scope.name != DRAWN for part in self.scopes)
-        text = f"This covers {in_sets(declared, 'declared')} and {in_sets(draws.explored, 'drawn')}"
-        text += f", of which {draws.cut_short:,} had too many states to finish." if draws.cut_short else "."
-        if draws.ran_out_of == "work":
-            text += f" The specs are costly; more than {draws.asked:,} draws allow more work."
-        return f"{text} All have {format_values(draws.not_drawn)}." if draws.not_drawn else text
-
-    @property
-    def scope_rows(self) -> list[tuple[str, str, str, str]]:
-        """The name of each scope, its old and new number of states, and what the change does in it, as text."""
-        return [
-            (
-                part.scope.name,
-                f"{part.old.coverage.distinct_states:,}",
-                f"{part.new.coverage.distinct_states:,}",
-                part._effect(),
-            )
-            for part in self.scopes
-            if part.scope
-        ]
-
-    def _effect(self) -> str:
-        """What one scope does not reach is no fault if another reaches it, so this leaves out vacuity."""
-        if self.outcome is Outcome.UNKNOWN and self._budget:
-            return f"unknown: {self._budget}"
-        if self.outcome in (Outcome.VIOLATED, Outcome.UNKNOWN):
-            return self.reason
-        words = [*self._unhealed(), *_listed({"healed": self.healed})]
-        return "; ".join(words) or ("no effect" if self.has_no_effect else "no violation")
 
     def __getitem__(self, name: str) -> PropertyChange:
         for each in self.properties:
@@ -616,28 +443,3 @@ class Difference(Displayed):
     def changes_in_force(self) -> tuple[str, ...]:
         """The changes that notebook cells have made to either machine, if their IDs cannot tell an edit."""
         return tuple(dict.fromkeys([*self.old.changes, *self.new.changes]))
-
-    def text(self, name: str | None = None) -> str:
-        """Return the answer of the command. It has the run of the property ``name``, or the first."""
-        text: str = pkgutil.resolve_name(self._writer)(self, name)
-        return text
-
-    def __str__(self) -> str:
-        return self.text()
-
-    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(str(self))
-
-    def __repr__(self) -> str:
-        return "\n".join(
-            [f"{self.label}: {self.reason}", *(f"  {each.name}: {each.description}" for each in self.notable)]
-        )
-
-
-def _listed(groups: Mapping[str, Sequence[str]]) -> list[str]:
-    return [f"{what}: {_few(names)}" for what, names in groups.items() if names]
-
-
-def _few(names: Sequence[str]) -> str:
-    """The first names, and the number of the others."""
-    return ", ".join(names[:4]) + (f" and {len(names) - 4} more" if len(names) > 4 else "")

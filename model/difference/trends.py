@@ -13,8 +13,8 @@ from typing import Final
 from model.difference.failing_states import failing_states
 from model.difference.inclusion import Runs
 from model.difference.liveness import new_lasso
-from model.difference.parting import Parting, parting
-from model.difference.result import FailingRun, Failures, Trend
+from model.difference.parting import parting
+from model.difference.result import FailingRun, Failures, Parting, Trend
 from model.difference.safety import NewRun, new_run
 from model.difference.sides import Check, Side
 from model.difference.together import Together, labelled_by_calls
@@ -125,5 +125,5 @@ def _explained(trace: Trace, side: Side, other: Side, names: Mapping[str, str]) 
     verdict = replace(side.explored.verdict[names[side.name]], trace=trace)
     (told,) = with_evidence(machine, [verdict], base=other.semantics.machine if side.name == "new" else machine)
     trace = replace(told.trace or trace, violated=names["old"])
-    same_steps = Parting(len(trace), f"The {other.name} spec takes the same steps, but does not fail in this way.")
-    return FailingRun(trace, *(parting(trace, other.semantics, other.name) or same_steps))
+    same_steps = Parting(len(trace), f"The {other.name} spec takes the same steps, but does not fail in this way")
+    return FailingRun(trace, parting(trace, other.semantics, other.name) or same_steps)

@@ -18,6 +18,7 @@ from model.language.printing.helpers import HelperWording, is_opaque, not_passed
 from model.language.printing.wording import ATOM
 from model.language.python.origins import Call, Site
 from model.language.python.source import source_of
+from model.language.terms.amendments import OLD
 from model.language.terms.expressions import Let
 from model.language.terms.indexing import ComputedElement, bound_symbol
 from model.language.terms.types import INT
@@ -133,7 +134,8 @@ class Naming(HelperWording):
 
     def _call_text(self, call: Call, result: Expr, env: Mapping[int, int]) -> str:
         """Show the arguments that the caller has written, and then the other elements that the result depends on."""
-        names = list(call.arguments)
+        # `replace_helper` adds the helper as it was, which no caller writes.
+        names = [name for name, value in call.arguments.items() if not (name == OLD and callable(value))]
         node = source_at(call.caller.code, call.offset) if call.caller else None
         if isinstance(node, ast.Call) and names[:1] != ["self"] and not any(_is_starred(arg) for arg in node.args):
             names = names[: len(node.args)] + [keyword.arg for keyword in node.keywords if keyword.arg in names]

@@ -17,9 +17,7 @@ from model.results.verdict import (
     Outcome,
     PropertyVerdict,
     Verdict,
-    changes_text,
     traced_violations,
-    with_subject,
 )
 from model.results.wording import assignment, format_values, listed, listed_briefly
 
@@ -273,17 +271,3 @@ def _remarks_on_sizes(verdict: Verdict, in_python: bool) -> Iterator[str]:
     elif any(type(value) in (int, list) for value in verdict.parameters.values()) or verdict.unchecked_scopes:
         covered = in_sets(len(verdict.scopes), "declared") if verdict.scopes else "one set"
         yield f"This covers {covered} of sizes; {'draws=100' if in_python else '--draws 100'} also tries others."
-
-
-def brief_text(verdict: Verdict) -> str:
-    """Return what IPython shows in place of the view. It has no times, because notebooks store it."""
-    states = f"{verdict.spec}: {verdict.outcome.name}"
-    if verdict.ranges is None:  # there it is the count of only a few sets
-        states += f", {verdict.coverage.distinct_states:,} states"
-    lines = [f"{with_subject(states, verdict.about)}: {finding_text(verdict)}"]
-    words = {} if verdict.leading_violation else {main.name: main.word for main in verdict.main_verdicts}
-    words |= {result.name: result.outcome.name for result in verdict.properties if result.outcome is not Outcome.HOLDS}
-    lines += [f"  {name}: {word}" for name, word in words.items()]
-    if violation := verdict.leading_violation:
-        lines += ["", str(violation.trace)]
-    return "\n".join([*lines, *remarks(verdict, in_python=True), *changes_text(verdict.changes), *verdict.warnings])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from html import escape
 
@@ -21,8 +21,8 @@ class TraceBlock(Embedded):
     """Whether a terminal gets the table of all steps even if there is a story."""
     title: str = ""
     """The heading of the run on a page."""
-    picture: str | None = None
-    """An SVG document to show in place of the trace's own."""
+    draw: Callable[[], str | None] = lambda: None
+    """May return an SVG document to show in place of the trace's own. Only HTML calls it."""
 
     def text(self, width: int) -> str:
         """Return the story or the table."""
@@ -38,7 +38,7 @@ class TraceBlock(Embedded):
         from model.results.display import environment  # a terminal needs no templates
 
         template = environment().get_template("trace.html.j2")
-        return template.render(trace=self.trace, picture=self.picture, with_claim=False)
+        return template.render(trace=self.trace, picture=self.draw(), with_claim=False)
 
 
 @dataclass(frozen=True, slots=True)

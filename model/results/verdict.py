@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import pkgutil
 import textwrap
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -140,18 +139,6 @@ def main_verdicts(main: Iterable[MainProperty], results: Iterable[PropertyVerdic
     return found
 
 
-def changes_text(changes: Sequence[str]) -> list[str]:
-    """Return the lines that list the changes in force, if there are any."""
-    if not changes:
-        return []
-    return [
-        "",
-        "Changes in force. If no cell shows one of them any more, run the cell that",
-        "creates the machine again, and the cells below it.",
-        *(f"  {change}" for change in changes),
-    ]
-
-
 def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
     """Turn HOLDS into UNKNOWN if the spec has ``slips``, since it may then not say what its author meant.
 
@@ -269,7 +256,7 @@ class ScopeVerdict:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict(Displayed):
+class Verdict:
     """The result for one machine. ``parameters`` are the spec function's, as JSON values.
 
     ``unseen`` and ``vacuity`` have the coverage findings and the mutation analysis, if requested. With ``strict``, a
@@ -414,9 +401,6 @@ class Verdict(Displayed):
         """The violation to show first. One that is known, or that a variation has only inherited, comes last."""
         further = self.draws.further if self.draws else ()
         return leading_violation(self.properties, (*self.inherited_violations, *further), self.main)
-
-    def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(pkgutil.resolve_name("model.results.headline:brief_text")(self))
 
     def __getitem__(self, name: str) -> PropertyVerdict:
         """The answer for one property. KeyError if there is none of that name."""

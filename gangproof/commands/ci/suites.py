@@ -14,12 +14,12 @@ from gangproof.output.document import Section
 from gangproof.output.text import to_text
 
 if TYPE_CHECKING:
+    from gangproof.designs.diff.result import Diffed
     from gangproof.designs.mutants.generated import MutationReport
     from gangproof.designs.sweeps.run import Sweep
     from gangproof.review.difference import Changes
     from gangproof.review.lint.answer import Linted
     from model.conform import Conformance
-    from model.difference import Difference
     from model.language import Machine
     from model.prove.certificate.read import Certified
     from model.results.proof import AnySize, Proof
@@ -86,7 +86,7 @@ def _scope_text(words: Sequence[str], part: ScopeVerdict) -> str:
     return f"This is in the scope {part.scope.name}: {command}{symmetry}"
 
 
-def of_diff(subject: str, found: Difference) -> Suite:
+def of_diff(subject: str, found: Diffed) -> Suite:
     """Return a case for each property, which passes unless the change made it worse, and one for the runs."""
     cases = []
     for each in found.properties:

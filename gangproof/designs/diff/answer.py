@@ -1,126 +1,167 @@
-"""The difference between two specs as text."""
+"""The answer of ``diff``: the verdict, the cost, the run that matters, and then what has changed."""
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Sequence
-from os.path import commonprefix
+import functools
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING
 
-from gangproof.designs.blocks import claim_sentences, instance_text, run_blocks, warning_lines
-from gangproof.output.document import Lines
-from gangproof.output.text import WIDTH, counted, paragraph, table, to_text
-from model.difference import Difference, Edited, Inclusion
-from model.explain.listing import wrapped
-from model.results.trace import Trace
-from model.results.verdict import PropertyVerdict, Verdict, changes_text
+from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
+from gangproof.designs.diff.edits import Edits
+from gangproof.designs.diff.headline import effect_in_scope
+from gangproof.designs.diff.runs import failing_run, healed_briefly, healed_run, inclusion_blocks, still_failing_briefly
+from gangproof.output.document import Block, Code, Details, Headline, Lines, Status, Table
+from gangproof.output.text import counted
+from model.difference import Difference
+from model.difference.result import NO_EFFECT, Trend
+from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 
-_MAX_LINES = 12
-"""Of each sign, in one declaration. ``--json`` has all."""
-_MAX_ROWS = 4
-"""Of one such line, once it is wrapped."""
-_CONTEXT = 40
-"""Characters that are kept at the beginning of a long line, and before the place where it differs."""
+if TYPE_CHECKING:
+    from gangproof.designs.diff.result import Diffed
+
+_MAX_COSTS = 5
+"""When a loop comes or goes, the figures of all its actions change."""
 
 
-def difference_text(found: Difference, shown: str | None = None) -> str:
-    """Return the verdict, the properties and declarations that changed, a counterexample, and the differing runs."""
-    parts = [_side("old", found.names[0], found.old), _side("new", found.names[1], found.new)]
-    parts += [paragraph(f"{found.label}: {found.reason}.", indent="  ")]
-    if found.broken_scopes:
-        parts.append(f"To see it: {found.broken_scopes[0].command}")
-    if found.drawn is not None:
-        parts.append(f"To repeat it: {found.drawn.command}")
+def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
+    """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
+    sides = map(_side, ("old", "new"), found.names, (found.old, found.new))
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_commands(found), found.extent])
     if found.scopes and not found.draws:
-        parts += ["", table(["scope", "old states", "new states", "result"], found.scope_rows)]
-    elif found.extent:
-        parts.append(found.extent)
-    trace = None
+        yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
+    yield from _costs(found)
+
+    healed = healed_names(found)
     name = shown or found.leading_name
-    if name:
+    is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
+    if is_gain_first:
+        part = found.part_with(found[healed[0]].old)
+        yield _scope(part)
+        yield from healed_run(part, healed[0])
+        yield still_failing_briefly(found.part_with(found[name].new), name) if name else ""
+        name, trace = None, part[healed[0]].healed_run
+    elif name:
         verdict = found[name].new or found.new[name]
-        part = found.part_with(verdict)
-        parts += _scope(part)
-        if part[name].holds_only_as_restated:
-            parts += ["", paragraph(f"This run is about {name} as the old spec states it.")]
-        parts += ["", *told_run(part, verdict)]
-        trace = verdict.trace
-    violated = [change for change in found.counterexamples if change.name != name]
-    if rest := [change.name + " (old statement)" * change.holds_only_as_restated for change in violated]:
-        lead = "Also violated" if name else "Violated in both"
-        parts += ["", paragraph(f"{lead}: {', '.join(rest)}; --property NAME shows the trace.")]
-    if found.notable:
-        rows = [
-            (row.title, _word(row.old), _word(row.new), row.description)
-            for change in found.notable
-            for row in change.rows
-        ]
-        parts += ["", table(["property", "old", "new", "change"], rows)]
-    others = len(found.properties) - len(found.notable)
-    parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
-    parts += [line for each in found.edits for line in edit_lines(each)]
-    parts += changes_text(found.changes_in_force)
-    parts += ["", to_text([warning_lines(found.other_warnings)])] if found.other_warnings else []
-    for inclusion in found.comparisons:
-        parts += _scope(found.part_with(inclusion)) if inclusion.trace is not None else []
-        parts += _runs(inclusion, trace)
-    return "\n".join(parts)
+        part, trace = found.part_with(verdict), verdict.trace
+        yield _scope(part)
+        yield from failing_run(part, name)
+    else:
+        trace = None
+    if healed and not is_gain_first:
+        part = found.part_with(found[healed[0]].old)
+        yield healed_briefly(part, healed[0], found.where(part))
+    yield advice_on_doubt(found, in_python=in_python)
+    yield other_violations(found, name, in_python=in_python)
+
+    yield from _properties(found)
+    yield Edits(found.edits)
+    yield from notes(found)
+    for runs in found.comparisons:
+        part = found.part_with(runs)
+        yield _scope(part) if runs.trace is not None else ""
+        yield from inclusion_blocks(part, runs, trace)
+    yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
 
 
-def told_run(part: Difference, verdict: PropertyVerdict, *, is_in_headline: bool = False) -> list[str]:
-    """Return the lines of a run of the new spec, under the statement of the property that it violates."""
-    return [to_text([Lines(claim_sentences(verdict, is_in_headline=is_in_headline)), *run_blocks(verdict)])]
+def healed_names(found: Difference) -> list[str]:
+    """The properties with a run that no longer fails. Those that the headline calls better come first."""
+    names = [change.name for change in found.properties if change.healed_run is not None]
+    return sorted(names, key=lambda name: (name not in found.better, found.is_secondary(name)))
+
+
+def advice_on_doubt(found: Difference, *, in_python: bool) -> str:
+    """Say how to decide whether a run that only the new spec has shows a new fault."""
+    in_doubt = (c.name for c in found.properties if c.trend is Trend.UNKNOWN and c.failures and c.failures.added)
+    if found.outcome is not Outcome.UNKNOWN or (name := next(in_doubt, None)) is None:
+        return ""
+    return (
+        f"To decide, repair the old fault of {name} in both specs, and compare them again. If the new runs only meet "
+        f"that fault, name the other properties with {'only=' if in_python else '--only'}."
+    )
+
+
+def other_violations(found: Difference, shown: str | None, *, in_python: bool) -> str:
+    """Name the properties that the new spec violates, other than the one whose run is ``shown``."""
+    others = [c.name + " (old statement)" * c.holds_only_as_restated for c in found.counterexamples if c.name != shown]
+    lead, option = "Also violated" if shown else "Violated in both", "text(NAME)" if in_python else "--property NAME"
+    return f"{lead}: {', '.join(others)}; {option} shows the trace." if others else ""
+
+
+def other_runs(found: Diffed, *, failing: str | None, healed: str | None) -> Iterator[Details]:
+    """Yield the runs of the other properties, folded away."""
+    for change in found.counterexamples:
+        if change.name != failing:
+            part, statement = found.part_with(change.new), "the old statement of " * change.holds_only_as_restated
+            blocks = functools.partial(_placed, found, part, failing_run, change.name)
+            yield Details(f"The counterexample to {statement}{change.name}", blocks)
+    for name in healed_names(found):
+        if name != healed:
+            blocks = functools.partial(_placed, found, found.part_with(found[name].old), healed_run, name)
+            yield Details(f"A run that no longer violates {name}", blocks)
+
+
+def _placed(
+    found: Diffed, part: Difference, run: Callable[[Difference, str], Iterator[Block]], name: str
+) -> list[Block]:
+    return [f"This run is {found.where(part)}." if part.scope else "", *run(part, name)]
+
+
+def notes(found: Difference) -> Iterator[Block]:
+    """Yield the changes that a notebook's cells have made, and the warnings that are not in the headline."""
+    in_headline = [NO_EFFECT, *(scope.warning for scope in found.broken_scopes[:1])]
+    yield changes_in_force(found.changes_in_force)
+    yield warning_lines(text for text in found.warnings if text not in in_headline)
 
 
 def _side(side: str, name: str, verdict: Verdict) -> str:
     states = counted(verdict.coverage.distinct_states, "state")
     about = f"{states}; {verdict.about}" if verdict.about else states
-    return paragraph(f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})", indent="     ")
+    return f"{side}: {instance_text(name, verdict.changed_parameters)} ({about})"
 
 
-def _scope(part: Difference) -> list[str]:
+def _commands(found: Difference) -> Iterator[Block]:
+    if found.broken_scopes:
+        yield Code(f"To see it: {found.broken_scopes[0].command}")
+    if found.drawn is not None:
+        yield Code(f"To repeat it: {found.drawn.command}")
+
+
+def _scope_rows(found: Difference) -> Iterator[tuple[str, ...]]:
+    for part in found.scopes:
+        if part.scope is not None:
+            states = (f"{side.coverage.distinct_states:,}" for side in (part.old, part.new))
+            yield part.scope.name, *states, effect_in_scope(part)
+
+
+def _scope(part: Difference) -> str:
     if part.scope is None:
-        return []
+        return ""
     if part.command:
-        return ["", paragraph(f"At {format_values(part.point)}:", indent="  ")]
-    sizes = instance_text(f"In the scope {part.scope.name}:", part.new.changed_parameters)
-    return ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
+        return f"At {format_values(part.point)}:"
+    return instance_text(f"In the scope {part.scope.name}:", part.new.changed_parameters).removesuffix(":") + "."
 
 
-def _word(verdict: PropertyVerdict | None) -> str:
-    return "-" if verdict is None else verdict.outcome.value
+def _costs(found: Difference) -> Iterator[Block]:
+    """The first figures that change, and the first that rises, because falling ones must not hide it."""
+    rising = [cost for cost in found.costs if cost[1].increase > 0]
+    shown = dict([*found.costs[:_MAX_COSTS], *rising[:1]])
+    rows = [(name, *("no limit" if calls is None else f"{calls:,}" for calls in most)) for name, most in shown.items()]
+    others = len(found.costs) - len(shown)
+    more = f"... and {counted(others, 'other action')}; --json lists all" if others else ""
+    yield Lines([Table(("in one run, at most", "before", "after"), rows), more])
 
 
-def edit_lines(edit: Edited) -> list[str]:
-    """Shorten a long change, but keep lines of both signs, and in each the place where it begins to differ."""
-    shown = list(edit.lines)
-    if len(shown) > _MAX_LINES:
-        numbers = ([i for i, line in enumerate(shown) if line.startswith(sign)][:_MAX_LINES] for sign in "-+")
-        shown = [shown[i] for i in sorted(itertools.chain(*numbers))]
-    lines = [row for line in shown for row in wrapped(_from_difference(line, edit.lines))[:_MAX_ROWS]]
-    is_cut = lines != [row for line in edit.lines for row in wrapped(line)]
-    return ["", edit.title, *lines, *(["  (shortened; --json has all lines)"] if is_cut else [])]
+def _properties(found: Difference) -> Iterator[Block]:
+    rows = []
+    for change in found.notable:
+        rows.append((change.name, _status(change.old), _status(change.old_statement or change.new), change.description))
+        if change.old_statement is not None:
+            rows.append(("... as restated", "-", _status(change.new_statement), ""))
+    yield Table(("property", "old", "new", "change"), rows)
+    if others := len(found.properties) - len(found.notable):
+        yield f"{counted(others, 'other property holds', 'other properties hold')} in both."
 
 
-def _from_difference(line: str, lines: Sequence[str]) -> str:
-    """If ``line`` will be cut, leave out the middle of what it shares with a line of the other sign."""
-    pairs = ([line[1:], other[1:]] for other in lines if {line[:1], other[:1]} == {"-", "+"})
-    shared = max((len(commonprefix(pair)) for pair in pairs), default=0)  # noqa: RUF071
-    if len(wrapped(line)) <= _MAX_ROWS or shared <= 3 * _CONTEXT:
-        return line
-    return f"{line[:_CONTEXT]} ... {line[shared - _CONTEXT :]}"
-
-
-def _runs(side: Inclusion, shown: Trace | None) -> list[str]:
-    if side.trace is None:
-        return ["", paragraph(f"{side.summary}.")]
-    is_prefix = shown is not None and (shown.initial, shown.steps[: len(side.trace)]) == (
-        side.trace.initial,
-        side.trace.steps,
-    )
-    head = (
-        [paragraph(f"{side.summary}. The run above begins with it.")]
-        if is_prefix
-        else [paragraph(f"{side.summary}:"), "", side.trace.table(WIDTH), ""]
-    )
-    return ["", *head, *(line for each in side.why.splitlines() for line in wrapped(each))]
+def _status(verdict: PropertyVerdict | None) -> Status | str:
+    return "-" if verdict is None else Status(verdict.outcome.value)

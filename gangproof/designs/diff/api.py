@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from gangproof.designs.diff.result import Diffed, diffed
 from gangproof.designs.diff.searches import DiffOptions, diff_search_for
 from gangproof.designs.diff.sides import (
     has_parameter,
@@ -14,10 +15,11 @@ from gangproof.designs.diff.sides import (
     with_parameter,
 )
 from gangproof.designs.specs import Condition, Spec, check_properties
+from gangproof.output.answer import with_notices
+from gangproof.output.document import Block, Details
 from gangproof.runtime.arguments import StrPath, bytes_of, check_limits, selection_of
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
 from gangproof.runtime.progress import shows_progress, states
-from model.difference import Difference
 from model.difference.observing import RefinementMapping
 from model.explore import Progress
 from specs._support.subjects import subject_of
@@ -44,8 +46,8 @@ def diff(
     progress: Callable[[Progress], None] | None = None,
     stop: Callable[[], bool] | None = None,
     **parameters: object,
-) -> Difference:
-    """Report the properties that a change breaks or heals, and the shortest run that only one side allows.
+) -> Diffed:
+    """Report what a change breaks, heals, or makes worse or better, and what it costs.
 
     A variation alone is compared with its base. A parameter goes to each spec that has it;
     ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
@@ -92,10 +94,17 @@ def diff(
 
     found = replace(found, old=replace(found.old, about=subject_of(machines[0])))
     found = replace(found, new=replace(found.new, about=subject_of(machines[1])))
-    names = names_of(sides, machines)
-    found = replace(found, names=names, scopes=tuple(replace(part, names=names) for part in found.scopes))
+    result = diffed(found, names_of(sides, machines))
     if html is not None:
-        from gangproof.designs.page import diff_page
+        write_text(Path(html), _page(result), OutputKind.PAGE)
+    return result
 
-        write_text(Path(html), diff_page(found), OutputKind.PAGE)
-    return found
+
+def _page(result: Diffed) -> str:
+    """A page unfolds the runs of all properties, so that each gets a player."""
+    from gangproof.designs.page import spec_page
+
+    blocks: list[Block] = []
+    for block in with_notices(result):
+        blocks += block.blocks() if isinstance(block, Details) else [block]
+    return spec_page(" → ".join(result.names), blocks, result.machines)

@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict, cast
 from model.results.json_types import DrawsJson, EvidenceJson, OutcomeJson, RangesJson, SpecJson, StepJson
 
 if TYPE_CHECKING:
-    from model.difference import Difference, Inclusion, PropertyChange
+    from gangproof.designs.diff.result import Diffed
+    from model.difference import Inclusion, PropertyChange
     from model.difference.over_ranges.changes import Changes
     from model.difference.result import MostCalls
     from model.results.verdict import Verdict
@@ -168,7 +169,7 @@ class DiffAnswer(DifferenceJson):
     assumption: NotRequired[str | None]
 
 
-def diff_answer(result: Difference) -> DiffAnswer:
+def diff_answer(result: Diffed) -> DiffAnswer:
     """Write the answer of ``diff``."""
     scopes: list[ScopeDifferenceJson] = [
         {"name": part.scope.name, "doc": part.scope.doc, **_difference(part)} for part in result.scopes if part.scope
@@ -206,7 +207,7 @@ def _changes(changes: Changes, costs: Sequence[tuple[str, MostCalls]]) -> Change
     }
 
 
-def _difference(result: Difference) -> DifferenceJson:
+def _difference(result: Diffed) -> DifferenceJson:
     return {
         "verdict": result.outcome.value,
         "reason": result.reason,

@@ -1,60 +1,71 @@
-"""What a change does over ranges of values, as text."""
+"""The answer of ``diff`` with ranges: the verdict, the counts, the cost, and one run."""
 
 from __future__ import annotations
 
-from gangproof.designs.blocks import instance_text, warning_lines
-from gangproof.designs.diff.answer import edit_lines, told_run
-from gangproof.output.text import paragraph, table, to_text
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from gangproof.designs.blocks import instance_text
+from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
+from gangproof.designs.diff.edits import Edits
+from gangproof.designs.diff.ranges_headline import lead_in, remarks
+from gangproof.designs.diff.runs import failing_run, healed_briefly
+from gangproof.output.document import Block, Code, Headline, Lines, Section, Table
+from gangproof.output.text import WIDTH
+from model.difference.facts import Fact, Kind
 from model.difference.over_ranges.changes import FIGURES
-from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.result import Difference
-from model.results.verdict import changes_text
+from model.results.verdict import with_subject
 from model.results.wording import listed_briefly
 
-_MAX_EDIT_LINES = 7
+if TYPE_CHECKING:
+    from gangproof.designs.diff.result import DiffedInRanges
+
+_MAX_EDIT_LINES = 6
 """Enough for two guards. With more, the counts would scroll out of sight."""
 
 
-def ranges_text(found: DifferenceInRanges, shown: str | None = None) -> str:
-    """Return the verdict, the counts, the cost, and the run of the property ``shown`` or of one that is violated."""
-    parts = []
-    for side, spec, verdict in (("old", found.names[0], found.old), ("new", found.names[1], found.new)):
-        about = f" ({verdict.about})" if verdict.about else ""
-        parts.append(
-            paragraph(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}{about}", indent="     ")
-        )
-    parts += [paragraph(f"{found.label}: {found.reason}.", indent="  "), paragraph(found.extent, indent="  ")]
-    headings, rows = found.ranges.table
-    if rows:
-        parts += ["", table(headings, rows)]
-    if remarks := found.remarks:
-        parts += ["", *(paragraph(remark, indent="  ") for remark in remarks)]
+def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) -> Iterator[Block]:
+    """Yield the answer, with the run of the property ``shown`` or of one that is violated."""
+    sides = (
+        with_subject(f"{side}: {instance_text(spec, found.fixed_parameters(verdict))}", verdict.about)
+        for side, spec, verdict in zip(("old", "new"), found.names, (found.old, found.new), strict=True)
+    )
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), found.extent])
+    yield Table(*found.ranges.table)
+    yield Lines(remarks(found, in_python=in_python))
     if figures := found.ranges.figures(found.costs):
-        parts += ["", paragraph(found.ranges.extent_of_figures, indent="  "), table(FIGURES, figures)]
-    if cost := " ".join(found.ranges.cost()):
-        parts += ["", paragraph(cost, indent="  ")]
+        yield Lines([found.ranges.extent_of_figures, Table(FIGURES, figures)])
+    yield Lines([" ".join(found.ranges.cost())])
+    yield _healed(found)
     if name := shown or found.leading_name:
-        parts += _run(found, name)
+        part = found.part_with(found[name].new or found.new[name])
+        yield Lines([f"{lead_in(found, name)}."])
+        yield from failing_run(part, name, is_in_headline=True)
+        yield _edits(part)
+        yield Section("To repeat it:", [Code(found.command_of(part, name))])
+        yield advice_on_doubt(found, in_python=in_python)
+        yield other_violations(found, name, in_python=in_python)
     elif (example := found.example_of_cost) is not None:
-        parts += [*_edits(example), "", "To see that lost run:", f"  {found.command_of(example)}"]
-    parts += changes_text(found.changes_in_force)
-    parts += ["", to_text([warning_lines(found.other_warnings)])] if found.other_warnings else []
-    return "\n".join(parts)
+        yield _edits(example)
+        yield Section("To see that lost run:", [Code(found.command_of(example))])
+    yield from notes(found)
+    yield from other_runs(found, failing=name, healed=None)
 
 
-def _run(found: DifferenceInRanges, name: str) -> list[str]:
-    verdict = found[name].new or found.new[name]
-    part = found.part_with(verdict)
-    parts = ["", paragraph(f"{found.lead_in(name)}.", indent="  "), *told_run(part, verdict, is_in_headline=True)]
-    parts += [*_edits(part), "", "To repeat it:", f"  {found.command_of(part, name)}"]
-    others = [change.name for change in found.counterexamples if change.name != name]
-    return [*parts, paragraph(f"--property NAME shows the run of {', '.join(others)}.")] if others else parts
+def _healed(found: DiffedInRanges) -> Block:
+    """A run that no longer fails, from the nearest set that has one."""
+    examples = found.ranges.tally.examples
+    for name in sorted((change.name for change in found.properties), key=found.is_secondary):
+        for fact in (Fact(Kind.HEALED, name), Fact(Kind.BETTER, name)):
+            if fact in examples and name in healed_names(examples[fact]):
+                return healed_briefly(examples[fact], name, found.where(examples[fact]))
+    return ""
 
 
-def _edits(part: Difference) -> list[str]:
+def _edits(part: Difference) -> Block:
     """The changed declarations, which have the values of one set. The plain diff of that set has the long ones."""
-    lines = [line for edit in part.edits for line in edit_lines(edit)]
-    if len(lines) <= _MAX_EDIT_LINES:
-        return lines
-    changed = listed_briefly([f"{edit.kind} {edit.name}" for edit in part.edits])
-    return ["", paragraph(f"Changed: {changed}.", indent="  ")]
+    edits = Edits(part.edits)
+    if edits.text(WIDTH).count("\n") < _MAX_EDIT_LINES:
+        return edits
+    return Lines([f"Changed: {listed_briefly([f'{edit.kind} {edit.name}' for edit in part.edits])}."])

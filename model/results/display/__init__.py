@@ -21,9 +21,8 @@ from jinja2.bccache import Bucket
 from gangproof.output.html import data_uri
 from gangproof.output.text import counted
 from model.results.display.charts import bars, gantt, sequence
-from model.results.headline import finding_text, remarks
 from model.results.trace import Trace, Value, show, summary
-from model.results.verdict import PropertyVerdict, Verdict
+from model.results.verdict import PropertyVerdict
 from model.results.wording import assignment, typed
 
 if TYPE_CHECKING:
@@ -63,7 +62,7 @@ def environment(*packages: str) -> Environment:
         lstrip_blocks=True,
         bytecode_cache=_CompiledTemplates(),
     )
-    found.globals.update(bars=bars, gantt=gantt, sequence=sequence, finding_text=finding_text, remarks=remarks)
+    found.globals.update(bars=bars, gantt=gantt, sequence=sequence)
     found.filters.update(
         value=show, summary=summary, typed=typed, assignment=assignment, counted=counted, domain=_domain
     )
@@ -71,9 +70,9 @@ def environment(*packages: str) -> Environment:
     return found
 
 
-def html(subject: Verdict | PropertyVerdict | Trace | Machine) -> str:
+def html(subject: PropertyVerdict | Trace | Machine) -> str:
     """An HTML fragment with its styles."""
-    kinds = {Verdict: "verdict", PropertyVerdict: "property", Trace: "trace"}
+    kinds = {PropertyVerdict: "property", Trace: "trace"}
     kind = next((kind for cls, kind in kinds.items() if isinstance(subject, cls)), "machine")
     return environment().get_template(f"{kind}.html.j2").render({kind: subject})
 

@@ -12,7 +12,6 @@ from junitparser import JUnitXml
 import gangproof
 from gangproof import Outcome, cli
 from gangproof.commands.schemas import FOLDER
-from gangproof.designs.diff.answer import difference_text
 from model.language import Machine, choose, ite, one_of, require
 from model.semantics import Semantics
 from specs.registry import SHIPPED, mutants
@@ -110,7 +109,7 @@ def test_a_redefined_property_is_also_checked_as_it_was():
     )
     found = gangproof.diff("gang", new.drop_guard("allocate", "quota"))
     assert (found.broke, found.new.outcome) == (("quota_never_exceeded",), Outcome.HOLDS)
-    assert "allocate" in difference_text(found)
+    assert "allocate" in str(found)
     assert gangproof.diff("gang", new_parameters={"quota": 4}).outcome is Outcome.HOLDS
 
 

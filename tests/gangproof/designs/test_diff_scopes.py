@@ -8,7 +8,6 @@ import pytest
 import gangproof
 from gangproof import Outcome, UserError, cli
 from gangproof.commands.schemas import FOLDER
-from gangproof.designs.diff.answer import difference_text
 from model.language import Machine, implies, require, when
 
 pytestmark = pytest.mark.extended
@@ -145,7 +144,7 @@ def test_variations_that_no_function_builds_are_named_by_their_variables():
 def test_the_headline_does_not_say_holds_while_a_property_is_still_violated():
     found = gangproof.diff(idle_change, quota=1)
     assert (found.outcome, found.still_violated) == (Outcome.HOLDS, ("within_limits",))
-    for headline in (repr(found).splitlines()[0], difference_text(found).splitlines()[2]):
+    for headline in (repr(found).splitlines()[0], str(found).splitlines()[2]):
         assert "within_limits" in headline
         assert "HOLDS" not in headline
     assert "HOLDS" not in found._repr_html_().partition("</p>")[0]

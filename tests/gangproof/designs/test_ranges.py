@@ -20,7 +20,7 @@ from model.parameters.ranges import deciding
 from model.parameters.ranges.circuit import Circuit
 from model.parameters.ranges.diagrams import Diagrams
 from model.parameters.ranges.program import OpenProgram
-from model.results.headline import brief_text, finding_text
+from model.results.headline import finding_text
 from tests.helpers.gangproof.command_line import answer
 from tests.helpers.paths import ROOT
 
@@ -677,7 +677,7 @@ def test_the_headline_names_a_default_outside_its_range(ranges, outside):
 
 
 def test_a_notebook_does_not_give_the_states_of_a_few_sets_as_those_of_all():
-    assert "states" not in brief_text(gangproof.check(pool, quota=Between(1, 9)))
+    assert "states" not in str(gangproof.check(pool, quota=Between(1, 9)))
 
 
 def listed_pool(size: tuple[int, ...] = (1, 2), quota: int = 3) -> Machine:

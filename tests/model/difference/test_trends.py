@@ -49,7 +49,7 @@ def test_a_leak_is_traced_to_the_step_that_differs():
     repaired, leaking = max_apps.first_repair(limit=1), max_apps.after(limit=1)
     added = difference(repaired, leaking)["deadlock_free"].failures.added
     assert [step.action for step in added.trace.steps] == ["reserve", "reserve", "complete", "end"]
-    assert (added.step, "counted = 0 instead of 1" in added.why) == (3, True)
+    assert (added.parting.step, "counted = 0 instead of 1" in added.parting.sentence) == (3, True)
     assert difference(leaking, repaired).better == ("deadlock_free",)
 
 

@@ -4,7 +4,6 @@ import pytest
 
 import gangproof
 from gangproof.cli import run as command
-from gangproof.designs.diff.answer import difference_text
 from model.language import (
     Machine,
     Sort,
@@ -264,7 +263,7 @@ def wide(limit: int = 7, lines: int = 1) -> Machine:
 
 @pytest.mark.parametrize("lines", [1, 15])
 def test_diff_cuts_no_line_before_it_differs(lines):
-    text = flat(difference_text(gangproof.diff(wide(7, lines), wide(9, lines))))
+    text = flat(str(gangproof.diff(wide(7, lines), wide(9, lines))))
     assert all(f"counter_13 < {limit} " in text for limit in (7, 9))
 
 

@@ -1,24 +1,14 @@
-"""The notebook view of a difference, which draws a run of one spec next to the same steps in the other."""
+"""Draws a run of one spec next to the same steps in the other."""
 
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING
 
+from model.difference import Difference
 from model.explain.scenes import illustrated
 from model.explain.stepping import Run
-from model.results.display import environment
-from model.results.display.strips import side_by_side
 from model.results.errors import QueryError
 from model.results.trace import Trace
-
-if TYPE_CHECKING:
-    from model.difference.result import Difference
-
-
-def html(found: Difference) -> str:
-    """Return an HTML fragment with its styles."""
-    return environment("model.explain").get_template("difference.html.j2").render(it=found, both_sides=both_sides)
 
 
 def both_sides(found: Difference, trace: Trace, side: str) -> str | None:
@@ -26,6 +16,8 @@ def both_sides(found: Difference, trace: Trace, side: str) -> str | None:
 
     With scopes or ranges, ``found`` is the part that has the trace.
     """
+    from model.results.display.strips import side_by_side  # a terminal needs no templates
+
     other = found.machines[0 if side == "new" else 1]
     if found.refines is not None or not trace.has_picture:  # a refinement does not match steps by name
         return None

@@ -1,0 +1,168 @@
+"""The headline of ``diff``, and its sentences on the sets that were compared."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from model.difference.result import DRAWN, NO_EFFECT, Change, Difference, Trend
+from model.results.covered import in_sets
+from model.results.drawn import Draws
+from model.results.verdict import OUT_OF_DATE, Outcome
+from model.results.wording import format_values, listed_briefly
+
+HOLLOW: Final = "only because its trigger no longer occurs"
+_MAX_NAMES: Final = 4
+
+
+def label(found: Difference) -> str:
+    """The first word of the headline. HOLDS would mislead while the new spec violates a property."""
+    if found.outcome is Outcome.HOLDS and found.still_violated:
+        return "BETTER" if found.better else "NO WORSE"
+    is_only_worse = found.worse and len(found.worse) == len(found.violations)
+    return "WORSE" if is_only_worse else found.outcome.name
+
+
+def reason(found: Difference) -> str:
+    """The outcome's reason in one line, and what makes it mean less."""
+    sentences = [with_assumption(finding(found, list(_gains(found))), found)]
+    if (drawn := found.drawn) is not None:
+        sentences.append(f"That is {where(drawn)}, which the draws have found")
+    if found.draws and found.draws.undeclared:
+        causes = listed_briefly([violation.cause for violation in found.draws.undeclared])
+        sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
+    if found.has_no_effect:
+        sentences.append(NO_EFFECT)
+    if found.broken_scopes:
+        sentences.append(f"But {found.broken_scopes[0].summary}")
+    return ". ".join(sentences)
+
+
+def with_assumption(text: str, found: Difference) -> str:
+    """Add the assumption, if there is one."""
+    return f"{text} (assuming {found.assumption})" if found.assumption else text
+
+
+def finding(found: Difference, gains: Sequence[str]) -> str:
+    """What decides the outcome, then what is still violated, and then the ``gains``."""
+    if found.outcome is Outcome.UNKNOWN and (advice := found.old.what_to_run or found.new.what_to_run):
+        return OUT_OF_DATE + advice
+    if found.outcome is not Outcome.HOLDS:
+        faults = [*_refinement(found), *_faults(found), *_new_failures(found)] or ["the runs were not all compared"]
+        limit = [_budget(found)] if found.outcome is Outcome.UNKNOWN else []
+        return "; ".join(filter(None, [*limit, *faults, *unhealed(found), *gains]))
+    unbroken = "no selected property broke" if found.new.selected else "no property broke"
+    if found.broken_scopes and not found.has_no_effect:
+        unbroken += " at these sizes"
+    left_out = [change.name for change in found.left_out if change.outcome is Outcome.VIOLATED]
+    redefined = [c.name for c in found.properties if c.is_redefined and not c.holds_only_as_restated]
+    others = [*_listed({"left out, and violated": left_out}), *gains, *_listed({"redefined": redefined})]
+    text = "; ".join([*unhealed(found), *_refinement(found), unbroken, *others])
+    return f"{text}. {found.new.caution}" if found.new.caution else text
+
+
+def _refinement(found: Difference) -> Iterator[str]:
+    if found.refines is found.outcome:
+        verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(found.outcome, "may not refine")
+        yield f"{found.names[1]} {verb} {found.names[0]}"
+
+
+def _faults(found: Difference) -> Iterator[str]:
+    """The properties whose verdicts have changed, and the parts of the change, that share the outcome."""
+    outcome, groups = found.outcome, dict[str, list[str]]()
+    for change in (own.elsewhere or own for own in found.properties):
+        if change.outcome is not outcome or change.is_still_violated:
+            continue
+        if change.is_lost and change.is_redefined and outcome is Outcome.VACUOUS:
+            lead = "redefined, and not checked as it was:"
+        elif change.change is Change.ADDED:
+            lead = f"added and {outcome.value}:"
+        else:
+            lead = "the change breaks" if change.change is Change.BROKE else f"{change.change.value}:"
+        groups.setdefault(lead, []).append(change.name)
+    if found.never_run and outcome is Outcome.VACUOUS:
+        groups["never runs:"] = list(found.never_run)
+    for lead, names in groups.items():
+        yield f"{lead} {_few(sorted(names, key=found.is_secondary))}"
+
+
+def _new_failures(found: Difference) -> Iterator[str]:
+    if found.worse:
+        yield f"{_with_verb(found, found.worse, 'fail')} in a new way"
+    in_doubt = {c.name: c.failures for c in found.properties if c.failures and c.trend is Trend.UNKNOWN}
+    if in_doubt:
+        limit = next((failures.limit for failures in in_doubt.values() if failures.limit), None)
+        if limit is None:
+            why = "the old fault may hide a new one"
+        else:
+            why = "the runs were not all compared" + (f": {limit}" if limit != _budget(found) else "")
+        yield f"{_with_verb(found, list(in_doubt), 'fail')} in both specs, and {why}"
+
+
+def unhealed(found: Difference) -> list[str]:
+    """The clauses on the properties that both specs violate, and that are no worse."""
+    restated = [change.name for change in found.properties if change.holds_only_as_restated]
+    same = [name for name in found.still_violated if name not in restated and found[name].trend in (Trend.SAME, None)]
+    clauses = _listed({"still violated": sorted(same, key=found.is_secondary), "holds only as restated": restated})
+    if not found.better:
+        return clauses
+    return [f"{_with_verb(found, found.better, 'still fail')}, but in fewer runs, and in no new way", *clauses]
+
+
+def _gains(found: Difference) -> Iterator[str]:
+    hollow = [name for name in found.healed if found[name].has_lost_a_trigger]
+    partly = [c.name for c in found.properties if c.failures and c.failures.removed and c.name not in found.better]
+    wholly = [name for name in found.healed if name not in hollow]
+    yield from _listed({"healed": wholly, f"healed {HOLLOW}": hollow, "healed in some runs": partly})
+
+
+def _budget(found: Difference) -> str | None:
+    return found.old.coverage.budget or found.new.coverage.budget
+
+
+def effect_in_scope(part: Difference) -> str:
+    """What one scope does not reach is no fault if another reaches it, so this leaves out vacuity."""
+    if part.outcome is Outcome.UNKNOWN and _budget(part):
+        return f"unknown: {_budget(part)}"
+    if part.outcome in (Outcome.VIOLATED, Outcome.UNKNOWN):
+        return reason(part)
+    words = [*unhealed(part), *_listed({"healed": part.healed})]
+    return "; ".join(words) or ("no effect" if part.has_no_effect else "no violation")
+
+
+def where(part: Difference) -> str:
+    """Name a scope or a drawn set, as in "in the scope tight". Without scopes, this is empty."""
+    if part.command:
+        return f"at {format_values(part.point)}"
+    return f"in the scope {part.scope.name}" if part.scope else ""
+
+
+def extent(found: Difference) -> str:
+    """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
+    if found.draws is not None:
+        return _extent_of_draws(found, found.draws) if found.outcome is not Outcome.VIOLATED else ""
+    others = len(found.machines[1].scopes)
+    if found.scopes or found.outcome is not Outcome.HOLDS or not others:
+        return ""
+    return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
+
+
+def _extent_of_draws(found: Difference, draws: Draws) -> str:
+    declared = sum(part.scope is not None and part.scope.name != DRAWN for part in found.scopes)
+    text = f"This covers {in_sets(declared, 'declared')} and {in_sets(draws.explored, 'drawn')}"
+    text += f", of which {draws.cut_short:,} had too many states to finish." if draws.cut_short else "."
+    if draws.ran_out_of == "work":
+        text += f" The specs are costly; more than {draws.asked:,} draws allow more work."
+    return f"{text} All have {format_values(draws.not_drawn)}." if draws.not_drawn else text
+
+
+def _with_verb(found: Difference, names: Sequence[str], verb: str) -> str:
+    return f"{_few(sorted(names, key=found.is_secondary))} {verb}{'s' * (len(names) == 1)}"
+
+
+def _listed(groups: Mapping[str, Sequence[str]]) -> list[str]:
+    return [f"{what}: {_few(names)}" for what, names in groups.items() if names]
+
+
+def _few(names: Sequence[str]) -> str:
+    return ", ".join(names[:_MAX_NAMES]) + (f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else "")

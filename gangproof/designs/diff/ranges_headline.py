@@ -1,0 +1,146 @@
+"""The headline of ``diff`` with ranges, and its other sentences."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import replace
+
+from gangproof.designs.diff import headline
+from model.difference.facts import Kind
+from model.difference.over_ranges.result import DifferenceInRanges
+from model.difference.result import NO_EFFECT, Change, Difference, Trend
+from model.results.covered import in_sets
+from model.results.headline import advice_on_rule
+from model.results.verdict import Outcome
+from model.results.wording import listed, listed_briefly
+
+
+def label(found: DifferenceInRanges) -> str:
+    """The first word of the headline. HOLDS would mislead if the change only avoids a fault."""
+    is_avoided = found.ranges.of(Kind.HOLLOW) or found.ranges.count(Kind.FAULT_IN_DROPPED_SET)
+    if found.outcome is Outcome.HOLDS and is_avoided:
+        return "NO WORSE"
+    is_partly_healed = found.outcome is Outcome.HOLDS and found.still_violated and _healed(found)
+    return "BETTER" if is_partly_healed else headline.label(found)
+
+
+def reason(found: DifferenceInRanges) -> str:
+    """What the change heals and breaks, and what makes that mean less."""
+    return ". ".join([headline.with_assumption(_finding(found), found), *_reservations(found)])
+
+
+def extent(found: DifferenceInRanges) -> str:
+    """A sentence on the sets that were compared."""
+    covered = found.ranges.covered
+    count = covered.share_searched
+    accepted = " that are left" if covered.assumption else " that both specs accept"
+    accepted = accepted if covered.rejected else ""
+    sizes = listed([f"{size} {sort}" for sort, size in covered.sizes.items()])
+    return f"This covers {count} of {covered.ranges_text}{accepted}{f', with {sizes}' if sizes else ''}."
+
+
+def remarks(found: DifferenceInRanges, *, in_python: bool) -> list[str]:
+    """The sentences below the table."""
+    covered = found.ranges.covered
+    # `extent` has told the sizes and the rejected sets, so only the excluded sets are news.
+    covered = replace(covered, lengths={}, rejected=(covered.excluded and covered.excluded.sets) or 0)
+    remarks = [*found.ranges.remarks(), *covered.remarks(is_unknown=found.outcome is Outcome.UNKNOWN)]
+    if covered.assumption and found.outcome is Outcome.HOLDS:
+        remarks.append(advice_on_rule(found.machines[1], in_python=in_python))
+    return remarks
+
+
+def lead_in(found: DifferenceInRanges, name: str) -> str:
+    """The sentence before the run of the property ``name``."""
+    change = found[name]
+    part = found.part_with(change.new or found.new[name])
+    place = where(found, part)
+    if part.is_newly_accepted:
+        return f"{name} is violated {place}, which only the old spec rejects"
+    if part[name].holds_only_as_restated:
+        return f"The old statement of {name} is violated {place}"
+    if change.trend is Trend.WORSE:
+        return f"{name} fails in a new way {place}"
+    if change.failures and change.failures.added:
+        return f"{name} fails in a run that the old spec lacks {place}"
+    if change.is_still_violated:
+        return f"{name} is still violated {place}"
+    if change.new and change.new.outcome is Outcome.VIOLATED:
+        return f"{name} {'breaks' if change.change is Change.BROKE else 'is violated'} {place}"
+    return f"{name} is not violated {place}"
+
+
+def _finding(found: DifferenceInRanges) -> str:
+    gains = [] if found.ranges.ended_by else list(_gains(found))
+    if found.outcome is Outcome.VIOLATED:
+        finding = ", but ".join(" and ".join(words) for words in (gains, list(_losses(found))) if words)
+    elif found.outcome is Outcome.HOLDS:
+        finding = ", and ".join([*gains, "breaks no selected property" if found.new.selected else "breaks nothing"])
+    else:
+        return headline.finding(found, [f"the change {gain}" for gain in gains])
+    return "; ".join([f"the change {finding}", *headline.unhealed(found)])
+
+
+def _gains(found: DifferenceInRanges) -> Iterator[str]:
+    if wholly := [name for name in _healed(found) if name in found.healed]:
+        yield f"heals {listed_briefly(wholly)}"
+    if partly := [name for name in _healed(found) if name in found.still_violated]:
+        yield f"heals {listed_briefly(partly)} in some sets"
+
+
+def _losses(found: DifferenceInRanges) -> Iterator[str]:
+    names = sorted((change.name for change in found.violations), key=found.is_secondary)
+    if broken := [name for name in names if name not in (*found.added, *found.worse)]:
+        yield f"breaks {listed_briefly(broken)}"
+    if added := [name for name in names if name in found.added]:
+        yield f"violates the new {listed_briefly(added)}"
+    if worse := [name for name in names if name in found.worse]:
+        yield f"makes {listed_briefly(worse)} fail in a new way"
+
+
+def _healed(found: DifferenceInRanges) -> list[str]:
+    """The properties that hold in some set in which they were violated, and that still say what they said."""
+    changes = found.ranges
+    healed = Counter(changes.of(Kind.HEALED)) - Counter(changes.of(Kind.EMPTIED))
+    return sorted((name for name in healed if name not in _healed_as_redefined(found)), key=found.is_secondary)
+
+
+def _healed_as_redefined(found: DifferenceInRanges) -> list[str]:
+    """The properties that may have healed only because they say less: their old statement was not checked."""
+    return [name for name in found.ranges.of(Kind.HEALED) if found.ranges.tally.example(name, Kind.UNCHECKED)]
+
+
+def _reservations(found: DifferenceInRanges) -> Iterator[str]:
+    changes = found.ranges
+    if changes.ended_by and found.outcome is Outcome.VIOLATED:
+        yield f"The counts are incomplete: {changes.ended_by}"
+    for name, why in changes.tally.unsettled.items():
+        yield f"{name} is undecided, because {why}"
+    for name, count in changes.of(Kind.HOLLOW).items():
+        why = "only because it is no longer tested" if changes.count(Kind.EMPTIED, name) else headline.HOLLOW
+        yield f"In {count:,} of {in_sets(changes.count(Kind.HEALED, name))}, {name} has healed {why}"
+    held = Counter(changes.of(Kind.BECAME_VACUOUS)) - Counter(changes.of(Kind.EMPTIED))
+    if untested := [f"{name} in {in_sets(count)}" for name, count in held.items() if name not in found.became_vacuous]:
+        yield f"No longer reached or tested: {listed_briefly(untested)}"
+    if names := _healed_as_redefined(found):
+        yield f"Healed only as redefined, without a check of the old statement: {listed_briefly(names)}"
+    if rejected := changes.only_old:
+        faulty = changes.count(Kind.FAULT_IN_DROPPED_SET)
+        uncounted = f"; the {faulty:,} of them with a fault do not count as healed" if faulty else ""
+        yield f"The new spec rejects {in_sets(rejected)} that the old one accepts{uncounted}"
+    if found.has_unknown_bases:
+        yield "The variation rejects some sets, and its base may accept them; to count those, name both specs"
+    if found.outcome is Outcome.VACUOUS and changes.only_new:
+        yield "This is said of the sets that both specs accept; the others were searched only for faults"
+    if found.outcome is Outcome.HOLDS and changes.covered.but_not:
+        yield changes.covered.but_not.removeprefix(". ")
+    if found.has_no_effect:
+        yield NO_EFFECT
+    if found.outcome is Outcome.HOLDS and found.new.caution:
+        yield found.new.caution
+
+
+def where(found: DifferenceInRanges, part: Difference) -> str:
+    """The set of one of the ``scopes``, as in "at quota=2"."""
+    return found.ranges.place(part.point) if part.scope else ""

@@ -1,0 +1,131 @@
+"""The result of ``diff``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from gangproof.designs.check.result import Checked
+from gangproof.designs.diff import headline, ranges_headline
+from gangproof.designs.diff.answer import diff_blocks
+from gangproof.designs.diff.json import diff_answer
+from gangproof.designs.diff.ranges_answer import ranges_blocks
+from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown, with_notices
+from gangproof.output.document import Block
+from gangproof.output.text import to_text
+from gangproof.runtime.arguments import fields_of
+from gangproof.runtime.errors import UsageError
+from model.difference import Difference, PropertyChange
+from model.difference.over_ranges.result import DifferenceInRanges
+from model.results.covered import in_sets
+
+
+@dataclass(frozen=True, repr=False)
+class Diffed(Answer, Difference):
+    """What a change does. It is true if nothing got worse. ``result[name]`` is what became of one property."""
+
+    scopes: tuple[Diffed, ...] = field(default=(), kw_only=True)
+    """With several scopes or sets, the answers of which this one is merged."""
+
+    json_format = Json("diff", diff_answer)
+    notebook_options = IN_PYTHON
+
+    @property
+    def exit_status(self) -> int:
+        """That of the outcome."""
+        return self.outcome.exit_status
+
+    @property
+    def label(self) -> str:
+        """The first word of the headline."""
+        return headline.label(self)
+
+    @property
+    def reason(self) -> str:
+        """The rest of the headline."""
+        return headline.reason(self)
+
+    @property
+    def extent(self) -> str:
+        """A sentence on the sets that were compared, if they need one."""
+        return headline.extent(self)
+
+    def where(self, part: Difference) -> str:
+        """Name one of the ``scopes``, as in "in the scope tight" or "at quota=2". Without scopes, this is empty."""
+        return headline.where(part)
+
+    def remark_on(self, change: PropertyChange) -> str:
+        """What became of a property in the other sets, for a report that has only the one of ``change``."""
+        return f"Elsewhere: {change.elsewhere.description}" if change.elsewhere else ""
+
+    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+        """With ranges, one row for each set."""
+        raise UsageError("`rows` needs a diff with a range, as in quota=gangproof.Between(1, 6)")
+
+    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
+        """Yield the answer, with the new spec's run for the property ``shown``."""
+        return diff_blocks(self, shown, in_python=in_python)
+
+    def text(self, name: str | None = None) -> str:
+        """Return the answer of the command. It has the run of the property ``name``, or the one that matters most."""
+        return to_text(with_notices(self, shown=name))
+
+    def markdown(self, name: str | None = None) -> str:
+        """Return the same as a comment that is fit to post."""
+        return as_markdown(self, shown=name)
+
+    def __repr__(self) -> str:
+        changes = (f"  {change.name}: {change.description}" for change in self.notable)
+        return "\n".join([f"{self.label}: {self.reason}", *changes])
+
+
+@dataclass(frozen=True, kw_only=True, repr=False)
+class DiffedInRanges(Diffed, DifferenceInRanges):
+    """What a change does at every set of the ranges. ``ranges`` has the counts."""
+
+    __repr__ = Diffed.__repr__
+
+    @property
+    def label(self) -> str:
+        return ranges_headline.label(self)
+
+    @property
+    def reason(self) -> str:
+        return ranges_headline.reason(self)
+
+    @property
+    def extent(self) -> str:
+        return ranges_headline.extent(self)
+
+    def where(self, part: Difference) -> str:
+        return ranges_headline.where(self, part)
+
+    def rows(self, *, time_limit: float | None = None) -> list[dict[str, object]]:
+        """One row for each set that both specs accept, for ``pandas.DataFrame``. This searches the ranges again.
+
+        A row has the parameters with a range, what became of each property, and the cost. Above 100,000 sets, the rows
+        are a seeded uniform sample, and a warning says so.
+        """
+        return self.find_rows(time_limit)
+
+    def remark_on(self, change: PropertyChange) -> str:
+        """The row of the table for this property."""
+        (_, *headings), rows = self.ranges.table
+        counts = next((counts for name, *counts in rows if name == change.name), ())
+        cells = [f"{heading} in {count}" for heading, count in zip(headings, counts, strict=False) if count != "0"]
+        return f"Of {in_sets(self.ranges.covered.searched)}: {', '.join(cells)}" if cells else ""
+
+    def document(self, *, shown: str | None = None, in_python: bool = False) -> Iterator[Block]:
+        return ranges_blocks(self, shown, in_python=in_python)
+
+
+def diffed(found: Difference, names: tuple[str, str]) -> Diffed:
+    """Return the engine's result and its parts as answers. ``names`` are what the user calls the specs."""
+    answers = replace(
+        found,
+        old=Checked(**fields_of(found.old)),
+        new=Checked(**fields_of(found.new)),
+        scopes=tuple(diffed(part, names) for part in found.scopes),
+        names=names,
+    )
+    return (DiffedInRanges if isinstance(found, DifferenceInRanges) else Diffed)(**fields_of(answers))

@@ -1,0 +1,122 @@
+"""The runs in an answer of ``diff``: one that fails, one that no longer does, and those that only one spec allows."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from gangproof.designs.blocks import claim_sentences
+from gangproof.designs.diff.pictures import both_sides
+from gangproof.output.document import Block, Lines
+from model.difference import Difference, Inclusion
+from model.difference.parting import parting
+from model.difference.result import Parting
+from model.results.story import Reason
+from model.results.trace import Trace
+from model.results.trace_blocks import Facts, TraceBlock
+from model.semantics import Semantics
+
+_MAX_CALLS = 10
+"""Of a run that is told in one sentence."""
+
+
+def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) -> Iterator[Block]:
+    """Yield the new spec's run for the property ``name``. If the old spec fails too, say where it differs."""
+    change = part[name]
+    verdict = change.new or part.new[name]
+    statement = "the old statement of " if change.holds_only_as_restated else ""
+    if statement and not is_in_headline:
+        yield f"This run is about {name} as the old spec states it."
+    yield Lines(claim_sentences(verdict, is_in_headline=is_in_headline))
+    if verdict.trace is not None:
+        yield _drawn(part, verdict.trace, "new", f"A run of the new spec that violates {statement}{name}")
+    if verdict.note is not None:
+        yield f"Note on this trace: {verdict.note}."
+    if change.failures is not None and (added := change.failures.added) is not None:
+        yield _parting_lines(added.parting, with_facts=not _has_facts(added.trace, added.parting))
+
+
+def healed_run(part: Difference, name: str, place: str = "") -> Iterator[Block]:
+    """Yield a run of the old spec that no longer fails, and where the new spec differs. ``place`` names the set."""
+    change = part[name]
+    if change.old is None or (trace := change.healed_run) is None:
+        return
+    lead = " ".join(filter(None, (f"This run of the old spec violates {name}", place))) + ", and no longer does so."
+    yield Lines([lead, *claim_sentences(replace(change.old, trace=trace), is_in_headline=True)])
+    yield _drawn(part, trace, "old", f"A run of the old spec that violates {name}")
+    if (found := _healing(part, name, trace)) is not None:
+        yield _parting_lines(found)
+
+
+def healed_briefly(part: Difference, name: str, place: str = "") -> Block:
+    """Return the same run in a sentence or two."""
+    if (trace := part[name].healed_run) is None:
+        return ""
+    found = _healing(part, name, trace)
+    lead = " ".join(filter(None, (f"{name} no longer fails", place, _calls(trace)))) + "."
+    return Lines([lead] if found is None else [lead, _parting_lines(found, with_facts=False)])
+
+
+def still_failing_briefly(part: Difference, name: str) -> str:
+    """Return the new spec's run in a sentence."""
+    trace = (part[name].new or part.new[name]).trace
+    return "" if trace is None else f"{name} still fails {_calls(trace)}."
+
+
+def inclusion_blocks(part: Difference, runs: Inclusion, shown: Trace | None) -> Iterator[Block]:
+    """Yield whether one spec has every run of the other, and if not, a run that it lacks."""
+    if runs.trace is None or runs.parting is None:
+        yield f"{runs.summary}."
+    elif shown is not None and _begins_with(shown, runs.trace):
+        yield f"{runs.summary}. The run above begins with {'it' if _is_prefix(shown, runs.trace) else 'these calls'}."
+    else:
+        yield f"{runs.summary}:"
+        yield _drawn(part, runs.trace, runs.side, runs.summary)
+        yield _parting_lines(runs.parting)
+
+
+def _begins_with(trace: Trace, start: Trace) -> bool:
+    calls = [step.call for step in start.steps]
+    return bool(calls) and calls == [step.call for step in trace.steps[: len(calls)]]
+
+
+def _is_prefix(trace: Trace, start: Trace) -> bool:
+    return (trace.initial, trace.steps[: len(start)]) == (start.initial, start.steps)
+
+
+def _drawn(part: Difference, trace: Trace, side: str, title: str) -> TraceBlock:
+    return TraceBlock(trace, title=title, draw=functools.partial(both_sides, part, trace, side))
+
+
+def _healing(part: Difference, name: str, trace: Trace) -> Parting | None:
+    failures = part[name].failures
+    if failures is not None and failures.removed is not None:
+        return failures.removed.parting
+    return parting(trace, Semantics(part.machines[1]), "new") if part.refines is None else None
+
+
+def _parting_lines(found: Parting, *, with_facts: bool = True) -> Lines:
+    if with_facts and found.facts:
+        return Lines([f"{found.sentence} by", Facts([Reason(depth + 1, text) for depth, text in found.facts])])
+    return Lines([f"{found.sentence}."])
+
+
+def _has_facts(trace: Trace, found: Parting) -> bool:
+    """Whether the story has already said what blocks the step without the change."""
+    rows = (*trace.story.rows, *trace.story.loop) if trace.story else ()
+    return any(
+        note.text.startswith("without the change") for row in rows if row.last == found.step for note in row.notes
+    )
+
+
+def _calls(trace: Trace) -> str:
+    calls = [step.call for step in trace.steps]
+    start = len(calls) if trace.loop_start is None else trace.loop_start
+    stem = f"after {_few(calls[:start])}" if start else "from the start"
+    return f"{stem}, in a loop of {_few(calls[start:])}" if calls[start:] else stem
+
+
+def _few(calls: Sequence[str]) -> str:
+    half = _MAX_CALLS // 2
+    return ", ".join(calls if len(calls) <= _MAX_CALLS else [*calls[:half], "...", *calls[-half:]])
