@@ -11,8 +11,8 @@ import numpy as np
 from model.difference.graphs import Mask, ending_at, graph_of, leaving, mask_of, reached, reaching
 from model.difference.sides import FAILED, Side
 from model.explore.traces.steps import Numbers
-from model.lowering.ground import Node
 from model.lowering.lower import Event, EventKind, Instance, Program
+from model.results.node import Node
 
 _FAULTS: Final = (EventKind.RANGE, EventKind.WRITE)
 _WORD: Final = 64

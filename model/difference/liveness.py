@@ -60,7 +60,8 @@ class _Follower:
 class _Search:
     def __init__(self, together: Together, runs: FailingRuns, follower: _Follower) -> None:
         self._together, self._runs, self._follower = together, runs, follower
-        self._within, self._stays = runs.within[together.states] != 0, runs.stays[together.states] != 0
+        self._within: Mask = runs.within[together.states] != 0
+        self._stays: Mask = runs.stays[together.states] != 0
         self._starts = runs.starts[together.states] != 0
         if not runs.has_trigger:
             self._starts &= together.is_start
@@ -118,7 +119,7 @@ class _Search:
         together, runs, theirs = self._together, self._runs, self._follower.runs
         is_counted = np.isin(together.graph.instances[steps.edges], list(runs.counted))
         edges = steps.edges[~steps.is_matched | (is_counted & ~steps.taking(theirs.counted))]
-        lacks_event = (runs.without[together.states] != 0) & ~together.all_in(theirs.without != 0)
+        lacks_event: Mask = (runs.without[together.states] != 0) & ~together.all_in(theirs.without != 0)
         return mask_of(together.graph.targets[edges], together.count) | (loops.nodes & lacks_event)
 
     def _unfair_for_follower(self, loops: FairLoops, steps: FollowerSteps) -> Trace | None:

@@ -59,7 +59,8 @@ class Follower:
 
     def all_in(self, sets: Numbers, states: Mask) -> Mask:
         """Return which of the ``sets`` have only these states, and at least one."""
-        return (sets != EMPTY) & ~self.any_in(sets, ~states)
+        is_empty: Mask = sets == EMPTY
+        return ~(is_empty | self.any_in(sets, ~states))
 
     def _steps(self, owners: Numbers, states: Numbers, *, may_stay: bool) -> tuple[Numbers, Numbers, Numbers]:
         """Return the owner, the label and the target of each step from ``states``."""

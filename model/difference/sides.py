@@ -18,7 +18,7 @@ from model.explore.layout import Field
 from model.explore.search.budget import Budget, OutOfBudget, OutOfMemory
 from model.explore.traces.steps import Numbers, Steps
 from model.export.columns import Column
-from model.lowering.ground import Node
+from model.results.node import Node
 from model.semantics import Semantics, State
 
 CHUNK: Final = 1 << 14

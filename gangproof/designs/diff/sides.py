@@ -148,6 +148,10 @@ def _check_parameters(side: Side, built: Machine) -> None:
 
 def names_of(sides: list[Side], machines: tuple[Machine, Machine]) -> tuple[str, str]:
     """Return names that tell the sides apart: their own, or else those of their functions."""
+    paths = [side.spec.partition(".py:") for side in sides if isinstance(side.spec, str)]
+    chosen = [function for _, _, function in paths if function]
+    if len(set(chosen)) == 2:  # as in a series of changes, whose first function has given the spec its name
+        return chosen[0], chosen[1]
     old, new = (name_in_source(built) if built.name.endswith(UNNAMED) else built.name for built in machines)
     if old != new:
         return old, new
