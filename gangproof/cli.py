@@ -76,6 +76,7 @@ SECTIONS = {
         "diff": _Help("Compare a changed spec with the original", ["gang gang --new quota=2"]),
         "conform": _Help("Validate a log; report the first divergence", ["gang gang-log/queue.jsonl"]),
         "replay": _Help("Check that an ITF trace is a run of a spec", ["yunikorn queues=two_leaves --trace t.json"]),
+        "migrate": _Help("Rewrite a stored file of an early release", ["old.checkpoint yunikorn apps=3"]),
     },
     "Review a cluster": {
         "snapshot": _Help("Collect a live cluster into one file with kubectl", ["-o cluster.json"]),

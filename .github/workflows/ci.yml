@@ -13,6 +13,8 @@ jobs:
       PYTHON: python3.11
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
@@ -24,6 +26,8 @@ jobs:
       PYTHON: python3.11
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: |
@@ -42,6 +46,8 @@ jobs:
       PYTHON: python3.11
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"

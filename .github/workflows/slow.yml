@@ -15,6 +15,8 @@ jobs:
         part: [0, 1, 2, 3, 4, 5, 6, 7]
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
@@ -25,6 +27,8 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
@@ -38,6 +42,8 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the tests of `gangproof migrate` take release 0.11.0 from the history
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"

@@ -13,8 +13,13 @@ from gangproof.output.text import WIDTH, paragraph
 def print_message(text: str) -> None:
     """Print an error or a warning on stderr. It is wrapped only on a terminal, so that a script gets it in one line."""
     if sys.stderr.isatty():
-        text = "\n".join(paragraph(line, _width(), indent="  ") for line in text.split("\n"))
+        text = "\n".join(map(_wrapped, text.split("\n")))
     click.echo(text, err=True)
+
+
+def _wrapped(line: str) -> str:
+    """A command stays whole, so that it can be pasted."""
+    return line if line.startswith("To migrate it: ") else paragraph(line, _width(), indent="  ")
 
 
 def _width() -> int:

@@ -16,7 +16,7 @@ from gangproof.designs.specs import (
     machine,
     takes_parameters,
 )
-from gangproof.runtime.arguments import StrPath, check_limits, fields_of, value_text
+from gangproof.runtime.arguments import StrPath, check_limits, fields_of
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import Status, shows_progress
 from model.language import Machine
@@ -24,6 +24,8 @@ from model.parameters.smt.solving import Deadline
 from model.prove.certificate.check import Checked, Tell, tell_nobody
 from model.prove.certificate.earlier import check_in_any_release
 from model.prove.certificate.read import Certified, read_certificate
+from model.results.verdict import changed
+from model.results.wording import format_values
 from specs._support.assuming import assuming
 from specs._support.families import SpecFamily, family_of
 from specs._support.subjects import subject_of
@@ -50,8 +52,8 @@ def verify_certificate(
     if certified.is_for_any_size:
         return _verify_for_any_size(certified, _instance(spec, **parameters), Deadline(time_limit), tell)
     built = current_machine(spec, **parameters)
-    assignments = [f"{name}={value_text(value)}" for name, value in parameters.items()]
-    words = [spec, *assignments] if isinstance(spec, str) else command_words(spec)
+    name = [spec] if isinstance(spec, str) else command_words(spec)[:1]
+    words = name and [*name, *format_values(changed(built.parameters, built.defaults)).split()]
     checked = check_in_any_release(certified.in_present_words(built.parameters), built, words, time_limit, tell)
     return _with_subject(checked, built)
 

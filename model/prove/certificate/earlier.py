@@ -84,7 +84,7 @@ def _check_newer_spec(
     earlier = f"{certified.path} was written for an earlier form of the bundled spec"
     checked = _check_lemmas(certified, machine, deadline, tell)
     if checked.answer is Answer.REFUSED and not _is_stamped(certified):
-        cause = f"it does not prove today's spec ({checked.problem}). Release 0.11.0 can verify it, and prove it anew"
+        cause = f"its lemmas do not prove today's spec ({checked.problem}), so release 0.11.0 must verify it"
         raise NeedsMigration(certified.path, cause, words)
     if checked.answer is Answer.REFUSED:
         problem = f"{earlier}, and does not prove the newer spec; prove it again ({checked.problem})"
