@@ -1,4 +1,4 @@
-"""Applies an `Assumption` to a spec. After `assuming`, `families.builder` rejects the sets that it excludes.
+"""Applies an `Assumption` to a spec. After `assuming`, `building.builder` rejects the sets that it excludes.
 
 The assumption is evaluated before the spec's function, so it can also exclude a set at which that would crash.
 Only if it may need a default that the function computes is the function called first.
@@ -31,6 +31,7 @@ from model.parameters.rejections import is_crash
 from model.parameters.shape import Shape
 from model.parameters.tuples import changed, fitted, is_numeric, items_of
 from model.results.wording import format_values, typed
+from specs._support.building import builder
 from specs._support.editions import of_edition
 from specs._support.forwarding import may_derive_defaults
 from specs._support.loading import Instance
@@ -137,8 +138,6 @@ class Restriction:
 
     def _find_length(self, name: str) -> Term:
         """The number of elements that share the table ``name`` if it is one number."""
-        from specs._support.families import builder
-
         instance = self._instance.without_ranges
         build = builder(instance, {})
         # Probe with the table as one number: at the given values, or at the defaults if the spec rejects those.

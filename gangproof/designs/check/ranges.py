@@ -21,8 +21,8 @@ from model.parameters.ranges.excluded import with_excluded
 from model.parameters.ranges.question import Question
 from model.results.verdict import Verdict
 from specs._support.assuming import assuming
+from specs._support.building import builder
 from specs._support.editions import EDITION, of_edition
-from specs._support.families import builder
 from specs._support.parameters import parameters_of
 from specs._support.reloading import reloaded
 

@@ -37,7 +37,7 @@ from model.parameters.ranges.one_set import Rejection, charge, search_set
 from model.results.drawn import Draws, UndeclaredViolation
 from model.results.main_properties import main_properties
 from model.results.verdict import Outcome
-from specs._support.families import builder
+from specs._support.building import builder
 
 _MAX_STATES: Final = 50_000
 """Of either spec, at a set that violates only what both specs violate at the declared sizes too."""

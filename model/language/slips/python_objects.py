@@ -18,7 +18,6 @@ from types import FunctionType
 from gangproof.runtime.owners import owner_of
 from model.language.data.elements import ElementArray
 from model.language.data.mappings import FixedMapping
-from model.language.machine.machine import Machine
 from model.language.python.errors import Location
 from model.language.python.source import Function, nodes_in
 from model.language.slips.dead_code import Findings
@@ -70,7 +69,7 @@ def _is_element(node: ast.expr, file: File, path: tuple[ast.AST, ...] = (), item
             return item < len(items) and _is_element(items[item], file, path)
         case ast.Subscript(array):
             return _has_elements(array, file)
-        case ast.Call(ast.Attribute(machine, "element")) if isinstance(file.value(machine), Machine):
+        case ast.Call(function) if file.is_language(function, "element"):
             return True
         case ast.Call(function, [value]) if file.is_language(function, "let"):
             return _is_element(value, file, path)
