@@ -24,6 +24,7 @@ import click
 
 from gangproof.commands.messages import print_message
 from gangproof.runtime.errors import UsageError, UserError, explain_platform
+from gangproof.runtime.progress import on_terminal
 from gangproof.runtime.user_files import isolating
 from gangproof.runtime.version import __version__
 from reference.parsing.pipes import pipes_read_once
@@ -216,7 +217,7 @@ def main(arguments: list[str] | None = None) -> None:
 def run(arguments: list[str] | None = None) -> int:
     """Run the command line and return the exit status. Bad input is reported in one line, without a traceback."""
     try:
-        with explain_platform("this command"), isolating(), pipes_read_once():
+        with explain_platform("this command"), isolating(), pipes_read_once(), on_terminal():
             status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0

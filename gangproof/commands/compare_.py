@@ -21,7 +21,7 @@ from gangproof.commands.options import (
     table_options,
     without_default_limits,
 )
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 from gangproof.output.answer import as_view
 from gangproof.output.html import to_page
 from gangproof.runtime.errors import UsageError
@@ -146,10 +146,7 @@ def _rank(paths: tuple[str, ...], page: Path | None, as_json: bool, verbose: boo
         if options.pop(name):
             raise UsageError(f"`{name}` cannot be combined with --samples; use it on a file that --worst-case writes")
     check_outputs((page, OutputKind.PAGE))
-    with Bar() as bar:
-        result = gangproof.rank(
-            paths, **options, progress=lambda done, total, things: bar.show(f"{done:,} of {total:,} {things}")
-        )
+    result = gangproof.rank(paths, **options)
     if page is not None:
         write_text(page, to_page("Policies against the optimum", as_view(result)), OutputKind.PAGE)
     print_result(result, as_json, verbose=verbose)
@@ -164,14 +161,7 @@ def _search_worst_case(
             raise UsageError(f"`{name}` cannot be combined with --worst-case; use it on the file that is written")
     if len(policies) > 1:
         raise UsageError("--worst-case takes one policy")
-    with Bar() as bar:
-        result = gangproof.worst_case(
-            paths,
-            *policies,
-            output=file,
-            progress=lambda tried, loss: bar.show(f"{tried:,} workloads  worst loss {loss:,}"),
-            **options,
-        )
+    result = gangproof.worst_case(paths, *policies, output=file, **options)
     print_result(result, as_json)
     if not as_json:
         how = f", with --objective amount --resource {result.resource}," if result.resource else ""

@@ -10,7 +10,7 @@ import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_conformance
 from gangproof.commands.options import Count, Seconds
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 from gangproof.designs.conform.api import FORMATS
 
 
@@ -55,12 +55,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
 
     *parameters, log = more
     instance = Instance.parse(spec, parameters)
-    with Bar() as bar:
-
-        def progress(matched: int, records: int, candidates: int) -> None:
-            bar.show(f"{matched:,} of {records:,} records  {candidates:,} candidates")
-
-        result = gangproof.conform(instance, log, **options, progress=progress)
+    result = gangproof.conform(instance, log, **options)
     print_result(result, as_json, show_run=show_run)
     reports.write(lambda: of_conformance(" ".join(instance.words), log, result.machine, result))
     return result.exit_status

@@ -14,7 +14,7 @@ import click
 import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.options import Count, Seconds, assume_option, only_option
-from gangproof.commands.terminal import Bar, Interrupts, print_answer
+from gangproof.commands.terminal import Interrupts, print_answer
 
 _DECIDING = ("--old", "--new", "--only", "--assume", "--scopes", "--draws", "--refines", "--map")
 
@@ -98,14 +98,13 @@ def command(
     options -= {"only", "assume", "draws"}
     if taken := parameters.keys() & (options | limits.keys()):
         raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
-    with Bar() as bar, Interrupts() as interrupts:
+    with Interrupts() as interrupts:
         found = gangproof.diff(
             *specs,
             old_parameters=_pairs(old_parameters, "NAME=VALUE"),
             new_parameters=_pairs(new_parameters, "NAME=VALUE"),
             refines=refines,
             mapping=_pairs(mapping, "'CELL = EXPRESSION'") or None,
-            progress=bar.update,
             stop=interrupts.stop,
             **limits,
             **parameters,

@@ -9,7 +9,7 @@ import click
 
 import gangproof
 from gangproof.commands.options import Count, Seconds, single_option
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 
 
 @click.command("explain")
@@ -48,7 +48,6 @@ def command(spec: str, parameters: tuple[str, ...], as_json: bool, **options: An
         check_properties(instance.machine, [name])
         check = shlex.join(["gangproof", "check", *instance.words, "--only", name])
         raise click.UsageError(f"explain needs --state or --action. For the verdict of a property, run {check}")
-    with Bar() as bar:
-        result = gangproof.explain(instance.given(parameters), **options, progress=bar.update)
+    result = gangproof.explain(instance.given(parameters), **options)
     print_result(result, as_json)
     return result.exit_status

@@ -8,7 +8,7 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.terminal import Bar, warn
+from gangproof.commands.terminal import warn
 from gangproof.designs.export import FORMATS
 from gangproof.output.text import to_text
 
@@ -54,8 +54,7 @@ def command(spec: str, parameters: tuple[str, ...], to: str, **options: Any) -> 
     from specs._support.subjects import subject_of
 
     instance = Instance.parse(spec, parameters)
-    with Bar() as bar:
-        result = gangproof.export(instance, to, **options, progress=bar.update)
+    result = gangproof.export(instance, to, **options)
     warn(result.warnings)
     if result.files:
         click.echo(f"Wrote {' and '.join(map(str, result.files))}.")

@@ -14,7 +14,7 @@ import click
 
 import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options, single_option, tested_option
-from gangproof.commands.terminal import Bar, print_result, warn
+from gangproof.commands.terminal import print_result, warn
 from gangproof.runtime.errors import FileError, UsageError
 
 _STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
@@ -102,10 +102,7 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
     from gangproof.runtime.arguments import value_text
 
     instance = Instance.parse(spec, parameters)
-    with Bar() as bar:
-        result = gangproof.fuzz_driver(
-            instance, driver, **options, progress=lambda count: bar.show(f"{count:,} inputs")
-        )
+    result = gangproof.fuzz_driver(instance, driver, **options)
     if result.failure and not result.file and not result.is_replay:
         try:
             result = with_saved_failure(result, _unused_name(lambda file: {file: result.failure_json()}))
@@ -125,8 +122,7 @@ def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
     from gangproof.placements.policy_grid import one_setting
 
     options["policy"], options["options"] = one_setting(options["policy"], options["options"])
-    with Bar() as bar:
-        result = gangproof.fuzz(**options, progress=lambda count: bar.show(f"{count:,} clusters"))
+    result = gangproof.fuzz(**options)
     if result.failure and not result.file:
         try:
             result = saved(result, _unused_name(functools.partial(contents, result)))

@@ -8,13 +8,15 @@ import sys
 import click
 
 from gangproof.output.text import WIDTH, paragraph
+from gangproof.runtime.progress import without_bars
 
 
 def print_message(text: str) -> None:
     """Print an error or a warning on stderr. It is wrapped only on a terminal, so that a script gets it in one line."""
     if sys.stderr.isatty():
         text = "\n".join(map(_wrapped, text.split("\n")))
-    click.echo(text, err=True)
+    with without_bars():
+        click.echo(text, err=True)
 
 
 def _wrapped(line: str) -> str:

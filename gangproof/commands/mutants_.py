@@ -10,7 +10,7 @@ import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_generated_mutants, of_mutants
 from gangproof.commands.options import Count, Seconds, single_option
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 from gangproof.output.text import to_text
 
 
@@ -69,8 +69,7 @@ def command(
         found = gangproof.list_mutants(spec, mutant=options["mutant"], reported=options["reported"])
         click.echo(to_text(listed_blocks(found)))
         return 0
-    with Bar() as bar:
-        result = gangproof.mutants(spec, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"))
+    result = gangproof.mutants(spec, **options)
     print_result(result, as_json)
     reports.write(lambda: of_mutants(spec or "", result.mutants, result.trials))
     return result.exit_status
@@ -79,15 +78,13 @@ def command(
 def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any]) -> int:
     from gangproof.designs.specs import Instance
 
-    with Bar() as bar:
-        result = gangproof.mutants(
-            Instance.parse(spec, parameters),
-            generated=True,
-            scopes=options["scopes"],
-            workers=options["workers"],
-            time_limit=options["time_limit"],
-            progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"),
-        )
+    result = gangproof.mutants(
+        Instance.parse(spec, parameters),
+        generated=True,
+        scopes=options["scopes"],
+        workers=options["workers"],
+        time_limit=options["time_limit"],
+    )
     print_result(result, as_json)
     reports.write(lambda: of_generated_mutants(result))
     return result.exit_status

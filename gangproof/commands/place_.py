@@ -20,7 +20,8 @@ from gangproof.commands.options import (
     system_option,
     table_options,
 )
-from gangproof.commands.terminal import Bar, Interrupts, print_result
+from gangproof.commands.terminal import Interrupts, print_result
+from gangproof.runtime.progress import Bar, Status, showing
 
 if TYPE_CHECKING:
     from gangproof.placements.place.api import Placed
@@ -64,12 +65,13 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Exit status: 0 proved optimal, 1 placement validation failed, 2 bad input, 3 not proved within the limits, or in
     doubt.
     """
-    result = _place(paths, options)
+    with showing("place") as bar:
+        result = _place(paths, options, bar)
     print_result(result, as_json)
     return result.exit_status
 
 
-def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:
+def _place(paths: tuple[str, ...], options: dict[str, Any], bar: Bar) -> Placed:
     """Solve in another thread, so that this one can handle Ctrl-C and show progress."""
     from gangproof.inputs.job_table import with_table
     from gangproof.inputs.loading import JobTable, asks_ray, recognising_ray
@@ -83,9 +85,9 @@ def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:
             options |= reading
         elif not isinstance(loaded, JobTable):
             loaded = gangproof.load(*paths, **reading)
-        # The context has what was read from pipes.
+        # The context has the bar, and what was read from pipes.
         context = contextvars.copy_context()
-    with Bar() as bar, Interrupts() as interrupts, ThreadPoolExecutor(1) as pool:
+    with Interrupts() as interrupts, ThreadPoolExecutor(1) as pool:
         seen: list[tuple[str, int, int]] = []
         watch: Watch = Watch(lambda value, bound: seen.append((watch.phase, value, bound)))
         running = pool.submit(
@@ -100,4 +102,4 @@ def _place(paths: tuple[str, ...], options: dict[str, Any]) -> Placed:
                 if seen:
                     phase, value, bound = seen[-1]
                     side, gap = "most" if value <= bound else "least", abs(bound - value) * 100 / max(bound, value, 1)
-                    bar.show(f"{phase} {value:,} of at {side} {bound:,}, gap {gap:.3f} %")
+                    bar.update(Status(f"{phase} {value:,} of at {side} {bound:,}, gap {gap:.3f} %"))

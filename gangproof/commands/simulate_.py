@@ -10,7 +10,7 @@ from click.core import ParameterSource
 
 import gangproof
 from gangproof.commands.options import Count, Seconds, column_option, policy_options, single_option, system_option
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 from gangproof.runtime.errors import UsageError
 from specs.registry import SHIPPED
 
@@ -143,10 +143,7 @@ def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **o
 
     own = with_own_options(Choice(str(setting[0]), options["options"], options["order"], options["strict"]), setting)
     options.update(options=own.options, order=own.order, strict=own.strict)
-    with Bar() as bar:
-        result = gangproof.simulate_cluster(
-            paths, setting[0], **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} jobs")
-        )
+    result = gangproof.simulate_cluster(paths, setting[0], **options)
     print_result(result, as_json)
     return result.exit_status
 
@@ -155,10 +152,7 @@ def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: 
     for name in ("log", "gantt"):
         if options.pop(name) is not None:
             raise UsageError(f"`{name}` holds one run, so it needs one policy and one seed")
-    with Bar() as bar:
-        result = gangproof.compare_over_time(
-            paths, policies or None, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} runs")
-        )
+    result = gangproof.compare_over_time(paths, policies or None, **options)
     print_result(result, as_json)
     return result.exit_status
 
@@ -168,11 +162,6 @@ def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | No
 
     instance = Instance.parse(spec, parameters)
     check_properties(instance.machine, [shown])
-    with Bar() as bar:
-
-        def progress(walks: int, steps: int) -> None:
-            bar.show(f"{walks:,} of {options['walks']:,} walks  {steps:,} steps")
-
-        result = gangproof.simulate(instance, **options, progress=progress)
+    result = gangproof.simulate(instance, **options)
     print_result(result, as_json, shown=shown)
     return result.exit_status

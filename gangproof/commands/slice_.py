@@ -6,7 +6,7 @@ import click
 
 import gangproof
 from gangproof.commands.options import Count
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 
 
 @click.command("slice")
@@ -33,7 +33,6 @@ def command(spec: str, parameters: tuple[str, ...], max_states: int, as_json: bo
     """
     from gangproof.designs.specs import Instance
 
-    with Bar() as bar:
-        result = gangproof.check_slice(Instance.parse(spec, parameters), max_states=max_states, progress=bar.update)
+    result = gangproof.check_slice(Instance.parse(spec, parameters), max_states=max_states)
     print_result(result, as_json)
     return result.exit_status

@@ -11,7 +11,7 @@ import gangproof
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_sweep
 from gangproof.commands.options import Count, Seconds, only_option
-from gangproof.commands.terminal import Bar, print_result
+from gangproof.commands.terminal import print_result
 
 _FILE = click.Path(dir_okay=False, path_type=Path)
 
@@ -50,8 +50,7 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
     hold.
     """
 
-    with Bar() as bar:
-        result = gangproof.sweep(spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} sets"))
+    result = gangproof.sweep(spec, grid, **options)
     print_result(result, as_json, symmetry=options["symmetry"])
     reports.write(lambda: of_sweep(result, options["symmetry"]))
     return result.exit_status

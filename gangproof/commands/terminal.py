@@ -1,14 +1,12 @@
-"""The terminal of a command: JSON, warnings, a progress line and Ctrl-C."""
+"""The terminal of a command: JSON, warnings and Ctrl-C."""
 
 from __future__ import annotations
 
 import codecs
 import json
 import sys
-import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -19,46 +17,9 @@ from gangproof.output.notices import faults_of, warnings_of
 from gangproof.output.results import command_text
 from gangproof.output.text import to_text
 from gangproof.runtime.interrupts import Interrupts as Interrupts
-from gangproof.runtime.progress import states
 
 if TYPE_CHECKING:
-    from model.explore import Progress
     from reference.cluster import Caveat
-
-
-class Bar:
-    """One line of progress on stderr, if it is a terminal. The line is erased at the end."""
-
-    def __init__(self) -> None:
-        self._shown = 0.0
-        self._active = sys.stderr.isatty()
-        self._written = False
-
-    def __enter__(self) -> Bar:
-        return self
-
-    def __exit__(self, kind: type[BaseException] | None, value: BaseException | None, tb: TracebackType | None) -> None:
-        self.erase()
-
-    def erase(self) -> None:
-        """Remove the line."""
-        if self._written:
-            sys.stderr.write("\r\x1b[K")
-            sys.stderr.flush()
-
-    def update(self, progress: Progress) -> None:
-        """Show ``progress`` if the last line is old enough."""
-        self.show(states(progress).text)
-
-    def show(self, line: str) -> None:
-        """Show ``line`` if the last one is old enough."""
-        now = time.monotonic()
-        if not self._active or now - self._shown < 0.2:
-            return
-        self._shown = now
-        self._written = True
-        sys.stderr.write(f"\r\x1b[K{line}")
-        sys.stderr.flush()
 
 
 def print_answer(result: object, shown: str | None = None) -> None:

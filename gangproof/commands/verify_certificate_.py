@@ -9,7 +9,7 @@ import click
 from gangproof.commands.ci.options import Reports, with_reports
 from gangproof.commands.ci.suites import of_certificate
 from gangproof.commands.options import Seconds
-from gangproof.commands.terminal import Bar, print_answer, print_document, warn
+from gangproof.commands.terminal import print_answer, print_document, warn
 
 
 @click.command("verify-certificate")
@@ -38,8 +38,7 @@ def command(
     from model.prove.certificate.check import Answer
 
     instance = None if spec is None else Instance.parse(spec, parameters)
-    with Bar() as bar:
-        result = verify_certificate(file, instance, {}, time_limit=time_limit, progress=bar.show)
+    result = verify_certificate(file, instance, {}, time_limit=time_limit)
     warn(result.warnings)
     if result.answer is Answer.VERIFIED and result.any_size is None:
         warn(assumed(result.certified.claims))

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from model.export.graph import Edge, Merged
 from model.export.pictures import edges, label, mermaid
 from model.language import Machine
+from model.language.printing.statements import doc_summary
 
 
 def document(machine: Machine, heading: str, about: str, graphs: Sequence[Merged], loops: bool = False) -> str:
@@ -16,8 +17,8 @@ def document(machine: Machine, heading: str, about: str, graphs: Sequence[Merged
     for graph in graphs:
         lines += ["", f"## {graph.title}", "", "```mermaid", mermaid([graph], loops, titled=False).rstrip(), "```", ""]
         lines += _table(("from", "to", "by"), ([*_ends(graph, e), ", ".join(e.actions)] for e in edges(graph, loops)))
-    actions = ([f"`{a.name}`", _words(a.doc)] for a in machine.actions)
-    properties = ([f"`{p.name}`", p.kind.value, _words(p.doc)] for p in machine.properties)
+    actions = ([f"`{a.name}`", doc_summary(a.doc)] for a in machine.actions)
+    properties = ([f"`{p.name}`", p.kind.value, doc_summary(p.doc)] for p in machine.properties)
     lines += ["", "## Actions", "", *_table(("action", "description"), actions)]
     lines += ["", "## Properties", "", *_table(("property", "kind", "description"), properties)]
     return "\n".join(lines) + "\n"
@@ -29,10 +30,6 @@ def _ends(graph: Merged, edge: Edge) -> list[str]:
 
 
 _ESCAPED = {ord(c): f"&#{ord(c)};" for c in "<>`"}
-
-
-def _words(doc: str) -> str:
-    return " ".join(doc.partition("\n\n")[0].split())
 
 
 def _table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:

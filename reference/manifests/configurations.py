@@ -26,7 +26,7 @@ from reference.manifests.volcano.queues import limiting_plugins
 from reference.manifests.yunikorn.queue_source import carried_config
 from reference.parsing.document import Field
 from reference.parsing.files import find_files
-from reference.parsing.progress import Progress
+from reference.parsing.progress import shown_progress
 
 _WORK: Final = ("PodGroup", "CompositePodGroup", "Workload")
 """The kinds of a scheduler that are no settings."""
@@ -97,7 +97,7 @@ class Replacement:
         self._file = str(path)
         self._row = f"{system.value}:config={path}"
         self._contents = Collection()
-        with Progress() as progress:
+        with shown_progress() as progress:
             read_files(find_files([path], with_output=True), self._contents, progress)
         # kube-scheduler places the pods that Kueue admits.
         usable = {system, System.KUBERNETES} if system is System.KUEUE else {system}

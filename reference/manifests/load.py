@@ -24,7 +24,7 @@ from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.parsing.document import ManifestError
 from reference.parsing.files import find_files
 from reference.parsing.memory import collector_paused
-from reference.parsing.progress import Progress
+from reference.parsing.progress import shown_progress
 
 if TYPE_CHECKING:
     from reference.manifests.openb import Table
@@ -74,7 +74,7 @@ def load(
     collection = Collection()
     first = str(files[0][0])
     try:
-        with Progress() as progress:
+        with shown_progress() as progress:
             read = read_files(files, collection, progress)
             if replacement and not collection.native:
                 replacement.apply_to_contents(collection)

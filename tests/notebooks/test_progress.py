@@ -52,7 +52,7 @@ def test_a_function_without_a_count_shows_its_time(running):
 def test_a_verdict_stays_while_the_proof_goes_on(running):
     code = "_ = gangproof.prove('reservation', any_size=True, only='no_instance_overfull,no_partial_gang_runs')"
     _, shown = displayed(running[1], code)
-    assert sum("no_instance_overfull: holds" in data["text/html"] for data in shown[:-1]) > 1
+    assert sum("no_instance_overfull: holds" in data["text/plain"] for data in shown[:-1]) > 1
     assert shown[-1] == {}
 
 

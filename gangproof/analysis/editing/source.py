@@ -23,7 +23,7 @@ from reference.parsing.document import Document, Field, value_field
 from reference.parsing.files import find_files
 from reference.parsing.memory import collector_paused
 from reference.parsing.position import Path as FieldPath
-from reference.parsing.progress import Progress
+from reference.parsing.progress import shown_progress
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class Documents:
     def parse(paths: Sequence[str]) -> Documents:
         """Read files and directories. Raises InputError."""
         collection = Collection()
-        with collector_paused(), Progress() as progress:
+        with collector_paused(), shown_progress() as progress:
             read_files(find_files(paths, with_output=True), collection, progress)
         return Documents(collection, tuple(map(Path, paths)))
 

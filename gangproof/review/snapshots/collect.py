@@ -17,7 +17,7 @@ from reference.manifests.admission_policies import POLICY_GROUP, POLICY_KINDS
 from reference.manifests.collect import SERVICE, known_kinds
 from reference.manifests.core.objects import CORE
 from reference.manifests.systems import QUEUE_SYSTEMS
-from reference.parsing.progress import Progress
+from reference.parsing.progress import Progress, shown_progress
 
 # Pods come first, so that the node, owner and PodGroup of a pod exist by the time that they are listed.
 _ESSENTIAL: Final = {(CORE, "Pod"): "pods", (CORE, "Node"): "nodes"}
@@ -40,7 +40,7 @@ def take_snapshot(
     objects: dict[str, list[dict[str, Any]]] = {}
     missing: list[Missing] = []
     taken_at = datetime.now(UTC).replace(microsecond=0)
-    with Progress() as progress, redacting() as redact:
+    with shown_progress() as progress, redacting() as redact:
         for group, kind in collected_kinds():
             resource = served.get((group, kind))
             if resource is None:

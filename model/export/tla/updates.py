@@ -14,6 +14,7 @@ from model.export.tla.derived import same
 from model.export.tla.expressions import WIDTH, Writer, hanging, indented
 from model.export.tla.names import Names
 from model.language import Const, Expr, Guard, Op, Symbol, Update, VariableBase
+from model.language.data.base import is_true
 from model.language.terms.types import BOOL
 from model.language.terms.walking import conjunction, operands, substitute
 
@@ -175,7 +176,7 @@ class Updates:
     def _condition(self, place: Place, room: int) -> list[str] | None:
         """Under which condition the cell is written; None: always."""
         condition = place.update.condition
-        always = _is_true(condition)
+        always = is_true(condition)
         if not place.where:
             return None if always else self.writer.block(condition, place.names, room)
         if always:
@@ -191,7 +192,7 @@ class Updates:
         condition = place.update.condition
         if not place.where:
             return self.writer.flat(condition, place.names)
-        parts = [] if _is_true(condition) else operands(condition, "&")
+        parts = [] if is_true(condition) else operands(condition, "&")
         # TLA+ gives /\ and \/ the same precedence, and rejects a mix of them without parentheses.
         return " /\\ ".join([*place.where, *(self.writer.flat(each, place.names, 4) for each in parts)])
 
@@ -220,7 +221,7 @@ class Updates:
         if one is other:
             different = [Op("!=", BOOL, b, by[b.uid]) for b in one.binders]
             pairs.append(different[0] if len(different) == 1 else _either(different))
-        parts = [c for c in (*pairs, *conditions) if not _is_true(c)]
+        parts = [c for c in (*pairs, *conditions) if not is_true(c)]
         symbols = (*one.binders, *again)
         names = self.writer.naming.bind(symbols, self.names)
         text = self.writer.flat(conjunction(tuple(parts)), names)
@@ -232,10 +233,6 @@ def _either(parts: list[Expr] | list[Op]) -> Expr:
     for part in parts[1:]:
         result = Op("|", BOOL, result, part)
     return result
-
-
-def _is_true(expr: Expr) -> bool:
-    return isinstance(expr, Const) and expr.raw == 1
 
 
 def _says_where(update: Update) -> bool:

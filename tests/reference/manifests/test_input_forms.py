@@ -19,7 +19,7 @@ import yaml
 from gangproof.cli import run
 from reference.cluster import Resources
 from reference.manifests import ManifestError, load
-from reference.parsing import compression, progress
+from reference.parsing import compression
 from reference.parsing.files import read_text
 from reference.parsing.pipes import pipes_read_once
 from reference.simulation.traces.read import read_trace
@@ -154,16 +154,6 @@ def test_a_result_can_be_pickled(write: Write) -> None:
     result = load(write("c.yaml", YAML + "# padding\n" * 500))
     assert result.places
     assert pickle.loads(pickle.dumps(result)) == result
-
-
-@pytest.mark.parametrize("is_terminal", [True, False])
-def test_progress_needs_a_terminal(is_terminal: bool, write: Write, monkeypatch: pytest.MonkeyPatch) -> None:
-    stream = io.StringIO()
-    monkeypatch.setattr(stream, "isatty", lambda: is_terminal)
-    monkeypatch.setattr(sys, "stderr", stream)
-    monkeypatch.setattr(progress, "DELAY_NS", 0)
-    load(write("c.yaml", YAML))
-    assert ("c.yaml" in stream.getvalue()) == stream.getvalue().endswith("\r\x1b[K") == is_terminal
 
 
 @pytest.mark.parametrize(
