@@ -140,7 +140,7 @@ def _replay_at_best_sizes(spec: Spec, built: Machine, sizes: Mapping[str, Any], 
         with contextlib.suppress(FileError):  # an earlier release may have stored defaults that have changed since
             if (plain := _replay_in_any_release(built, itf)).problem is None:
                 return plain
-    return result or _replay_in_any_release(built, itf)
+    return _replay_in_any_release(built, itf) if result is None else result
 
 
 def _stored_changes(built: Machine, itf: object) -> dict[str, Any]:
@@ -178,7 +178,8 @@ def _replay_in_any_release(built: Machine, itf: Mapping[str, Any]) -> Replay:
         if (old := _replay_earlier(built, itf)) is None:
             raise
         return old
-    return result if result.problem is None else _replay_earlier(built, itf) or result
+    earlier = None if result.problem is None else _replay_earlier(built, itf)
+    return result if earlier is None else earlier
 
 
 def _replay_earlier(built: Machine, itf: Mapping[str, Any]) -> Replay | None:

@@ -149,7 +149,9 @@ class Placed:
         """Whether a better placement was found. For Ray that is more weight, or as much with smaller launches."""
         if self.result:
             return self.result.standing.falls_short
-        return self.ray.shortfall is not None if self.ray else self.weight < self.solution.objective.weight
+        if self.ray is not None:
+            return self.ray.shortfall is not None
+        return self.weight < self.solution.objective.weight
 
 
 def place(

@@ -79,7 +79,7 @@ class ComparisonReport(Compared, AboutCluster):
 
     document = comparison_document
     json_format = Json("compare", COMPARE)
-    notebook_options: ClassVar[Mapping[str, object]] = {"is_whole": True}
+    notebook_options: ClassVar[Mapping[str, object]] = {"is_view": True}
 
     @property
     def exit_status(self) -> int:

@@ -11,6 +11,7 @@ import pytest
 from gangproof.cli import run
 from gangproof.review.build import review
 from gangproof.review.difference import changes
+from gangproof.review.result import Reviewed
 from gangproof.review.subject import read_one_or_two
 from tests.helpers.gangproof.command_line import validator
 from tests.helpers.paths import ROOT
@@ -96,7 +97,7 @@ def test_a_new_lint_finding_is_a_regression(tmp_path: Path) -> None:
         ("property", "every_gang_can_start"),
         ("lint", "ask-over-quota"),
     ]
-    assert "ask-over-quota" in found._repr_html_()
+    assert "ask-over-quota" in Reviewed(found.after, found)._repr_html_()
 
 
 def test_a_violation_that_moves_to_another_limit_is_no_regression(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from gangproof.output.answer import first_that_fits
-from gangproof.output.document import Block, Details, Headline, Lines
+from gangproof.output.document import Block, Details, Heading, Headline, Lines
 from gangproof.output.notices import other_warnings, slips_of
 from gangproof.output.text import counted, to_text
 from gangproof.placements.compare.answer.details import GAP, WEIGHT, details, new_pods
@@ -35,11 +35,11 @@ _COLUMNS: Final = "Each row has what a placement starts, and the nodes that get 
 
 
 def comparison_document(
-    report: ComparisonReport, *, with_placements: bool = False, verbose: bool = False, is_whole: bool = False
+    report: ComparisonReport, *, with_placements: bool = False, verbose: bool = False, is_view: bool = False
 ) -> Iterator[Block]:
-    """Yield the answers, the table and the notes. ``is_whole`` shortens nothing; ``verbose`` also adds the details."""
-    if verbose or is_whole:
-        yield from _screen(report, caveats=None)
+    """Yield the answers, the table and the notes. Only a terminal without ``verbose`` gets a shortened text."""
+    if verbose or is_view:
+        yield from _screen(report, caveats=None, is_view=is_view)
     elif len(report.comparison.policies) > 1:  # they need more than a screen anyway
         yield from _screen(report, _MAX_CAVEATS)
     else:
@@ -80,9 +80,14 @@ def _ever_shorter(report: ComparisonReport) -> Iterator[Iterator[Block]]:
 
 
 def _screen(
-    report: ComparisonReport, caveats: int | None, *, brief_notes: bool = False, brief_answer: bool = False
+    report: ComparisonReport,
+    caveats: int | None,
+    *,
+    brief_notes: bool = False,
+    brief_answer: bool = False,
+    is_view: bool = False,
 ) -> Iterator[Block]:
-    """``caveats`` is the number of kinds to show, or None for all. Only the first loss gets a picture."""
+    """``caveats`` is the number of kinds to show, or None for all. A view also has a picture of the first loss."""
     policies = len(report.comparison.policies)
     if policies > 1:
         yield Headline(headline(report))
@@ -90,9 +95,10 @@ def _screen(
     picture: list[Block] = []
     for results, finding in distinct_answers(report, brief=brief_answer, lists_moves=caveats is None):
         said += finding.lost + finding.why
-        names = series([row_name(report, result) for result in results], 4) if policies > 1 else ""
-        yield Lines([names, *finding.blocks()])
-        if not picture:
+        names = series([row_name(report, result) for result in results], 4)
+        title = [Heading(names) if is_view else names] if policies > 1 else []
+        yield Lines([*title, *finding.blocks()])
+        if is_view and not picture:
             yield from (picture := picture_of_loss(report, results[0]))
     yield with_equal_rows_merged(placement_table(report), policies)
     yield Details("How to read the table", lambda: [_COLUMNS, WEIGHT if has_weights(report) else "", GAP])
@@ -104,5 +110,5 @@ def _screen(
         yield picture_of_gaps(report)
     if picture:
         yield Details("The best placement in any order", lambda: picture_of_optima(report))
-    else:
+    elif is_view:  # it marks the regrets, which are slow to find on a large cluster
         yield from picture_of_optima(report)

@@ -25,7 +25,7 @@ from reference.parsing.pruning import REMOVED
 from tests.helpers.gangproof.sample_clusters import ROOT, read, samples
 from tests.helpers.samples import example_count
 
-HOW = "a snapshot drops these fields: add them in gangproof/snapshots/kept"
+HOW = "a snapshot drops these fields: add them in gangproof/review/snapshots/kept"
 CONFIGURATIONS = {
     "partitions": configuration.YUNIKORN,
     "tiers": configuration.VOLCANO,

@@ -211,7 +211,7 @@ def test_all_commands_give_one_plan(cluster, tmp_path_factory):
 def test_the_picture_has_only_the_nodes_that_change(tmp_path):
     report = gp.compare(Objects(fragmented(Random(1), 40), "kubernetes", tmp_path).written(), witness=False)
     plan = report.plans["kubernetes"]
-    picture = before_and_after(report.cluster, plan.placement, [plan.gang], "gpu")
+    picture = before_and_after(report.cluster, plan.placement, [plan.gang], "gpu", {})
     assert set(re.findall(r"gpu-\d+", picture)) <= {*plan.cordoned, *(move.target for move in plan.moves)}
     assert all(name in picture for name in (plan.gang, *plan.cordoned))
 
