@@ -159,7 +159,7 @@ def test_resources_that_come_from_the_instance_type_are_unknown(files, kind, set
     for command in ("compare", "place"):
         assert CliRunner().invoke(cli, [command, *paths], standalone_mode=False).return_value == 3
     assert not gangproof.compare(paths)
-    assert "too little about the node types" in " ".join(gangproof.review_cluster(*paths).text().split())
+    assert "to do better, but the input says too little" in " ".join(gangproof.review_cluster(*paths).text().split())
 
 
 def test_a_running_node_shows_the_resources_of_its_type(files):
