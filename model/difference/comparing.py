@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -87,7 +88,7 @@ def difference(
     before = explore(old)
     after = explore(with_old_statements(old, new, doubtful))
     comparison = _Comparison(before, after, observed, check, max_states)
-    failures = comparison.failures(doubtful) if mapping is None else {}
+    failures = comparison.failures(doubtful, _only_fairer(old, new, doubtful)) if mapping is None else {}
     generated = {each.name for each in old.properties if each.is_generated}
     # In each story, "the change" is the one from the old spec to the new one, even if the old one is a variation.
     old_verdict = _explained(before, {}, base=old)
@@ -99,7 +100,8 @@ def difference(
     }
     verdict = replace(new_verdict, properties=tuple(news.values()))
     for name, each in restated.items():
-        if news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS:
+        has_new_run = former(name) in failures and failures[former(name)].added is not None
+        if has_new_run or (news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS):
             news[name] = each
     properties = tuple(
         PropertyChange(
@@ -149,18 +151,26 @@ class _Comparison:
         self._trends = Trends(self._runs, check, max_states)
         self._budget = old.search.budget or new.search.budget
 
-    def failures(self, restated: Collection[str]) -> dict[str, Failures]:
-        """Compare each property that both specs violate, by the name under which the new spec has its old statement."""
+    def failures(self, restated: Collection[str], only_fairer: Collection[str]) -> dict[str, Failures]:
+        """Compare each property that both specs violate, by the name of the statement that counts in the new spec.
+
+        That is the old statement, unless the new spec satisfies it, or only adds fairness for its new actions.
+        """
         before, after = (
             [result.name for result in explored.audited.properties if result.outcome is Outcome.VIOLATED]
             for explored in self._explored
         )
         found = {}
         for name in before:
-            name_after = former(name) if name in restated and former(name) in after else name
-            if name_after in after:
-                unfinished = Failures(Trend.UNKNOWN, limit=self._budget) if self._budget else None
-                found[name_after] = unfinished or self._trends.of(name, name_after)
+            statements = [former(name), name] if name in restated and name not in only_fairer else [name]
+            name_after = next((statement for statement in statements if statement in after), None)
+            if name_after is None:
+                if name in only_fairer and former(name) in after:
+                    found[former(name)] = Failures(Trend.SAME)
+            elif self._budget:
+                found[name_after] = Failures(Trend.UNKNOWN, limit=self._budget)
+            else:
+                found[name_after] = self._trends.of(name, name_after)
         return found
 
     def inclusion(self, leader: str, follower: str) -> Inclusion:
@@ -186,6 +196,18 @@ class _Comparison:
         with contextlib.suppress(OutOfBudget):
             return not self._budget and self._runs.have_same_graph()
         return False
+
+
+def _only_fairer(old: Machine, new: Machine, redefined: set[str]) -> set[str]:
+    """The ``redefined`` properties that differ only in fairness for new actions, such as the end of a new backoff."""
+    if not redefined:
+        return set()
+    known, stripped = {action.name for action in old.actions}, copy.copy(new)
+    stripped.properties = [
+        replace(claim, fairness=tuple(f for f in claim.fairness if known & {action.name for action in f.actions}))
+        for claim in new.properties
+    ]
+    return redefined - redefined_properties(old, stripped)
 
 
 def _explained(explored: Exploration, failures: Mapping[str, Failures], base: Machine) -> Verdict:

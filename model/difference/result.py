@@ -103,7 +103,7 @@ class MostCalls(NamedTuple):
 class PropertyChange:
     """The verdicts of one property. ``is_redefined`` means that the two specs state it differently.
 
-    If the new spec satisfies the new statement but not the old one, ``new`` is the verdict of the old statement.
+    If the new spec satisfies only the new statement, or fails the old one in a new run, ``new`` is about the old one.
     """
 
     name: str

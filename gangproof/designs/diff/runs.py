@@ -25,7 +25,7 @@ def failing_run(part: Difference, name: str, *, is_in_headline: bool = False) ->
     """Yield the new spec's run for the property ``name``. If the old spec fails too, say where it differs."""
     change = part[name]
     verdict = change.new or part.new[name]
-    statement = "the old statement of " if change.holds_only_as_restated else ""
+    statement = "the old statement of " if verdict is change.old_statement else ""
     if statement and not is_in_headline:
         yield f"This run is about {name} as the old spec states it."
     yield Lines(claim_sentences(verdict, is_in_headline=is_in_headline))

@@ -178,6 +178,32 @@ def test_removing_a_step_makes_a_loop_fair():
     assert (found.only_new.outcome, found["ends"].trend) == (Outcome.HOLDS, Trend.WORSE)
 
 
+def test_fairness_for_a_new_action_is_part_of_the_change():
+    new = gangproof.vary(two_loops(exits=2))
+    paused = new.scalar("paused", bool, init=True)
+    new.add_guard("leave", lambda: ~paused)
+
+    @new.action
+    def resume():
+        require(paused)
+        paused.next = False
+
+    assert difference(two_loops(exits=2), new)["ends"].trend is Trend.WORSE
+    fair = gangproof.vary(new).add_fairness("ends", weak(resume))
+    assert difference(two_loops(exits=2), fair)["ends"].trend in NO_WORSE
+
+
+def test_a_weaker_statement_hides_no_new_fault():
+    new = gangproof.vary(spark_queue.before)
+
+    @new.always
+    def promises_fit():
+        return new.state.allocated() < 4
+
+    change = difference(spark_queue.after(), new)["promises_fit"]
+    assert (change.trend, change.new.trace) == (Trend.WORSE, change.failures.added.trace)
+
+
 def test_a_further_overflow_is_worse():
     def counter(unchecked):
         m = Machine("counter")
