@@ -6,34 +6,68 @@ drops out at its figure. If the states stay the same, a loop has the action, and
 
 from __future__ import annotations
 
+import heapq
 import itertools
-from collections.abc import Collection, Iterator
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import Final
 
 from model.difference.over_ranges.runs import Observed
 from model.parameters.ranges.circuit import Sets
-from model.parameters.ranges.graph import StateGraph, States
+from model.parameters.ranges.graph import States
 
 
-def most_calls(side: Observed, action: str, among: Sets) -> Iterator[tuple[int | None, Sets]]:
-    """Divide the sets ``among`` by the most calls of ``action``. None is for no limit."""
-    graph = side.graph
-    instances = {number for number, (name, *_) in enumerate(side.calls) if name == action}
-    states, left = graph.within(graph.reached, lambda _: among), among
-    for calls in itertools.count():
-        later = graph.after(_after_a_call(graph, states, instances))
-        if later == states:
-            break
-        going_on = graph.union(later)
-        yield calls, left & ~going_on
-        states, left = later, going_on
-    yield None, left
+class CallCounter:
+    """Counts in the runs of ``side`` at the sets ``among``. It numbers the states as they were found."""
 
+    def __init__(self, side: Observed, among: Sets) -> None:
+        self._graph: Final = side.graph
+        self._among: Final = among
+        reached = side.graph.within(side.graph.reached, lambda _: among)
+        numbers = {state: number for number, state in enumerate(reached)}
+        self._reached: Final = dict(enumerate(reached.values()))
+        self._successors: Final[list[States]] = [{} for _ in reached]
+        self._calls: Final[defaultdict[object, list[tuple[int, int, Sets]]]] = defaultdict(list)
+        """The source, the target and the sets of each step of an action."""
+        for source, (state, sets) in enumerate(reached.items()):
+            side.graph.diagrams.count_step()
+            for step in side.graph.steps(state):
+                if (taking := sets & step.sets) != side.graph.none:
+                    self._calls[side.calls[step.instance][0]].append((source, numbers[step.other], taking))
+                    self._add(self._successors[source], numbers[step.other], taking)
 
-def _after_a_call(graph: StateGraph, states: States, instances: Collection[int]) -> States:
-    found: States = {}
-    for state, sets in states.items():
-        graph.diagrams.count_step()
-        for step in graph.steps(state):
-            if step.instance in instances and (taking := sets & step.sets) != graph.none:
-                found[step.other] = found.get(step.other, graph.none) | taking
-    return found
+    def most_calls(self, action: str) -> Iterator[tuple[int | None, Sets]]:
+        """Divide the sets by the most calls of ``action``. None is for no limit."""
+        states, left = self._reached, self._among
+        for calls in itertools.count():
+            later = self._after_a_call(action, states)
+            if later == states:
+                break
+            going_on = self._graph.union(later)
+            yield calls, left & ~going_on
+            states, left = later, going_on
+        yield None, left
+
+    def _after_a_call(self, action: str, states: States) -> States:
+        """Most steps lead to a later state, so in that order few states are visited twice."""
+        found: States = {}
+        for source, target, sets in self._calls[action]:
+            if source in states:
+                self._add(found, target, states[source] & sets)
+        queue, waiting = sorted(found), set(found)
+        while queue:
+            waiting.remove(source := heapq.heappop(queue))
+            for target, sets in self._successors[source].items():
+                if self._add(found, target, found[source] & sets) and target not in waiting:
+                    waiting.add(target)
+                    heapq.heappush(queue, target)
+        return found
+
+    def _add(self, states: States, state: int, sets: Sets) -> bool:
+        """Return whether ``states`` has grown."""
+        self._graph.diagrams.count_step()
+        before = states.get(state, self._graph.none)
+        if (after := before | sets) == before:
+            return False
+        states[state] = after
+        return True

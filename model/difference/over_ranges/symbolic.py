@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, TypeAlias
 
 from model.difference.facts import FAULT_OF, Fact, Kind
-from model.difference.over_ranges.calls import most_calls
+from model.difference.over_ranges.calls import CallCounter
 from model.difference.over_ranges.failures import in_doubt
 from model.difference.over_ranges.runs import AnyRun, Observed, RunSearch
 from model.difference.restating import former
@@ -27,7 +27,7 @@ _Facts: TypeAlias = "Iterator[tuple[Fact, Sets]]"
 _ByOutcome: TypeAlias = "Mapping[Outcome, Sets]"
 
 _LEAST_WORK_FOR_CALLS: Final = 1.0
-"""The most calls change no verdict. So they get only as much work as the rest of the chart has taken, or this much."""
+"""The most calls change no verdict. So they get only twice the work of the rest of the chart, or this much."""
 
 
 def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram], budget: Budget) -> Chart[Fact]:
@@ -50,7 +50,7 @@ def chart_of(box: Box, olds: Sequence[OpenProgram], news: Sequence[OpenProgram],
     for fact, sets in found:
         if fact.subject not in old_statements:  # the facts of a property have merged each with the new statement
             facts[fact] |= sets
-    with budget.trying_within(max(_LEAST_WORK_FOR_CALLS, budget.spent - spent)):
+    with budget.trying_within(max(_LEAST_WORK_FOR_CALLS, 2 * (budget.spent - spent))):
         differing = facts[Fact(Kind.OLD_RUN)] | facts[Fact(Kind.NEW_RUN)]
         costs = [cost for path in paths for cost in path.costs(differing)]
         for fact, sets in [*costs, (Fact(Kind.COSTED), facts[Fact(Kind.BOTH)])]:
@@ -92,9 +92,9 @@ class _Paths:
 
     def costs(self, differing: Sets) -> _Facts:
         """Yield the most calls that change. They can only at the sets with ``differing`` runs."""
-        among = differing & self._sets
+        before, after = (CallCounter(side, differing & self._sets) for side in (self._before, self._after))
         for name in dict.fromkeys(call[0] for call in (*self._before.calls, *self._after.calls)):
-            figures = itertools.product(most_calls(self._before, name, among), most_calls(self._after, name, among))
+            figures = itertools.product(before.most_calls(name), after.most_calls(name))
             for (old, with_old), (new, with_new) in figures:
                 if old != new:
                     yield Fact(Kind.CALLS, (name, MostCalls(old, new))), with_old & with_new

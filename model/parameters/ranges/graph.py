@@ -73,10 +73,6 @@ class StateGraph:
         """``targets``, and the states from which a path ``inside`` leads to one."""
         return self._closure(targets, self._predecessors.__getitem__, inside)
 
-    def after(self, sources: States) -> States:
-        """``sources``, which must be reached, and the states to which a path leads from one."""
-        return self._closure(sources, self.successors.__getitem__)
-
     def steps(self, state: int) -> list[Edge]:
         """The valid steps from a reached state, also those that change nothing."""
         return [*self.successors[state], *self._idle_steps.get(state, ())]

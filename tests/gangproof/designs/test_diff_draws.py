@@ -1,0 +1,109 @@
+"""`diff --draws` finds what a change makes worse at other sizes, and nothing that was as bad before."""
+
+import json
+import shlex
+
+import pytest
+
+import gangproof
+from gangproof import Outcome, UserError, cli
+from model.language import Machine, Sort, all_, ite, require, sum_
+
+pytestmark = pytest.mark.extended
+
+
+class Job(Sort):
+    pass
+
+
+def pool(jobs: int = 2, quota: int = 2) -> Machine:
+    m = Machine("pool")
+    m.sort(Job, jobs)
+    runs = m.variable("runs", Job, bool, init=False)
+
+    def used():
+        return sum_(ite(runs[j], 1, 0) for j in Job)
+
+    @m.action
+    def start(j: Job):
+        require(~runs[j], fits=used() < quota)
+        runs[j] = True
+
+    @m.action
+    def stop(j: Job):
+        require(runs[j])
+        runs[j] = False
+
+    @m.always
+    def within_quota():
+        return used() <= quota
+
+    return m
+
+
+def unlimited(**sizes):
+    return gangproof.vary(pool, **sizes).drop_guard("start", "fits")
+
+
+def one_too_many(quota: int = 2, **sizes):
+    new = unlimited(quota=quota, **sizes)
+    return new.add_guard("start", lambda j: new.state.used() <= quota)
+
+
+def weakened(**sizes):
+    new = unlimited(**sizes).remove("within_quota")
+
+    @new.always
+    def within_quota():
+        return ~all_(new.state.runs[j] & ~new.state.runs[j] for j in Job)
+
+    return new
+
+
+def unlimited_where_all_fit(jobs: int = 2, quota: int = 2):
+    if jobs > quota:
+        raise ValueError("too many jobs")
+    return unlimited(jobs=jobs, quota=quota)
+
+
+def test_the_command_finds_the_size_and_says_how_to_repeat_it(capsys):
+    words = ["diff", f"{__file__}:pool", f"{__file__}:unlimited", "quota=2"]
+    assert cli.run([*words, "--draws", "10", "--json"]) == 1
+    found = json.loads(capsys.readouterr().out)
+    assert [part["new"]["parameters"]["jobs"] for part in found["scopes"]] == [2, 3]
+    assert cli.run([*words, "--draws", "10"]) == 1
+    repeat = capsys.readouterr().out.partition("To repeat it:")[2].split("\n\n")[0]
+    assert cli.run(shlex.split(repeat)[1:]) == 1
+
+
+@pytest.mark.parametrize("specs", [(unlimited,), (pool, weakened), (unlimited_where_all_fit, unlimited)])
+def test_a_variation_a_weaker_statement_and_a_newly_accepted_set_break_the_property(specs):
+    assert gangproof.diff(*specs, quota=2, draws=10).broke == ("within_quota",)
+
+
+def test_a_fault_that_the_old_spec_has_too_is_no_finding():
+    found = gangproof.diff(unlimited, one_too_many, jobs=4, draws=10)
+    assert (found.outcome, found.draws.explored > 3) == (Outcome.HOLDS, True)
+
+
+def test_an_assumption_leaves_out_the_faulty_sets_and_may_exclude_the_defaults():
+    found = gangproof.diff(pool, unlimited, draws=10, assume="jobs < quota")
+    assert (found.outcome, found.assumption, found.draws.explored > 0) == (Outcome.HOLDS, "jobs < quota", True)
+
+
+def test_a_limit_gives_unknown():
+    assert gangproof.diff(pool, unlimited, draws=10, time_limit=1e-9).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("old", "options", "cause"),
+    [
+        (pool, {"quota": gangproof.Between(1, 2)}, "range"),
+        (pool, {"refines": True}, "refines"),
+        (pool, {"draws": 0}, "at least 1"),
+        (pool(), {}, "`draws`"),
+    ],
+)
+def test_bad_input_is_refused(old, options, cause):
+    with pytest.raises(UserError, match=cause):
+        gangproof.diff(old, unlimited, **{"draws": 5, **options})
