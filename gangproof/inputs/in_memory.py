@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from gangproof.runtime.errors import UsageError
@@ -37,6 +37,12 @@ def as_text(rows: Iterable[Mapping[Any, object]]) -> list[dict[str, str]]:
 
 def _cell_text(value: object) -> str:
     """Missing values are told by their text, because pandas' NA and arrays cannot be compared."""
+    if isinstance(value, Mapping):  # as for node_selector
+        return ",".join(f"{key}={_cell_text(own)}" for key, own in value.items())
+    if isinstance(value, Collection) and not isinstance(value, str | bytes) and getattr(value, "ndim", 1) == 1:
+        # The text of an array depends on its library, and may be shortened. Numbers must not look like a decimal.
+        words = list(filter(None, map(_cell_text, value)))
+        return ",".join(words) if not words or any(isinstance(each, str) for each in value) else str(words)
     text = " ".join(str(value).splitlines())
     if isinstance(value, str):
         return text

@@ -133,6 +133,12 @@ class Cluster:
     def _repr_html_(self) -> str:
         return ClusterView(self)._repr_html_()
 
+    @property
+    def gpu_resource(self) -> str:
+        """The name of the nodes' GPUs, such as ``nvidia.com/gpu``. It is ``gpu`` for a table, or if they have none."""
+        names = {name for node in self.nodes for name, amount in node.capacity.items() if amount > 0}
+        return min((name for name in names if name == "gpu" or name.endswith("/gpu")), default="gpu")
+
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.
 

@@ -13,8 +13,8 @@ from reference.cluster.resources import Resources
 class NodeType:
     """A kind of node, of which ``minimum`` to ``maximum`` may exist. None is unlimited.
 
-    Existing nodes with this ``Node.node_type`` count towards both. ``price`` is the cost of one node, in any unit. Ray
-    prefers a higher ``priority``. Raises ValueError for inconsistent limits or a negative price.
+    Existing nodes with this ``Node.node_type`` count towards both. ``price`` is the cost of one node, as a whole
+    number of any unit, such as cents. Ray prefers a higher ``priority``. Raises ValueError for other values.
     """
 
     name: str
@@ -31,6 +31,11 @@ class NodeType:
     def __post_init__(self) -> None:
         if self.minimum < 0 or (self.maximum is not None and self.maximum < self.minimum):
             raise ValueError(f"node type {self.name!r}: from {self.minimum} to {self.maximum} nodes")
+        if self.price % 1:
+            raise ValueError(
+                f"node type {self.name!r}: the price {self.price} is no whole number; give prices in cents"
+            )
+        object.__setattr__(self, "price", int(self.price))  # the solver takes no 3.0
         if self.price < 0:
             raise ValueError(f"node type {self.name!r}: the price {self.price} is below 0")
 

@@ -31,10 +31,15 @@ class Omission:
     """What it may do to the gangs that it concerns directly, such as those of its queue."""
     used_nodes: Set[str] = frozenset()
     """The nodes that may have less room than we have read."""
+    understated_nodes: Set[str] = frozenset()
+    """The nodes that may have more room than we have read."""
     withheld_nodes: Set[str] = frozenset()
-    """The nodes that we have closed, although they may take pods."""
+    """The nodes that we have closed, although their free room may take pods."""
     waiting: Sequence[TaskGroup] | None = ()
     """Its pods that may still need a node. None if those are unknown."""
+
+    def __str__(self) -> str:
+        return self.text
 
 
 def caveats_of(omissions: Sequence[Omission], cluster: Cluster) -> Iterator[Caveat]:
@@ -43,11 +48,14 @@ def caveats_of(omissions: Sequence[Omission], cluster: Cluster) -> Iterator[Cave
     for omission in omissions:
         used = [node for node in cluster.nodes if node.name in omission.used_nodes and node.schedulable]
         withheld = [node for node in cluster.nodes if node.name in omission.withheld_nodes]
+        understated = [node for node in cluster.nodes if node.name in omission.understated_nodes]
         for gang in cluster.applications:
             effects = omission.gangs.get(gang.name, Effect.NONE)
             if any(node.admits(group.constraints) for node in used for group in gang.task_groups):
                 effects |= Effect.BLOCKS
             if any(_has_room(node, free[node.name], gang) for node in withheld):
+                effects |= Effect.ADMITS
+            if any(_has_room(node, node.capacity, gang) for node in understated):
                 effects |= Effect.ADMITS
             if effects:
                 yield Caveat(omission.subject, omission.text, gang.name, effects=effects, is_about_input=True)

@@ -3,7 +3,9 @@
     nodes, slurm_nodes    what each node has, and what the table says is in use
     jobs, slurm_jobs      the waiting jobs, and the running ones with their nodes
     running               binds the running jobs, and keeps the rest of each node's use as a total
-    slurm_reasons         checks the result against Slurm's reasons
+    slurm_doubts          finds the jobs about which Slurm's outputs say too little
+    assembly              calls these in turn
 
 Both tables may describe the same use, which must count once. Use that neither states is unknown, and not idle.
+What a reader leaves out is an error, an ``Omission`` that puts gangs in doubt, or a warning if it changes no answer.
 """

@@ -41,10 +41,10 @@ def with_added(table: NodeTable, nodes: Sequence[Node]) -> NodeTable:
     names = frozenset(node.name for node in added)
     if taken := names.intersection(node.name for node in table.nodes):
         raise InputError(f"an added node is named {min(taken)!r}; rename that of the table", "", table.file)
-    warnings = table.warnings
+    notes = table.notes
     if assumed:
-        warnings += (InputWarning(f"the added nodes are assumed to have {series(sorted(assumed), 6)}", table.file),)
-    return replace(table, nodes=(*table.nodes, *added), added=names, warnings=warnings)
+        notes += (InputWarning(f"the added nodes are assumed to have {series(sorted(assumed), 6)}", table.file),)
+    return replace(table, nodes=(*table.nodes, *added), added=names, notes=notes)
 
 
 def _usual_labels(nodes: Sequence[Node]) -> dict[str, str]:

@@ -53,7 +53,7 @@ def nodes_column(sheet: Sheet, mapping: Mapping[str, str], table: NodeTable) -> 
             return column
     for column in candidates:
         is_empty = not _cells(sheet, column)  # nothing runs
-        is_misspelt = plain_name(column) == "nodes" and table.is_strict  # the error will name the unknown node
+        is_misspelt = plain_name(column) == "nodes" and bool(table.file)  # the error will name the unknown node
         if table.has_names and (is_empty or is_misspelt):
             return column
     return ""

@@ -12,9 +12,9 @@ them the table without the columns of nodes and states, and without the rows tha
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence, Set
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from reference.cluster import Caveat, Cluster
+from reference.cluster import Cluster
 from reference.cluster.node import DEVICE
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.job_columns import (
@@ -28,8 +28,9 @@ from reference.cluster_tables.job_columns import (
     plain_name,
     state_column,
 )
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.nodes import NodeTable, Note
 from reference.cluster_tables.running import Whereabouts
+from reference.cluster_tables.slurm_doubts import SlurmQueue
 from reference.cluster_tables.states import JobState, job_state
 from reference.cluster_tables.totals import without_totals
 from reference.errors import InputError, InputWarning, sample
@@ -44,13 +45,11 @@ class CurrentJobs:
     """``trace`` has the waiting jobs in their order, and those that are ``running``."""
 
     trace: Trace
+    table: NodeTable
+    """The nodes, with anything that the jobs show about them."""
     running: Mapping[str, Whereabouts] = field(default_factory=dict)
-    is_slurm: bool = False
-    without_room: Set[str] = frozenset()
-    """The waiting jobs for which Slurm has found no room."""
-    caveats: tuple[Caveat, ...] = ()
-    shows_requeue: bool = False
-    """Whether the rows say which jobs Slurm would requeue."""
+    notes: tuple[Note, ...] = ()
+    slurm: SlurmQueue | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -92,13 +91,13 @@ def read_jobs(
     if (whole := job_sheet(file, text, columns)) is None:
         if other_columns != columns:
             raise InputError("the fields nodes and state need a table with those columns", "", file)
-        return CurrentJobs(trace_of(text))
+        return CurrentJobs(trace_of(text), table)
     sheet, about_totals = _without_totals(whole, cluster, other_columns)
     activity = _all_waiting(sheet, table, columns) if all_wait else _activity_of(sheet, table, columns)
     sheet = sheet.without(activity.lines_left_out, activity.columns)
     trace = trace_of(text if sheet == whole and sheet.is_csv else sheet.as_csv())
     running = _whereabouts(file, trace, activity.hosts_by_line)
-    return CurrentJobs(replace(trace, warnings=(*about_totals, *activity.warnings, *trace.warnings)), running)
+    return CurrentJobs(trace, table, running, (*about_totals, *activity.warnings))
 
 
 def _all_waiting(sheet: Sheet, table: NodeTable, columns: Mapping[str, str]) -> _Activity:
@@ -159,7 +158,7 @@ def _states(sheet: Sheet, column: str, hosts: Mapping[int, str]) -> dict[int, Jo
 
 
 def _whereabouts(file: str, trace: Trace, hosts_by_line: Mapping[int, str]) -> dict[str, Whereabouts]:
-    """A reader may skip a waiting job with a warning, but a skipped running job would leave its nodes idle."""
+    """The reader of a log may skip a row with a warning, but a skipped running job would leave its nodes idle."""
     names_by_line = dict(zip(trace.lines, (job.name for job in trace.workload.jobs), strict=False))
     whereabouts = {}
     for line, hosts in hosts_by_line.items():

@@ -1,7 +1,7 @@
 """Reads a table of nodes: what each has, what is in use, and whether it takes new pods.
 
 Any other column is a label, such as ``rack``. A label limits nothing, so a column that looks like an amount or a state
-is refused. Earlier releases took it as a label in a DataFrame, where it therefore only gets a warning.
+is refused. Earlier releases took it as a label in a DataFrame, where it therefore puts the nodes in doubt.
 """
 
 from __future__ import annotations
@@ -10,12 +10,13 @@ import contextlib
 import functools
 import re
 import shlex
-from collections.abc import Iterator, Mapping, Set
+from collections.abc import Iterable, Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
-from typing import Final
+from typing import Final, TypeAlias
 
 from reference.cluster import MEMORY, VCORE, Node
 from reference.cluster.node import DEVICE
+from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.node_columns import (
     AMOUNTS,
@@ -39,9 +40,15 @@ from reference.manifests.openb import MODEL_LABEL
 from reference.manifests.quantity import is_gpu
 from reference.parsing import tables
 from reference.parsing.sheets import Sheet, read_sheet
-from reference.simulation.traces.lookalikes import is_amount, resource_column_like, resource_columns
+from reference.simulation.traces.lookalikes import is_amount, misspelt, resource_column_like, resource_columns
 from reference.simulation.traces.machine import amount_in, named_nodes, node_with
 from reference.simulation.traces.values import is_unknown, without_spaces
+
+Note: TypeAlias = InputWarning | Omission
+"""What a reader says beside its result. A plain warning cannot change an answer."""
+
+UNKNOWN_ROOM: Final = "unknown room"
+"""The subject of a caveat about nodes."""
 
 _PLACES: Final = re.compile(
     r"(?i)|#|unnamed.*|.*(rack|zone|block|switch|row|room|pool|group|id|index|number|ip|address|version)"
@@ -51,6 +58,8 @@ _SHARE: Final = re.compile(r"[0-9.]+ ?\w{0,3}(%|( ?/ ?| of )[0-9.]+ ?[a-zA-Z]*$)
 _LIST_OF_NAMES: Final = re.compile(r"\[\s*[0-9'\"].*\]|^[^\s,]+(,[^\s,]+)+$")
 _POOL: Final = re.compile("(?i)pool|partition|cluster|queue|total")
 _FLAGS: Final = {"true": True, "yes": True, "y": True, "1": True, "false": False, "no": False, "n": False, "0": False}
+_DECISIVE: Final = frozenset({"cordoned", "count", "cpus", "gpus", "memory_gib", "model", "state"})
+"""Without one of these columns, a table gives another answer."""
 _MOST_GPUS: Final = 16 * DEVICE
 """A last row with more than this may be the total."""
 
@@ -64,6 +73,15 @@ class NodeUse:
     state: NodeState = NodeState.OPEN
 
 
+@dataclass(frozen=True, slots=True)
+class Gres:
+    """A generic resource of a node in Slurm. ``used`` is None if it is not stated."""
+
+    count: int
+    used: int | None
+    is_consumed: bool
+
+
 @dataclass(frozen=True, kw_only=True)
 class NodeTable:
     """The nodes as if they were empty, and their ``use`` by name."""
@@ -71,7 +89,7 @@ class NodeTable:
     nodes: tuple[Node, ...]
     use: Mapping[str, NodeUse] = field(default_factory=dict)
     file: str = ""
-    warnings: tuple[InputWarning, ...] = ()
+    notes: tuple[Note, ...] = ()
     has_names: bool = False
     """Whether the user has named the nodes."""
     has_queues: bool = False
@@ -79,13 +97,17 @@ class NodeTable:
     has_capacities: bool = True
     """False if the table gives only what is free."""
     is_lenient: bool = False
-    """Whether earlier releases read it, so that unknown use is a warning and not an error."""
+    """Whether earlier releases read it, so that unknown use is a doubt and not an error."""
     slurm_command: str = ""
     """For Slurm's output, the command that has every field."""
     tres_has_gpus: bool = False
     """Whether Slurm is known to count GPUs in its TRES."""
-    unread: Set[str] = frozenset()
-    """The nodes that take no new job because we cannot read them."""
+    slurm_releases: Set[tuple[int, int]] = frozenset()
+    """Those that the nodes run, such as ``(24, 5)``."""
+    gres: Mapping[str, Mapping[str, Gres]] = field(default_factory=dict)
+    """By node, its generic resources other than GPUs."""
+    owners: Mapping[str, str] = field(default_factory=dict)
+    """The nodes that are closed because they take only some jobs, each with its user, or "" if that is unknown."""
     added: Set[str] = frozenset()
     """The nodes that are not in the file, and do not exist yet."""
 
@@ -93,6 +115,12 @@ class NodeTable:
     def is_strict(self) -> bool:
         """Whether the nodes come from a file. Beside other nodes, a table of jobs may be only a list or a log."""
         return bool(self.file) and not self.is_lenient
+
+    @property
+    def withheld(self) -> Set[str]:
+        """The nodes that we have closed, although they may take jobs."""
+        omissions = (note for note in self.notes if isinstance(note, Omission))
+        return set(self.owners).union(*(omission.withheld_nodes for omission in omissions))
 
     @functools.cached_property
     def states_use(self) -> bool:
@@ -126,13 +154,29 @@ def read_nodes(
     return _Reader(sheet, meanings, mapped.keys(), is_lenient=is_lenient).table()
 
 
+@dataclass(frozen=True, slots=True)
+class _Doubt:
+    """The nodes in ``lines`` may have less room than we have read, or else more."""
+
+    warning: InputWarning
+    may_have_more: bool
+    lines: set[int] = field(default_factory=set)
+
+    def omission(self, uses: Mapping[str, NodeUse]) -> Omission:
+        names = {name for name, use in uses.items() if use.line in self.lines}
+        if self.may_have_more:
+            return Omission(UNKNOWN_ROOM, str(self.warning), understated_nodes=names)
+        return Omission(UNKNOWN_ROOM, str(self.warning), used_nodes=names)
+
+
 class _Reader:
     def __init__(self, sheet: Sheet, meanings: Mapping[str, Meaning], mapped: Set[str], *, is_lenient: bool) -> None:
         self._sheet = sheet
         self._meanings = dict(meanings)
         self._mapped = mapped
         self._is_lenient = is_lenient
-        self._warnings: dict[str, InputWarning] = {}
+        self._warnings: list[InputWarning] = []
+        self._doubts: dict[str, _Doubt] = {}
         self._is_trial = False
         self._trials: dict[tuple[str, str], bool] = {}
 
@@ -163,12 +207,13 @@ class _Reader:
             raise self._error("the table has no nodes")
         nodes = named_nodes([(count, node) for count, node, _ in groups], sheet.file, [use.line for *_, use in groups])
         uses = (use for count, _, use in groups for _ in range(count))
+        use = {node.name: use for node, use in zip(nodes, uses, strict=True)}
         stated = {(meaning.role, meaning.key) for meaning in self._meanings.values()}
         return NodeTable(
             nodes=nodes,
-            use={node.name: use for node, use in zip(nodes, uses, strict=True)},
+            use=use,
             file=sheet.file,
-            warnings=(*self._warnings.values(), *skipped),
+            notes=(*(doubt.omission(use) for doubt in self._doubts.values()), *self._warnings, *skipped),
             has_names=bool(name),
             has_capacities=all(stated & {(Role.TOTAL, key), (Role.USED, key)} for r, key in stated if r is Role.FREE),
             is_lenient=self._is_lenient,
@@ -210,7 +255,8 @@ class _Reader:
             taken, other = (Role.TOTAL, Role.FREE) if is_total else (Role.FREE, Role.TOTAL)
             option = _option(field_of(self._meanings[column]._replace(role=other)), column)
             text = f"{column} is ambiguous, and is read as the {taken.value} amount; otherwise add {option}"
-            self._warnings[column] = InputWarning(text, self._sheet.file, self._sheet.head.line)
+            in_use = [line for line, (_, used) in zip(self._sheet.rows, pairs, strict=True) if used]
+            self._note(text, in_use, may_have_more=is_total)
 
     def _column(self, role: Role) -> str:
         return next((column for column, meaning in self._meanings.items() if meaning.role is role), "")
@@ -233,6 +279,8 @@ class _Reader:
             if likely in ("count", "gpus", "cpus", "memory_gib") and likely not in stated and is_amount(number or ""):
                 what = "a number of nodes" if likely == "count" else "a resource"
                 raise self._error(self._advice(f"{column}={number} looks like {what}", column, likely))
+            if meant := misspelt(column, _DECISIVE - set(self._sheet.head.columns)):
+                raise self._error(self._advice(f"{column} looks like a misspelling", column, meant))
             if number and re.search("/|of ", number) and not _PLACES.fullmatch(column):
                 advice = f"write a column for each, such as used_gpus and gpus, or {self._how_to_ignore(column)}"
                 self._doubt(column, f"{column}={number} has two amounts; {advice}")
@@ -248,7 +296,7 @@ class _Reader:
                 numeric.append(column)
         if numeric:
             text = f"the numbers in {sample(numeric, 8)} are labels, and limit nothing"
-            self._warnings[""] = InputWarning(text, self._sheet.file, self._sheet.head.line)
+            self._warnings.append(InputWarning(text, self._sheet.file, self._sheet.head.line))
 
     def _advice(self, problem: str, column: str, likely: str) -> str:
         if self._reads_with(likely, column):
@@ -277,8 +325,14 @@ class _Reader:
     def _doubt(self, column: str, text: str, line: int | None = None) -> None:
         if not self._is_lenient:
             raise self._error(text, line)
-        warning = InputWarning(f"{column} is only a label: {text}", self._sheet.file, line or self._sheet.head.line)
-        self._warnings.setdefault(column, warning)
+        self._note(f"{column} is only a label: {text}", [line] if line else self._sheet.rows, key=column, line=line)
+
+    def _note(
+        self, text: str, rows: Iterable[int], *, key: str = "", line: int | None = None, may_have_more: bool = False
+    ) -> None:
+        """Put the room of the nodes in these ``rows`` in doubt. Notes with the same ``key`` or text are one."""
+        warning = InputWarning(text, self._sheet.file, line or self._sheet.head.line)
+        self._doubts.setdefault(key or text, _Doubt(warning, may_have_more)).lines.update(rows)
 
     def _error(self, text: str, line: int | None = None) -> InputError:
         return InputError(text, "", self._sheet.file, line or self._sheet.head.line)
@@ -303,15 +357,14 @@ class _Reader:
                 raise
             capacity, used = _room({key: amount for key, amount in amounts.items() if key[0] is Role.TOTAL})
             state = NodeState.CLOSED
-            text = f"{error.cause}. Such a node takes no job"
-            self._warnings.setdefault(text, InputWarning(text, self._sheet.file, line))
+            self._note(f"{error.cause}. Such a node takes no job", [line], line=line, may_have_more=True)
         if not capacity:
             raise InputError(f"a row with {series(list(row))}", "gpus, cpus or memory_gib")
         if state is NodeState.OPEN and self._lacks_use(row, capacity, used):
             state = NodeState.BUSY
         if state is NodeState.FULL and used and all(used.get(key, 0) < amount for key, amount in capacity.items()):
             text = "the node's state says that it is full, but its figures leave room, which counts as free"
-            self._warnings.setdefault(text, InputWarning(text, self._sheet.file, line))
+            self._note(text, [line], line=line)
         node = node_with(capacity, dict(self._labels(row)))
         for each in names:
             own = replace(node, name=each, schedulable=state is not NodeState.CLOSED)

@@ -9,6 +9,7 @@ capacity. Pods then shift to the job's other nodes, which may in turn pass on po
 
 from __future__ import annotations
 
+import functools
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, replace
@@ -22,6 +23,7 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
+    Constraints,
     Effect,
     Node,
     Resources,
@@ -32,11 +34,12 @@ from reference.cluster import (
 from reference.cluster.amounts import resource_name
 from reference.cluster.cards import rounded_up
 from reference.cluster.node import DEVICE
+from reference.cluster.omissions import Omission
 from reference.cluster.owners import UNLISTED
 from reference.cluster.status import GangState, GangStatus
-from reference.cluster_tables.nodes import NodeTable, NodeUse
+from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable, NodeUse, Note
 from reference.cluster_tables.states import NodeState
-from reference.errors import InputError, InputWarning, plural, sample, series
+from reference.errors import InputError, InputWarning, plural, sample
 from reference.manifests.quantity import is_gpu
 from reference.simulation.traces.queues import leaves_for
 
@@ -68,9 +71,7 @@ class _Part:
     """The pieces that each node keeps, so that the job stays on all nodes that it names."""
 
 
-def with_running(
-    cluster: Cluster, table: NodeTable, jobs: Sequence[_Job], file: str
-) -> tuple[Cluster, list[InputWarning]]:
+def with_running(cluster: Cluster, table: NodeTable, jobs: Sequence[_Job], file: str) -> tuple[Cluster, list[Note]]:
     """Return the cluster with the running ``jobs`` of ``file``, and the rest of each node's use. Raises InputError."""
     room = cluster.free_by_node()
     jobs, about_others = _on_these_nodes(jobs, table, room.keys(), file)
@@ -114,17 +115,19 @@ def with_running(
 
 def _on_these_nodes(
     jobs: Sequence[_Job], table: NodeTable, nodes: Set[str], file: str
-) -> tuple[Sequence[_Job], list[InputWarning]]:
+) -> tuple[Sequence[_Job], list[Note]]:
     """Skip the jobs on other nodes, as when the user has picked one pool. In a typed file, such a name is a slip."""
     here = [(gang, where) for gang, where in jobs if not nodes.isdisjoint(where.hosts)]
     elsewhere = [f"{gang.name} on {where.hosts[0]}" for gang, where in jobs if nodes.isdisjoint(where.hosts)]
     may_skip = table.slurm_command or (here and not table.is_strict)
     if not (elsewhere and may_skip):
         return jobs, []
-    return here, [InputWarning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)]
+    warning = InputWarning(f"skipped the jobs that run on other nodes: {sample(elsewhere, 3)}", file)
+    # If such a name is a slip after all, only a node's own figure has the job.
+    return here, [warning if table.states_use else Omission(UNKNOWN_ROOM, str(warning), used_nodes=set(nodes))]
 
 
-def with_occupied(cluster: Cluster, table: NodeTable) -> tuple[Cluster, list[InputWarning]]:
+def with_occupied(cluster: Cluster, table: NodeTable) -> tuple[Cluster, list[Note]]:
     """Return the cluster for a simulation, in which the use of the nodes never ends. Raises InputError."""
     rest, warnings = _unlisted_use(cluster, table, {})
     if rest:
@@ -145,7 +148,7 @@ def _parts(
         raise InputError(f"{gang.name} runs, so {table.file} needs totals beside what is free", "", file, where.line)
     if where.has_totals:
         for name, amount in gang.task_groups[0].min_resource.items():
-            if name != MEMORY:
+            if _is_in_pieces(name):
                 pieces = amount // DEVICE
                 least = 1 if pieces >= len(hosts) else 0
                 yield _Part(Resources({name: DEVICE}), _dealt(pieces, hosts), dict.fromkeys(hosts, least))
@@ -158,6 +161,11 @@ def _parts(
         yield _Part(group.min_resource, counts, Counter(hosts) if len(gang.task_groups) == 1 else dict(counts))
         turn = group.max_pods % len(hosts)
         hosts = hosts[turn:] + hosts[:turn]
+
+
+def _is_in_pieces(resource: str) -> bool:
+    """A job's other totals are split evenly among its nodes."""
+    return resource == VCORE or is_gpu(resource)
 
 
 def _dealt(pieces: int, hosts: Sequence[str]) -> Counter[str]:
@@ -238,9 +246,9 @@ def _with_pod_for_each_node(
     hosts_by_request = defaultdict[Resources, list[str]](list)
     for host in hosts:
         request = dict(total(part.piece * part.counts[host] for part in parts))
-        request[MEMORY] = whole.min_resource.amount(MEMORY) // len(hosts)
+        request |= {name: own // len(hosts) for name, own in whole.min_resource.items() if not _is_in_pieces(name)}
         used = table.use[host].used if table.slurm_command else {}
-        for name in used.keys() & request.keys() & {VCORE, MEMORY}:
+        for name in (name for name in used.keys() & request.keys() if not is_gpu(name)):
             request[name] = min(request[name], used[name] - held[host].amount(name))
         hosts_by_request[Resources({name: amount for name, amount in request.items() if amount})].append(host)
     placed: list[tuple[TaskGroup, str]] = []
@@ -268,10 +276,10 @@ def _pod(gang: Application, group: TaskGroup, name: str, node: str) -> RunningPo
 
 def _unlisted_use(
     cluster: Cluster, table: NodeTable, held: Mapping[str, Resources]
-) -> tuple[dict[str, Resources], list[InputWarning]]:
+) -> tuple[dict[str, Resources], list[Note]]:
     """Return what each node uses beyond the listed jobs. Raises InputError if that is unknown for GPUs."""
     rest = {}
-    unstated: set[str] = set()
+    unstated = defaultdict[str, set[str]](set)
     unknown: list[Node] = []
     for node in cluster.nodes:
         use = table.use.get(node.name, NodeUse(0))
@@ -281,7 +289,8 @@ def _unlisted_use(
         is_busy = use.state in (NodeState.BUSY, NodeState.FULL) or any(used.values())
         if lacking and is_busy and node.schedulable and not _is_explained(use, listed, table):
             if _main_resource(node) in used:
-                unstated.update(lacking)
+                for name in lacking:
+                    unstated[name].add(node.name)
             elif use.state is NodeState.FULL:
                 used |= {name: node.capacity[name] for name in lacking}
             else:
@@ -289,19 +298,38 @@ def _unlisted_use(
         beyond = Resources(used) - listed
         if positive := {name: amount for name, amount in beyond.items() if amount > 0}:
             rest[node.name] = Resources(positive)
-    warnings = [_unknown_use(unknown, table)] if unknown else []
-    if asked := unstated & {name for gang in cluster.applications for name in gang.placeholder_ask}:
-        text = f"the use of {series(sorted(map(resource_name, asked)))} is not stated, so only listed jobs take any"
+    notes: list[Note] = [_unknown_use(unknown, table)] if unknown else []
+    for resource, names in sorted(unstated.items()):
+        notes += _unstated_use(resource, [node for node in cluster.nodes if node.name in names], cluster, table)
+    return rest, notes
+
+
+def _unstated_use(resource: str, nodes: Sequence[Node], cluster: Cluster, table: NodeTable) -> Iterator[Omission]:
+    """The use of GPUs is known, but not that of this resource. A free GPU is taken to come with its share of it."""
+
+    @functools.cache
+    def may_lack(request: Resources, rules: Constraints) -> bool:
+        return any(_exceeds_share(request, resource, node) for node in nodes if node.admits(rules))
+
+    asking = [gang for gang in cluster.applications if gang.placeholder_ask.amount(resource)]
+    doubted = (gang for gang in asking if any(may_lack(g.min_resource, g.constraints) for g in gang.task_groups))
+    if asking:
+        text = f"the use of {resource_name(resource)} is not stated, so only listed jobs take any"
         advice = f"; use the output of `{table.slurm_command}`" if table.slurm_command else ""
-        warnings.append(InputWarning(text + advice, table.file))
-    return rest, warnings
+        warning = InputWarning(text + advice, table.file)
+        yield Omission(UNKNOWN_ROOM, str(warning), {gang.name: Effect.BLOCKS for gang in doubted})
+
+
+def _exceeds_share(request: Resources, resource: str, node: Node) -> bool:
+    main = _main_resource(node)
+    return request.amount(resource) * node.capacity.amount(main) > request.amount(main) * node.capacity[resource]
 
 
 def _main_resource(node: Node) -> str:
     return next((name for name, amount in node.capacity.items() if amount and is_gpu(name)), VCORE)
 
 
-def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> InputWarning:
+def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> Omission:
     """Raises InputError, unless earlier releases read the table."""
     noun = "GPUs" if is_gpu(_main_resource(nodes[0])) else "CPUs"
     advice = f"give used_{noun.lower()}, or let the running jobs name their nodes"
@@ -311,7 +339,8 @@ def _unknown_use(nodes: Sequence[Node], table: NodeTable) -> InputWarning:
     line = table.use[nodes[0].name].line
     if not table.is_lenient:
         raise InputError(text, "", table.file, line)
-    return InputWarning(f"{text}. They count as idle", table.file, line)
+    warning = InputWarning(f"{text}. They count as idle", table.file, line)
+    return Omission(UNKNOWN_ROOM, str(warning), used_nodes={node.name for node in nodes})
 
 
 def _is_explained(use: NodeUse, listed: Resources, table: NodeTable) -> bool:

@@ -21,18 +21,22 @@ SQUEUE: Final = (
 )
 """A field with a suffix and no width is never cut. A feature may contain a bar, so it comes last.
 
-We also read ExcNodes, but squeue has that field only from release 24.05.
+We also read ExcNodes, Exclusive and UserName. squeue has the first only from release 24.05, and the second from 26.05.
 """
 PARTITION_LABEL: Final = "partition"
 FEATURES_LABEL: Final = "features"
+GRES_PREFIX: Final = "gres/"
+PER_UNIT: Final = ("TRES_PER_NODE", "TRES_PER_JOB", "TRES_PER_TASK")
 GPU_SHARES: Final = ("shard", "mps")
 """These take parts of GPUs, without being counted as GPUs."""
 
 _SERIALISED: Final = re.compile(r"\b(data_parser|openapi)\\?/(v0\.0\.|slurm)")
 """The plugin that has written it, which the part ``meta`` names."""
 _GRES: Final = re.compile(
-    r"(?:gres[:/])?(?P<name>[a-z][\w.-]*)(?::(?P<type>[\w.+-]*?))??(?::no_consume)?(?:[:=](?P<count>[0-9]{1,18})[kmgt]?)?"
+    r"(?:gres[:/])?(?P<name>[a-z][\w.-]*)(?::(?P<type>[\w.+-]*?))??(?::no_consume)?"
+    r"(?:[:=](?P<count>[0-9]{1,18})(?P<suffix>[kmgtp])?)?"
 )
+_MULTIPLES: Final = {suffix: 1024**power for power, suffix in enumerate("kmgtp", 1)}
 
 
 def is_empty(cell: str) -> bool:
@@ -48,7 +52,7 @@ def gres_of(text: str) -> Counter[tuple[str, str]]:
     for entry in re.sub(r"\([^()]*\)", "", text.lower()).split(","):
         if (found := _GRES.fullmatch(entry)) is None:
             raise NoJob("a list of GRES is cut off or not understood", text)
-        counts[found["name"], found["type"] or ""] += int(found["count"] or 1)
+        counts[found["name"], found["type"] or ""] += int(found["count"] or 1) * _MULTIPLES.get(found["suffix"], 1)
     return counts
 
 

@@ -5,21 +5,26 @@ A job that waits for a dependency, a hold or a limit would not start on any node
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
-from reference.cluster.reasons import CaveatCode
+from reference.cluster.gang import NOBODY, User
+from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
-from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable, Note
 from reference.cluster_tables.running import Whereabouts
+from reference.cluster_tables.slurm_doubts import Ambiguity, SlurmQueue
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
-from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Requests, Row
+from reference.cluster_tables.slurm_gres import gres_of_job, with_gres
+from reference.cluster_tables.slurm_nodes import with_owners
+from reference.cluster_tables.slurm_requests import NO_ROOM, NotModelled, Request, Requests, Row, exclusive_to
 from reference.cluster_tables.states import JobState, job_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.simulation.traces.queues import leaves_by_name, leaves_for
@@ -52,6 +57,8 @@ _ARRAY: Final = re.compile(rf"([0-9]+)_\[({_TASKS}(?:,{_TASKS})*)(?:%([0-9]{{1,9
 _JOB_ID: Final = re.compile(r"[0-9]+([_+][0-9]+)?")
 _DEFAULT_WIDTH: Final = 20
 _MAX_TASKS: Final = 100_000
+_WITH_FIELD_EXCLUSIVE: Final = (26, 5)
+"""From this release, OVER_SUBSCRIBE is NO for ordinary jobs too, and only the field Exclusive shows --exclusive."""
 
 
 def is_squeue(text: str) -> bool:
@@ -127,23 +134,29 @@ class _Queue:
         self._file = file
         self._rows = rows
         self._cluster = cluster
-        self._table = table
         self._command = command
+        self._table = with_gres(table, self._asked_gres())
         has_gpus = table.tres_has_gpus or any("gres/gpu" in row.get("TRES_ALLOC", "") for row in rows.values())
-        self._requests = Requests(cluster.nodes, tres_has_gpus=has_gpus, unread=table.unread)
-        self._groups: dict[str, list[TaskGroup]] = {}
-        self._partitions: dict[str, str] = {}
+        self._requests = Requests(self._table, tres_has_gpus=has_gpus)
+        self._gangs: dict[str, Application] = {}
+        self._queues = leaves_by_name(cluster)
         self._running: dict[str, Whereabouts] = {}
+        self._waiting = SlurmQueue(shows_requeue=all("BATCH_FLAG" in row and "REQUEUE" in row for row in rows.values()))
         self._left_out = defaultdict[str, list[str]](list)
         """The jobs that take no part, by what they wait for."""
         self._without_nodes: list[str] = []
         self._holds_whole_nodes: list[bool] = []
         """For each running job with OVER_SUBSCRIBE=NO."""
-        self._maybe_exclusive: list[str] = []
-        self._without_room: set[str] = set()
+        self._owners: dict[str, str] = {}
+        self._mixed_nodes: dict[str, str] = {}
         self._seen: dict[str, Row] = {}
         started = (row["JOBID"] for row in rows.values() if job_state(row["STATE"]) is JobState.RUNNING)
         self._running_tasks = Counter(name.partition("_")[0] for name in started)
+
+    def _asked_gres(self) -> Iterator[str]:
+        for row in self._rows.values():
+            with contextlib.suppress(NoJob):  # if the row matters, `jobs` reports it
+                yield from gres_of_job(row, 1, 1)
 
     def jobs(self) -> CurrentJobs:
         self._check_partitions()
@@ -158,29 +171,30 @@ class _Queue:
                 raise InputError(error.found, error.expected, self._file, line) from None
         # The components of a heterogeneous job start together.
         absent = {name.partition("+")[0] for names in self._left_out.values() for name in names if "+" in name}
-        queues = leaves_by_name(self._cluster)
-        other = leaves_for(self._cluster)[0]
-        jobs = [
-            Job(Application(name, queues.get(self._partitions[name], other), tuple(groups)), 0, (1,) * len(groups))
-            for name, groups in self._groups.items()
-            if name not in absent
-        ]
-        trace = Trace(Workload(tuple(jobs)), tuple(InputWarning(text, self._file) for text in self._notes()))
-        caveats = tuple(caveat for caveat in self._caveats() if caveat.gang not in absent)
+        unmodelled = {job.name: job for job in self._waiting.unmodelled if job.name not in absent}
+        self._waiting.unmodelled = list(unmodelled.values())
+        gangs = [gang for name, gang in self._gangs.items() if name not in absent and name not in unmodelled]
+        jobs = tuple(Job(gang, 0, (1,) * len(gang.task_groups)) for gang in gangs)
+        waiting = [gang.name for gang in gangs if gang.name not in self._running]
+        assumptions = tuple(self._assumptions()) if waiting else ()
+        caveats = tuple(Caveat("Slurm's rows", text, effects=Effect.NONE) for text in assumptions)
+        warnings = tuple(InputWarning(text, self._file) for text in (*self._warnings(), *assumptions))
         return CurrentJobs(
-            trace,
+            Trace(Workload(jobs), warnings, caveats=caveats),
+            with_owners(self._table, self._owners),
             self._running,
-            is_slurm=True,
-            without_room=self._without_room,
-            caveats=caveats,
-            shows_requeue=all("BATCH_FLAG" in row and "REQUEUE" in row for row in self._rows.values()),
+            tuple(self._omissions(waiting)),
+            self._waiting,
         )
 
-    def _caveats(self) -> Iterator[Caveat]:
-        for name, node in self._requests.withheld_nodes.items():
-            if (gang := name.partition("+")[0]) in self._groups:
-                text = f"Slurm may also put {gang} on {node}, whose room for it is unknown"
-                yield Caveat.of(CaveatCode.UNKNOWN_ROOM, text, gang, effects=Effect.ADMITS)
+    def _omissions(self, waiting: Sequence[str]) -> Iterator[Note]:
+        for node in dict.fromkeys(self._mixed_nodes.values()):
+            gangs = {name: Effect.ADMITS for name, own in self._mixed_nodes.items() if own == node}
+            text = f"Slurm may also use {node} for one of its types of GPU, but its room for each type is unknown"
+            yield Omission(UNKNOWN_ROOM, text, gangs)
+        if waiting and self._command == SQUEUE and not all("REASON" in row for row in self._rows.values()):
+            text = f"without its reason, a job may wait for a hold or a dependency; use `{SQUEUE}`"
+            yield Omission("no reasons", str(InputWarning(text, self._file)), dict.fromkeys(waiting, Effect.BLOCKS))
 
     def _check_partitions(self) -> None:
         of_jobs = {row.get("PARTITION") for row in self._rows.values()}
@@ -211,10 +225,7 @@ class _Queue:
         elif state is JobState.HELD or not _FOR_NODES.fullmatch(row.get("REASON", "")):
             self._left_out[row.get("REASON", "").partition(",")[0] or row["STATE"]].append(name)
         else:
-            try:
-                self._add_waiting(row)
-            except NotModelled as error:
-                self._left_out[str(error)].append(name)
+            self._add_waiting(row)
 
     def _add_running(self, line: int, row: Row) -> None:
         name = row["JOBID"]
@@ -224,35 +235,63 @@ class _Queue:
             self._without_nodes.append(name)
             return
         hosts = tuple(hosts_of(row["NODELIST"], self._file, line))
-        self._groups[name] = [self._requests.running(row, name, hosts)]
-        self._partitions[name] = row.get("PARTITION", "").lower()
+        self._add_pods(row, name, (self._requests.running(row, name, hosts),))
+        if exclusive := exclusive_to(row):
+            self._owners.update(dict.fromkeys(hosts, row.get("USER", "") if exclusive == "user" else ""))
         self._running[name] = Whereabouts(line, hosts, has_totals=True)
         if row.get("OVER_SUBSCRIBE") == "NO":
             self._holds_whole_nodes.append(self._requests.holds_whole_nodes(row, hosts))
 
+    def _add_pods(self, row: Row, name: str, groups: tuple[TaskGroup, ...]) -> None:
+        queue = self._queues.get(row.get("PARTITION", "").lower()) or leaves_for(self._cluster)[0]
+        earlier = self._gangs[name].task_groups if name in self._gangs else ()
+        user = User(row["USER"]) if row.get("USER") else NOBODY
+        self._gangs[name] = Application(name, queue, (*earlier, *groups), user=user)
+
     def _add_waiting(self, row: Row) -> None:
-        if row.get("OVER_SUBSCRIBE") == "NO" and "EXCLUSIVE" not in row:
-            if self._marks_only_exclusive_jobs:
-                row = {**row, "EXCLUSIVE": "NODE"}
-            else:
-                self._maybe_exclusive.append(row["JOBID"])
+        waiting = self._waiting
         for name in self._tasks(row["JOBID"]):
             gang, plus, component = name.partition("+")
-            groups = [replace(group, name=group.name + plus + component) for group in self._requests.waiting(row, name)]
-            self._groups[gang] = [*self._groups.get(gang, []), *groups] if plus else groups
-            self._partitions[gang] = row.get("PARTITION", "").lower()
+            waiting.ranks.setdefault(gang, len(waiting.ranks))
             if row.get("REASON") == NO_ROOM:
-                self._without_room.add(gang)
+                waiting.without_room.add(gang)
+            try:
+                request = self._request(row, name)
+            except NotModelled as error:
+                waiting.unmodelled.append(self._requests.unmodelled(row, gang, error))
+                continue
+            self._add_pods(row, gang, tuple(replace(g, name=g.name + plus + component) for g in request.groups))
+            if request.ambiguity:  # the strict reading of one component is not that of the job
+                waiting.ambiguities[gang] = Ambiguity(request.ambiguity.hidden) if plus else request.ambiguity
+            if request.mixed_node:
+                self._mixed_nodes[gang] = request.mixed_node
+
+    def _request(self, row: Row, name: str) -> Request:
+        """Decide what OVER_SUBSCRIBE=NO means for a waiting job. Raises NotModelled."""
+        if row.get("OVER_SUBSCRIBE") != "NO" or "EXCLUSIVE" in row:
+            return self._requests.waiting(row, name)
+        exclusive = {**row, "EXCLUSIVE": "NODE"}
+        if self._marks_only_exclusive_jobs or row.get("PARTITION") in self._shared_partitions:
+            return self._requests.waiting(exclusive, name)
+        ordinary = self._requests.waiting(row, name)
+        try:
+            whole = self._requests.waiting(exclusive, name)
+            strict = whole.ambiguity.strict if whole.ambiguity else [whole.groups]
+        except NotModelled:
+            strict = []
+        hidden = "whole nodes by --exclusive, which squeue's field Exclusive shows"
+        return replace(ordinary, ambiguity=Ambiguity(hidden, strict))
 
     @functools.cached_property
     def _marks_only_exclusive_jobs(self) -> bool:
-        """OVER_SUBSCRIBE=NO means --exclusive, except in the newest releases, which print it for ordinary jobs too.
+        """The controller may be newer than its nodes, but then the running jobs, which are read first, may show it."""
+        releases = self._table.slurm_releases
+        return bool(releases) and max(releases) < _WITH_FIELD_EXCLUSIVE and all(self._holds_whole_nodes)
 
-        The running jobs, which are read first, tell these apart. Without them, a job with OK suggests an older release.
-        """
-        if self._holds_whole_nodes:
-            return all(self._holds_whole_nodes)
-        return any(row.get("OVER_SUBSCRIBE") == "OK" for row in self._rows.values())
+    @functools.cached_property
+    def _shared_partitions(self) -> set[str | None]:
+        """Where ordinary jobs have OK, NO means --exclusive in every release."""
+        return {row.get("PARTITION") for row in self._rows.values() if row.get("OVER_SUBSCRIBE") == "OK"}
 
     def _tasks(self, name: str) -> list[str]:
         """Return the tasks of an array such as ``7_[12-47%8]`` that may start now, or else the job itself."""
@@ -261,13 +300,19 @@ class _Queue:
         ranges = list(map(_task_numbers, array[2].split(",")))
         waiting = sum(map(len, ranges))
         allowed = min(waiting, max(int(array[3]) - self._running_tasks[array[1]], 0)) if array[3] else waiting
-        if allowed + len(self._groups) > _MAX_TASKS:
+        if allowed + len(self._gangs) > _MAX_TASKS:
             raise InputError(f"more than {_MAX_TASKS:,} jobs and tasks wait; leave out {name}", "")
         if allowed < waiting:
             self._left_out["JobArrayTaskLimit"].append(f"{waiting - allowed:,} tasks of {array[1]}")
         return [f"{array[1]}_{number}" for numbers in ranges for number in numbers[:allowed]][:allowed]
 
-    def _notes(self) -> Iterator[str]:
+    def _warnings(self) -> Iterator[str]:
+        """What can change a start also gets a caveat from ``slurm_doubts``."""
+        by_need = defaultdict[str, list[str]](list)
+        for name, ambiguity in self._waiting.ambiguities.items():
+            by_need[ambiguity.hidden].append(name)
+        for hidden, names in by_need.items():
+            yield f"reading {sample(names, 3)} without {hidden}"
         if self._left_out:
             causes = [f"{cause} ({sample(names, 2)})" for cause, names in self._left_out.items()]
             yield f"left out the jobs that wait for {series(causes, 6)}"
@@ -275,21 +320,18 @@ class _Queue:
             yield without_nodes_warning(self._without_nodes)
         if ended := sum(job_state(row["STATE"]) is JobState.ENDED for row in self._rows.values()):
             yield f"left out {ended:,} of {len(self._rows):,} jobs, which have ended"
-        if self._maybe_exclusive:
-            jobs = sample(self._maybe_exclusive, 3)
-            yield f"any --exclusive of {jobs} is ignored; if your squeue has the field Exclusive, add it"
-        if names := self._requests.open_counts:
-            yield f"assuming that {sample(names, 3)} may span any number of nodes; squeue does not show a limit by -N"
+
+    def _assumptions(self) -> Iterator[str]:
+        """These limit the question, for example to the moves that we can check, so the answer states them."""
         if names := self._requests.kept_counts:
             yield f"assuming that {sample(names, 3)} cannot span more nodes than shown, which holds only with -N"
-        has_waiting = len(self._groups) > len(self._running)
-        if has_waiting and (pinned := self._requests.pinned):
+        if pinned := self._requests.pinned:
             causes = [f"{name} ({rule})" for name, rule in pinned.items()]
             yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
-        if has_waiting and not all("REASON" in row for row in self._rows.values()):
-            yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
-        if has_waiting and self._requests.ignored:
-            yield f"ignoring what only one of the tables states: {series(sorted(self._requests.ignored), 6)}"
+        if self._command == SACCT:
+            yield f"without their reasons, jobs that wait for a limit take part too; use `{SQUEUE}`"
+        if self._requests.ignored:
+            yield f"ignoring what the nodes do not state: {series(sorted(self._requests.ignored), 6)}"
 
 
 def _task_numbers(text: str) -> range:

@@ -14,8 +14,9 @@ from typing import Final
 
 from reference.cluster import MEMORY, VCORE, Node, Resources
 from reference.cluster.node import DEVICE
+from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
-from reference.cluster_tables.nodes import NodeTable, NodeUse
+from reference.cluster_tables.nodes import UNKNOWN_ROOM, Gres, NodeTable, NodeUse
 from reference.cluster_tables.slurm_fields import (
     FEATURES_LABEL,
     GPU_SHARES,
@@ -27,6 +28,7 @@ from reference.cluster_tables.slurm_fields import (
     lacking,
     slurm_sheet,
 )
+from reference.cluster_tables.slurm_gres import consumed_gres, other_gres
 from reference.cluster_tables.states import NodeState, node_state
 from reference.errors import InputError, InputWarning, sample, series, shorten
 from reference.manifests.openb import MODEL_LABEL
@@ -49,6 +51,7 @@ _SINFO: Final = {
     "GRES": "Gres",
     "GRES_USED": "GresUsed",
     "AVAIL_FEATURES": "AvailableFeatures",
+    "VERSION": "Version",
 }
 """Of two columns for one field, the later one is better."""
 _CPU_STATES: Final = "CPUS(A/I/O/T)"
@@ -69,9 +72,13 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
     nodes: dict[str, Node] = {}
     uses: dict[str, NodeUse] = {}
     unread = defaultdict[str, list[str]](list)
+    gres: dict[str, Mapping[str, Gres]] = {}
+    owners: dict[str, str] = {}
+    releases: set[tuple[int, int]] = set()
     tres_has_gpus = False
     for line, record in _scontrol(text) if _NODE_NAME.search(text[:4096]) else _sinfo(file, text):
-        if missing := [field for field in ("State", "Gres") if field not in record]:
+        needed = ("State", "Gres", "RealMemory") if "AllocMem" in record else ("State", "Gres")
+        if missing := [field for field in needed if field not in record]:
             raise lacking(f"the nodes have no {series(missing)}", SCONTROL, file, line)
         try:
             node, use = _node(record, line)
@@ -82,7 +89,12 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
             raise InputError(error.found, error.expected, file, line) from None
         tres_has_gpus = tres_has_gpus or "gres/gpu" in record.get("CfgTRES", "")
         names = hosts_of(record["NodeName"], file, line)
-        if why_unread:
+        gres.update(dict.fromkeys(names, _other_gres(record)))
+        if release := re.match(r"([0-9]{2})\.([0-9]{2})", record.get("Version", "")):
+            releases.add((int(release[1]), int(release[2])))
+        if not all(is_empty(record.get(field, "")) for field in ("Owner", "MCS_label")):
+            owners.update(dict.fromkeys(names, "" if is_empty(user := record.get("Owner", "")) else user.split("(")[0]))
+        if why_unread and node.schedulable:
             unread[why_unread] += names
             node = replace(node, schedulable=False)
         for name in names:
@@ -98,19 +110,40 @@ def read_slurm_nodes(file: str, text: str) -> NodeTable:
             name: replace(node, capacity=Resources(_without_memory(node.capacity))) for name, node in nodes.items()
         }
         uses = {name: replace(use, used=_without_memory(use.used)) for name, use in uses.items()}
-    return NodeTable(
+    table = NodeTable(
         nodes=tuple(nodes.values()),
         use=uses,
         file=file,
         has_names=True,
         slurm_command=SCONTROL,
         tres_has_gpus=tres_has_gpus,
-        unread={name for names in unread.values() for name in names},
-        warnings=tuple(
-            InputWarning(f"no job is placed on {sample(list(dict.fromkeys(names)), 3)}, because {why}", file)
-            for why, names in unread.items()
-        ),
+        slurm_releases=releases,
+        gres=gres,
+        notes=tuple(_unread_nodes(list(dict.fromkeys(names)), why, file) for why, names in unread.items()),
     )
+    return with_owners(table, owners)
+
+
+def with_owners(table: NodeTable, owners: Mapping[str, str]) -> NodeTable:
+    """Close the nodes that take only the jobs of one user or group, as after ``--exclusive=user``."""
+    held = {node.name: owners[node.name] for node in table.nodes if node.schedulable and node.name in owners}
+    nodes = (replace(node, schedulable=False) if node.name in held else node for node in table.nodes)
+    return replace(table, nodes=tuple(nodes), owners={**table.owners, **held})
+
+
+def _unread_nodes(names: list[str], why: str, file: str) -> Omission:
+    warning = InputWarning(f"no job is placed on {sample(names, 3)}, because {why}", file)
+    return Omission(UNKNOWN_ROOM, str(warning), withheld_nodes=set(names))
+
+
+def _other_gres(record: _Record) -> dict[str, Gres]:
+    """A node without jobs has none in use."""
+    in_use, consumed = other_gres(record.get("GresUsed", "")), consumed_gres(record["Gres"])
+    states_use = not is_empty(record.get("GresUsed", "")) or record.get("CPUAlloc") == "0"
+    return {
+        name: Gres(count, min(in_use[name], count) if states_use else None, is_consumed=name in consumed)
+        for name, count in other_gres(record["Gres"]).items()
+    }
 
 
 def _why_unread(record: _Record) -> str:

@@ -2,30 +2,35 @@
 
 A job has a pod on each of its nodes, which are distinct. While it waits, its count of nodes is only a minimum:
 ``--gpus=8`` shows one node, and may start on two. Such a job gets a pod for each task or GPU, on any nodes. The row of
-``-N 1 --gpus=8`` is the same, so we keep the count if Slurm has found no room, and say what we have assumed.
+``-N 1 --gpus=8`` is the same, so we keep the count if Slurm has found no room. Otherwise that is an ``Ambiguity``.
 """
 
 from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Callable, Mapping, Sequence, Set
-from dataclasses import replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Node, Operator, Requirement, Resources, TaskGroup
+from reference.cluster import ALONE, MEMORY, VCORE, Constraints, Operator, Requirement, Resources, TaskGroup
 from reference.cluster.distinct_nodes import HOSTNAME, on_distinct_nodes
 from reference.cluster.node import DEVICE
 from reference.cluster_tables.hostlists import hosts_of
+from reference.cluster_tables.nodes import NodeTable
+from reference.cluster_tables.slurm_doubts import Ambiguity, Unmodelled
 from reference.cluster_tables.slurm_fields import (
     FEATURES_LABEL,
     GPU_SHARES,
+    GRES_PREFIX,
     PARTITION_LABEL,
+    PER_UNIT,
     gpus_in,
     gres_of,
     is_empty,
 )
-from reference.errors import InputError
+from reference.cluster_tables.slurm_gres import gres_of_job, other_gres, typed_gres
+from reference.errors import InputError, series
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
@@ -36,7 +41,6 @@ Row = Mapping[str, str]
 """The cells of a job under the names of squeue. An empty one is the empty string."""
 NO_ROOM: Final = "Resources"
 """The reason of a job that Slurm has tried to place."""
-_PER_UNIT: Final = ("TRES_PER_NODE", "TRES_PER_JOB", "TRES_PER_TASK")
 _OWNERS: Final = frozenset({"USER", "MCS", "TOPO"})
 """Such a job shares nodes only with certain others."""
 
@@ -45,31 +49,45 @@ class NotModelled(Exception):
     """The job has a rule that we cannot state. The text says which."""
 
 
+class NoSuchNode(NotModelled):
+    """No node suits the job."""
+
+
+class NeedsIdleNodes(NotModelled):
+    """The job takes whole nodes."""
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """What a waiting job asks for."""
+
+    groups: tuple[TaskGroup, ...]
+    ambiguity: Ambiguity | None = None
+    mixed_node: str = ""
+    """A node that Slurm may give it and we do not, because it mixes the job's type of GPU with others."""
+
+
 class Requests:
     """``tres_has_gpus`` says whether a job whose TRES have no GPUs really has none. The methods raise NoJob."""
 
-    def __init__(self, nodes: Sequence[Node], *, tres_has_gpus: bool, unread: Set[str] = frozenset()) -> None:
+    def __init__(self, table: NodeTable, *, tres_has_gpus: bool) -> None:
         self._tres_has_gpus = tres_has_gpus
-        self._gpu = gpu_resource(nodes) or GPU
-        self._nodes = {node.name: node for node in nodes}
-        kinds = {
-            (node.capacity, *map(node.labels.get, (PARTITION_LABEL, FEATURES_LABEL, MODEL_LABEL))): node
-            for node in nodes
-        }
-        self._kinds = list(kinds.values())
-        self._unread = [node for node in nodes if node.name in unread]
+        self._are_slurms_nodes = bool(table.slurm_command)
+        self._gpu = gpu_resource(table.nodes) or GPU
+        self._nodes = {node.name: node for node in table.nodes}
+        self._labels = {key for node in table.nodes for key in node.labels}
+        self._resources = {name for node in table.nodes for name in node.capacity}
+        keys = [PARTITION_LABEL, FEATURES_LABEL, MODEL_LABEL, *(k for k in self._labels if k.startswith(GRES_PREFIX))]
+        self._kinds = list({(node.capacity, *map(node.labels.get, keys)): node for node in table.nodes}.values())
         self._sizes = functools.cache(self._find_sizes)
+        self._spare_memory = functools.cache(functools.partial(_least_free_memory, table))
         self._rules = functools.cache(self._find_rules)
         self.ignored: set[str] = set()
-        """What jobs ask for, and the nodes do not state."""
+        """The labels that jobs ask for, and the nodes do not state."""
         self.pinned: dict[str, str] = {}
         """The running jobs that cannot move, each with the rule that we cannot state."""
-        self.open_counts: list[str] = []
-        """The waiting jobs that we let span any number of nodes."""
         self.kept_counts: list[str] = []
-        """Those that we do not, although their rows allow it."""
-        self.withheld_nodes: dict[str, str] = {}
-        """For a waiting job, a node that Slurm may give it and we do not."""
+        """The waiting jobs that keep their count of nodes, although their rows allow more."""
 
     def running(self, row: Row, name: str, hosts: Sequence[str]) -> TaskGroup:
         """Return one pod with the totals of the job. Its rules matter only if it moves."""
@@ -77,6 +95,9 @@ class Requests:
             raise NoJob("the list of nodes is cut off", row["NODELIST"])
         capacities = {self._nodes[host].capacity for host in hosts if host in self._nodes}
         asked = self._totals(row, len(hosts), has_gpus=any(own.amount(self._gpu) for own in capacities))
+        # Its share of a GRES may be on only some of its nodes.
+        absent = {name for name in asked if name.startswith(GRES_PREFIX) and not all(name in c for c in capacities)}
+        asked = Resources({name: amount for name, amount in asked.items() if name not in absent})
         try:
             rules = self._rules_if_moved(row, hosts)
         except NotModelled as error:
@@ -89,9 +110,11 @@ class Requests:
             return _on_hosts(hosts)
         if "+" in row["JOBID"] or row.get("HET_JOB_ID"):  # Slurm requeues all components, or none
             raise NotModelled("a part of a heterogeneous job")
-        self._refuse_shares(row)
+        self._check_sharing(row)
+        if unknown := self._unknown_gres(row):
+            raise NotModelled(series(unknown))
         # Slurm adds the type of its GPUs to the TRES of a running job. Only the other columns show what it asked for.
-        shows_request = all(column in row for column in _PER_UNIT)
+        shows_request = all(column in row for column in PER_UNIT)
         asked = {**row, "TRES_ALLOC": ""} if shows_request else row
         try:
             rules = _without_excluded(self._rules_of(asked), row)
@@ -107,18 +130,39 @@ class Requests:
         cpus = sum(self._nodes[host].capacity.amount(VCORE) for host in hosts if host in self._nodes)
         return count(self._tres(row).get("total_cpus") or row.get("CPUS") or "0", "CPUS") * DEVICE >= cpus
 
-    def waiting(self, row: Row, name: str) -> tuple[TaskGroup, ...]:
-        """Return the pods of a waiting job: an even share on each of its nodes, unless their count is open.
-
-        Raises NotModelled too.
-        """
-        self._check(row)
+    def waiting(self, row: Row, name: str) -> Request:
+        """Return the pods of a waiting job. Raises NotModelled too."""
+        if row.get("RESERVATION"):
+            raise NotModelled("a reservation")
+        self._check_sharing(row)
         rules = self._rules_of(row)
+        mixed_node = self._mixed_node(row)
+        if mixed_node and not self._sizes(rules):
+            raise NotModelled(f"one of the types of GPU on {mixed_node}")
+        groups, ambiguity = self._pods(row, name, rules)
+        if unknown := self._unknown_parts(row):
+            ambiguity = Ambiguity(series(unknown))
+        return Request(groups, ambiguity, mixed_node)
+
+    def unmodelled(self, row: Row, name: str, error: NotModelled) -> Unmodelled:
+        """Return what is certain about a job for which ``waiting`` has failed: its partitions and its GPUs."""
+        try:
+            rules = self._rules(row.get("PARTITION", ""), "", frozenset(), frozenset())
+        except NoSuchNode as lack:
+            return Unmodelled(name=name, rule=str(lack), least=None)
+        gpus = count(self._tres(row).get("total_gpus", "0"), "gres/gpu") or max(_gpus_of(row, c) for c in PER_UNIT)
+        piece = {self._gpu: DEVICE} if gpus else {VCORE: DEVICE} if VCORE in self._resources else {}
+        return Unmodelled(
+            name=name,
+            rule=str(error),
+            least=None if isinstance(error, NoSuchNode) else TaskGroup("pods", gpus or 1, Resources(piece), rules),
+            needs_idle_nodes=isinstance(error, NeedsIdleNodes),
+            is_reserved=bool(row.get("RESERVATION")),
+        )
+
+    def _pods(self, row: Row, name: str, rules: Constraints) -> tuple[tuple[TaskGroup, ...], Ambiguity | None]:
+        """Return an even share on each of the job's nodes, unless their count is open."""
         sizes = self._sizes(rules)
-        if withheld := self._withheld_node(row, rules):
-            if not sizes:
-                raise NotModelled(f"one of the types of GPU on {withheld}")
-            self.withheld_nodes[name] = withheld
         shown = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
         totals = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
         sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in totals]
@@ -126,33 +170,51 @@ class Requests:
         nodes = max([shown, *(-(-totals[key] // most) for key, most in largest.items())])
         is_confined = bool(row.get("REQ_NODES")) or self._spans_partitions(row.get("PARTITION", ""), rules)
         rules = self._for_count(row, rules, nodes)
-        asked = self._on_nodes(row, totals, nodes, sizes)
         # No two components of a heterogeneous job start on one node. That rule needs one pod for each node.
         gang, is_component = name.partition("+")[0], "+" in name
-        if not (row.get("EXCLUSIVE") == "NODE" or _gpus_of(row, "TRES_PER_NODE")):  # those fix the share of a node
-            pieces = self._pieces(row, totals, nodes)
-            if nodes > shown and not is_component:
-                return self._groups(totals, pieces, rules)
-            if pieces > nodes and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
-                if row.get("REASON") == NO_ROOM or is_confined or is_component:
-                    self.kept_counts.append(name)
-                else:
-                    self.open_counts.append(name)
-                    return self._groups(totals, pieces, rules)
-        groups = self._groups(asked, nodes, rules)
-        smallest = groups[-1].min_resource
-        are_apart = nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items())
-        if are_apart and not is_component:
-            return groups  # the rule slows the solver down, and these pods cannot share a node anyway
-        return tuple(replace(group, neighbours=on_distinct_nodes(gang)) for group in groups)
 
-    def _pieces(self, row: Row, totals: Resources, nodes: int) -> int:
-        """Return the most pods of a job that needs at least this many ``nodes``: one for each task, GPU or CPU."""
+        def one_for_each(nodes: int, *, memory: int = 0) -> tuple[TaskGroup, ...]:
+            asked = self._on_nodes(row, totals, nodes, sizes)
+            groups = self._groups(Resources({**asked, MEMORY: memory * nodes}) if memory else asked, nodes, rules)
+            smallest = groups[-1].min_resource
+            are_apart = nodes == 1 or any(2 * smallest.amount(key) > most for key, most in largest.items())
+            if are_apart and not is_component:
+                return groups  # the rule slows the solver down, and these pods cannot share a node anyway
+            return tuple(replace(group, neighbours=on_distinct_nodes(gang)) for group in groups)
+
+        has_fixed_share = row.get("EXCLUSIVE") == "NODE" or _gpus_of(row, "TRES_PER_NODE") or is_component
+        pieces = nodes if has_fixed_share else self._pieces(row, totals, shown)
+        if nodes > shown:
+            groups = one_for_each(nodes) if has_fixed_share else self._groups(totals, pieces, rules)
+            memory = totals.amount(MEMORY) // shown if MEMORY in largest else 0
+            has_gres = not other_gres(row.get("TRES_PER_NODE", "")).keys().isdisjoint(totals)
+            if not (memory or has_gres):
+                return groups, None
+            # The TRES are those of ``shown`` nodes. A few counts of nodes stand for all.
+            counts = sorted({min(nodes << doubling, pieces) for doubling in range(pieces.bit_length() + 1)})
+            strict = [one_for_each(count, memory=memory) for count in counts]
+            is_slight = not has_gres and memory <= self._spare_memory(rules)
+            return groups, Ambiguity(
+                f"all its memory{' and GRES' * has_gres} on each node", strict, is_slight=is_slight
+            )
+        if pieces > nodes and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
+            if row.get("REASON") != NO_ROOM and not is_confined:
+                return self._groups(totals, pieces, rules), Ambiguity(
+                    "a limit on the nodes by -N", [one_for_each(nodes)]
+                )
+            self.kept_counts.append(name)
+        return one_for_each(nodes), None
+
+    def _pieces(self, row: Row, totals: Resources, shown: int) -> int:
+        """Return the most pods of a job: one for each task, GPU or CPU.
+
+        A job has no more nodes than tasks. Without -n, Slurm shows a task for each node of its TRES.
+        """
         units = (totals.amount(self._gpu) or totals.amount(VCORE)) // DEVICE
         if per_task := _gpus_of(row, "TRES_PER_TASK"):
             return max(units // per_task, 1)
         tasks = _tasks_of(row)
-        return max(min(units, tasks) if tasks > nodes else units, 1)
+        return max(min(units, tasks) if tasks > shown else units, 1)
 
     def _may_span_more(self, row: Row, totals: Resources, shown: int, cpus_of_node: int) -> bool:
         """Without -N, Slurm shows the nodes that the job's CPUs need. A higher count is therefore the user's."""
@@ -162,39 +224,47 @@ class Requests:
             return bool(is_divisible) and shown <= max(estimate, 1)
         return _tasks_of(row) > shown and shown <= max(estimate, 1)
 
-    def _withheld_node(self, row: Row, rules: Constraints) -> str:
-        """Return a node that suits the job, but that we cannot read or that mixes its type of GPU with others."""
-        for node in self._unread:
-            if node.why_not_selected(rules) is None:
-                return node.name
+    def _mixed_node(self, row: Row) -> str:
         if types := self._types_of(row):
-            of_any_type = self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), frozenset())
+            of_any_type = self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), frozenset(), frozenset())
             for node in self._kinds:
                 if types < set(node.labels.get(MODEL_LABEL, "").split(",")) and not node.why_not_selected(of_any_type):
                     return node.name
         return ""
+
+    def _unknown_parts(self, row: Row) -> list[str]:
+        """Return what the row or the nodes do not state. Nodes that are not Slurm's need not have its labels."""
+        unknown = self._unknown_gres(row)
+        if self._are_slurms_nodes:
+            asked = {FEATURES_LABEL: row.get("FEATURES"), MODEL_LABEL: min(self._types_of(row), default="")}
+            unknown += (f"{key} {value}" for key, value in asked.items() if value and key not in self._labels)
+        if not self._tres(row):
+            unknown += ["CPUs"] * (VCORE in self._resources and not row.get("CPUS"))
+            unknown += ["memory"] * (MEMORY in self._resources)
+        return unknown
+
+    def _unknown_gres(self, row: Row) -> list[str]:
+        stated = self._labels | self._resources
+        return [*sorted(gres_of_job(row, 1, 1).keys() - stated), *typed_gres(row)]
 
     def _on_nodes(self, row: Row, totals: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
         """Return the totals of the job once it has this many nodes, which have one of the ``sizes``."""
         asked = dict(totals)
         if per_node := _gpus_of(row, "TRES_PER_NODE"):
             asked[self._gpu] = per_node * nodes * DEVICE
+        of_nodes = other_gres(row.get("TRES_PER_NODE", ""))
+        asked |= {name: amount * nodes for name, amount in of_nodes.items() if name in totals}
         if row.get("EXCLUSIVE") == "NODE":
             asked[VCORE] = _cpus_of_whole_node(sizes) * nodes
         elif any(size.amount(VCORE) for size in sizes):  # every node of a job gives it a CPU
             asked[VCORE] = max(totals.amount(VCORE), nodes * DEVICE)
         return Resources(asked)
 
-    def _check(self, row: Row) -> None:
-        if row.get("RESERVATION"):
-            raise NotModelled("a reservation")
-        if owners := _OWNERS.intersection([row.get("OVER_SUBSCRIBE"), row.get("EXCLUSIVE")]):
-            raise NotModelled(f"nodes with --exclusive={min(owners).lower()}")
-        self._refuse_shares(row)
-        self.ignored.update(self._other_gres(row))
-
-    def _refuse_shares(self, row: Row) -> None:
-        if shares := self._other_gres(row).intersection(GPU_SHARES):
+    def _check_sharing(self, row: Row) -> None:
+        if owner := exclusive_to(row):
+            raise NotModelled(f"nodes with --exclusive={owner}")
+        names = {name for column in PER_UNIT for name, _ in gres_of(row.get(column, ""))}
+        if shares := {*names, *re.findall(r"gres/(\w+)", row.get("TRES_ALLOC", ""))}.intersection(GPU_SHARES):
             raise NotModelled(f"GPUs as {min(shares)}")
 
     def _for_count(self, row: Row, rules: Constraints, nodes: int) -> Constraints:
@@ -233,10 +303,10 @@ class Requests:
 
     def _totals(self, row: Row, nodes: int, *, has_gpus: bool) -> Resources:
         tres = self._tres(row)
-        per_node, per_job, per_task = (_gpus_of(row, column) for column in _PER_UNIT)
+        per_node, per_job, per_task = (_gpus_of(row, column) for column in PER_UNIT)
         tasks = count(row.get("TASKS", ""), "TASKS", 1) if per_task and not (tres and self._tres_has_gpus) else 0
         gpus = count(tres.get("total_gpus", "0"), "gres/gpu") or per_job or max(per_node * nodes, per_task * tasks)
-        is_known = gpus or (tres and self._tres_has_gpus) or all(column in row for column in _PER_UNIT)
+        is_known = gpus or (tres and self._tres_has_gpus) or all(column in row for column in PER_UNIT)
         if has_gpus and not is_known:
             raise NoJob(
                 "the job's GPUs are not shown, because Slurm's TRES need not count them"
@@ -246,24 +316,26 @@ class Requests:
         cpus = count(tres.get("total_cpus") or row.get("CPUS") or "0", "CPUS")
         if not (cpus or gpus):
             raise NoJob("the job's request is not shown")
-        if not tres:
-            self.ignored.update(["memory"] if cpus else ["CPUs", "memory"])
         amounts = {self._gpu: gpus * DEVICE, VCORE: cpus * DEVICE, MEMORY: int(tres.get("total_memory", 0))}
+        amounts |= {
+            name: own for name, own in gres_of_job(row, nodes, _tasks_of(row)).items() if name in self._resources
+        }
         return Resources({name: amount for name, amount in amounts.items() if amount})
 
-    def _other_gres(self, row: Row) -> set[str]:
-        names = {name for column in _PER_UNIT for name, _ in gres_of(row.get(column, ""))}
-        return {*names, *re.findall(r"gres/(\w+)", row.get("TRES_ALLOC", ""))} - {"gpu", "cpu", "gpumem", "gpuutil"}
-
     def _types_of(self, row: Row) -> frozenset[str]:
-        types = {kind for column in _PER_UNIT for name, kind in gres_of(row.get(column, "")) if name == "gpu"}
+        types = {kind for column in PER_UNIT for name, kind in gres_of(row.get(column, "")) if name == "gpu"}
         types.update(self._tres(row).get("gpu_model", "").split("|"))
         return frozenset(types - {""})
 
     def _rules_of(self, row: Row) -> Constraints:
-        return self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), self._types_of(row))
+        # Each node has at least one task.
+        of_each_node = other_gres(row.get("TRES_PER_NODE", "")) | other_gres(row.get("TRES_PER_TASK", ""))
+        gres = frozenset((name, of_each_node[name] or 1) for name in gres_of_job(row, 1, 1) if name in self._labels)
+        return self._rules(row.get("PARTITION", ""), row.get("FEATURES", ""), self._types_of(row), gres)
 
-    def _find_rules(self, partitions: str, features: str, types: frozenset[str]) -> Constraints:
+    def _find_rules(
+        self, partitions: str, features: str, types: frozenset[str], gres: frozenset[tuple[str, int]]
+    ) -> Constraints:
         if re.search(r"[\[\]()*]", features) or ("|" in features and re.search("[&,]", features)):
             raise NotModelled(f"the features {features}")
         if len(types) > 1:
@@ -276,9 +348,13 @@ class Requests:
             ),
             # We count the GPUs of a node together, so one with several types cannot serve a request for one of them.
             self._on_label(MODEL_LABEL, min(types, default=""), lambda own: types == own),
+            *(self._with_enough(name, least) for name, least in sorted(gres)),
         ]
         required = tuple(filter(None, terms))
         return Constraints(affinity_terms=(required,) if required else ())
+
+    def _with_enough(self, gres: str, least: int) -> Requirement | None:
+        return self._on_label(gres, str(least), lambda own: int(min(own)) >= least)
 
     def _on_label(self, key: str, asked: str, suits: Callable[[set[str]], bool]) -> Requirement | None:
         """A label has a list, such as the partitions of a node."""
@@ -291,7 +367,9 @@ class Requests:
         allowed = sorted(value for value in values if value and suits(set(value.lower().split(","))))
         if not allowed:
             is_mixed = key == MODEL_LABEL and any(asked in value.split(",") for value in values if value)
-            raise NotModelled(f"{key} {asked}, which no node has{' alone' if is_mixed else ''}")
+            if is_mixed:
+                raise NotModelled(f"{key} {asked} on a node with several types")
+            raise NoSuchNode(f"{key} {asked}, which no node has")
         return (
             None
             if len(allowed) == len(values)
@@ -300,6 +378,17 @@ class Requests:
 
     def _find_sizes(self, rules: Constraints) -> list[Resources]:
         return list({node.capacity for node in self._kinds if node.why_not_selected(rules) is None})
+
+
+def exclusive_to(row: Row) -> str:
+    """Return ``user`` for a job with ``--exclusive=user``, and so on, or else the empty string."""
+    return min(_OWNERS.intersection([row.get("OVER_SUBSCRIBE"), row.get("EXCLUSIVE")]), default="").lower()
+
+
+def _least_free_memory(table: NodeTable, rules: Constraints) -> int:
+    nodes = (node for node in table.nodes if node.schedulable and node.why_not_selected(rules) is None)
+    used = {name: use.used.get(MEMORY, 0) for name, use in table.use.items()}
+    return min((node.capacity.amount(MEMORY) - used.get(node.name, 0) for node in nodes), default=0)
 
 
 def _gpus_of(row: Row, column: str) -> int:
@@ -314,7 +403,7 @@ def _cpus_of_whole_node(sizes: Sequence[Resources]) -> int:
     """An exclusive job gets all CPUs of its nodes."""
     cpus = {size.amount(VCORE) for size in sizes}
     if len(cpus) != 1 or not max(cpus):
-        raise NotModelled("whole nodes, whose CPUs differ or are not stated")
+        raise NeedsIdleNodes("whole nodes among nodes of unequal or unknown CPUs")
     return max(cpus)
 
 

@@ -36,12 +36,13 @@ _NODE_WORDS: Final = {
     NodeState.FULL: "alloc(ated)?|full",
     NodeState.CLOSED: "down|off(line)?|drain(ed|ing)?|drng|cordon(ed)?|(scheduling)?disabled|unschedulable|notready"
     "|unhealthy|unavailable|inactive|broken|dead|error|fail(ed|ing|g)?|maint(enance)?|repair|resv|reserved|blocked"
-    "|block|inval(id(reg)?)?|future|futr|unk(nown)?|not?respond(ing)?|(re)?boot(requested|issued)?|poweringdown"
+    "|block|inval(id(reg)?)?|future|futr|unk(nown)?|not?respond(ing)?|(re)?boot(issued)?|poweringdown"
     "|powringdn|ext(ernal)?",
 }
-_CLOSING_MARKS: Final = "*$@^%"
+_CLOSING_MARKS: Final = "*$^%"
 """Slurm's marks of a node that does not respond, is in maintenance, reboots or is powering down."""
-_OTHER_MARKS: Final = "~#!-+"
+_OTHER_MARKS: Final = "~#!-+@"
+_REBOOT_REQUESTED: Final = "rebootrequested"
 _JOB_WORDS: Final = {
     JobState.WAITING: "pd|pend(ing)?|wait(ing)?|queu(ed|ing|eing)|q|submitted|new|rq|requeued|rf|requeuefed",
     JobState.HELD: "h|held|(on)?hold|blocked|rh|requeuehold|rd|resvdelhold|se|specialexit",
@@ -57,13 +58,16 @@ _JOB_WORDS: Final = {
 def node_state(text: str) -> NodeState | None:
     """Return None if a word is unknown."""
     states = [NodeState.CLOSED if set(text) & set(_CLOSING_MARKS) else NodeState.OPEN]
-    for word in filter(None, map(_letters, re.split("[+,/]", text))):
+    words = list(filter(None, map(_letters, re.split("[+,/]", text))))
+    awaits_reboot = "@" in text or _REBOOT_REQUESTED in words
+    for word in (word for word in words if word != _REBOOT_REQUESTED):
         word = word.rstrip(_CLOSING_MARKS + _OTHER_MARKS)
-        state = next((state for state, words in _NODE_WORDS.items() if re.fullmatch(words, word)), None)
+        state = next((state for state, known in _NODE_WORDS.items() if re.fullmatch(known, word)), None)
         if state is None:
             return None
         states.append(state)
-    return max(states)
+    # A node reboots as soon as it is idle, and takes jobs until then. To prevent that, Slurm adds the state DRAIN.
+    return NodeState.CLOSED if awaits_reboot and max(states) < NodeState.BUSY else max(states)
 
 
 @functools.lru_cache(maxsize=256)

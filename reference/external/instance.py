@@ -13,6 +13,7 @@ from reference.errors import InputError
 from reference.external.calls import call_user_code
 from reference.external.deltas import Delta, difference, patched
 from reference.external.files import Hosted, Remote
+from reference.external.gpu_names import check_gpu_name
 from reference.external.imports import Local
 from reference.external.messages import Portable
 from reference.external.program import Process, Program
@@ -130,6 +131,12 @@ class Instance:
             returned = self._decide(_with_own_labels(cluster), context)
             return dict(returned.items()) if isinstance(returned, Mapping) else returned  # its methods may be lazy
 
+        if self._decide is None and not options:  # an option may give the name
+            check = partial(check_gpu_name, self._name, cluster=cluster)
+            if isinstance(target, Local):
+                target.apply(check)
+            else:
+                check(target)
         run = partial(target.apply, call) if isinstance(target, Local) else partial(call, target)
         return to_result(self._name, cluster, call_user_code(self._name, run, seconds, hint))
 

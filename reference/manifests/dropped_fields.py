@@ -10,7 +10,8 @@ import difflib
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
+from reference.errors import is_typo
 from reference.manifests.core.templates import mapping_at, section
 from reference.parsing.document import Field
 
@@ -39,6 +40,10 @@ _NESTED: Final = frozenset(
     """.split()  # noqa: SIM905 - a table of words
 )
 """Other members of metadata, affinity and the like, which a wrong indentation moves up."""
+_MAY_HELP: Final = (
+    _METADATA | _OF_A_ROLE | {"metadata", "minMember", "priorityClassName", "queue", "spec", "tolerations"}
+)
+"""With one of these, a gang that waits might start."""
 _SIMILAR: Final = 0.85  # float: a similarity of names
 
 
@@ -46,7 +51,8 @@ def dropped(path: str, key: str, valid: Collection[str]) -> Caveat:
     """Return the caveat about a field that has no effect."""
     hint = f" (did you mean {meant}?)" if (meant := likely_meant(key, valid)) else ""
     text = f"{path}.{key} is no field there{hint}: the API server drops it, or refuses it under strict validation"
-    return Caveat(f"{path}.{key}", text, is_about_input=True)
+    effects = Effect.BLOCKS | Effect.ADMITS if (meant or key) in _MAY_HELP else Effect.BLOCKS
+    return Caveat(f"{path}.{key}", text, effects=effects, is_about_input=True)
 
 
 def is_mistake(key: str, valid: Collection[str], elsewhere: Collection[str]) -> bool:
@@ -59,7 +65,8 @@ def is_mistake(key: str, valid: Collection[str], elsewhere: Collection[str]) -> 
 def likely_meant(key: str, valid: Collection[str]) -> str:
     """Return the name that ``key`` misspells, or "". A longer name, such as ``priorityClassRef``, is how APIs grow."""
     names = {each.lower(): each for each in valid if each not in key or len(key) <= len(each) + 1}
-    return next((names[each] for each in difflib.get_close_matches(key.lower(), names, 1, _SIMILAR)), "")
+    typos = [name for name in names if is_typo(key.lower(), name)]
+    return next((names[each] for each in typos or difflib.get_close_matches(key.lower(), names, 1, _SIMILAR)), "")
 
 
 def dropped_in_pod(pod: Field, elsewhere: Collection[str]) -> Iterator[Caveat]:
@@ -78,6 +85,7 @@ def dropped_in_pod(pod: Field, elsewhere: Collection[str]) -> Iterator[Caveat]:
 
 def misspelt_in_workload(obj: Field) -> Iterator[Caveat]:
     """Yield the misspellings in the metadata, and beside the pod template of each role."""
+    yield from _misspelt("object", obj.mapping(), _OBJECT)
     yield from _misspelt("metadata", mapping_at(obj, "metadata"), _METADATA)
     for key, value in mapping_at(obj, "spec").items():
         for role in _roles_in(value):

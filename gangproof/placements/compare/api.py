@@ -8,7 +8,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof.inputs.job_table import Nodes, Table, objectives_for, with_table
+from gangproof.inputs.job_table import objectives_for, with_table
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, JobTable, asks_ray, paths_of, reading
 from gangproof.inputs.setups import Setups
 from gangproof.placements.compare.contenders import chosen_policies, listed_policies, ray_configs, rows_of

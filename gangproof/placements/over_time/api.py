@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from gangproof.inputs.job_table import Nodes
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import CONFIG
-from gangproof.inputs.simulation_input import SimulationInput, input_files, read_inputs
+from gangproof.inputs.simulation_input import Jobs, SimulationInput, input_files, read_inputs
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.over_time.result import (
     ComparedOverTime,
@@ -38,7 +38,6 @@ from gangproof.runtime.progress import counting, shows_progress
 from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
 from reference.framework.registry import is_external
-from reference.simulation import Workload
 from reference.simulation.job_table import COLUMNS, job_rows
 
 MAX_SEEDS = 10_000
@@ -46,10 +45,10 @@ MAX_SEEDS = 10_000
 
 @shows_progress(counting("runs"))
 def compare_over_time(
-    cluster: Input | None = None,
+    cluster: Input | Table | None = None,
     policies: PolicyLike | Iterable[PolicyWithOptions] | None = None,
     *,
-    trace: StrPath | Workload | None = None,
+    trace: Jobs | None = None,
     settings: StrPath | None = None,
     seed: int = 0,
     seeds: int = 1,

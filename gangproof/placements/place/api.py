@@ -11,7 +11,8 @@ from typing import Any
 import solver_placement
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
-from gangproof.inputs.job_table import Nodes, Table, objectives_for, with_table
+from gangproof.inputs.job_table import objectives_for, with_table
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, reading
 from gangproof.output.answer import Json
 from gangproof.placements.compare.new_nodes import Launches

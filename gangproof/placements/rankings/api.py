@@ -10,7 +10,8 @@ from fractions import Fraction
 from pathlib import Path
 
 from gangproof.analysis.start_status import doubts_of, statuses_in_run
-from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
+from gangproof.inputs.job_table import policy_for, with_table
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups
 from gangproof.inputs.simulation_input import input_files

@@ -12,7 +12,8 @@ from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_
 from gangproof.analysis.start_status import doubts_of, statuses_in_run, timeouts_of
 from gangproof.inputs.about import AboutCluster
 from gangproof.inputs.gang_rows import gang_rows
-from gangproof.inputs.job_table import Nodes, Table, policy_for, with_table
+from gangproof.inputs.job_table import policy_for, with_table
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import RAY, Input, asks_ray, paths_of, policy_name, reading
 from gangproof.inputs.setups import CONFIG, Setups, without_config
 from gangproof.inputs.usage import Usage, usage

@@ -15,11 +15,11 @@ from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.inputs.about import AboutCluster
-from gangproof.inputs.job_table import Nodes
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, policy_name
 from gangproof.inputs.node_reading import file_of
 from gangproof.inputs.setups import unread_settings, without_config
-from gangproof.inputs.simulation_input import SimulationInput, input_files, read_input, trace_warnings
+from gangproof.inputs.simulation_input import Jobs, SimulationInput, input_files, read_input
 from gangproof.output.answer import Json
 from gangproof.output.spreadsheet import csv_lines
 from gangproof.placements.policy_grid import one_setting
@@ -58,6 +58,7 @@ from reference.simulation.settings_file import SettingsFile
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
 from reference.simulation.templates import Templates, WorkloadKind, split_kind
 from reference.simulation.traces import generate
+from reference.simulation.traces.fit import trace_warnings
 
 OPTIMAL: Final = "optimal"
 OVER_TIME: Final = (*BASELINES, OPTIMAL)
@@ -134,11 +135,11 @@ class Choice:
 @with_checked_limits
 @shows_progress(counting("jobs"))
 def simulate_cluster(
-    cluster: Input | None = None,
+    cluster: Input | Table | None = None,
     policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
-    trace: StrPath | Workload | None = None,
+    trace: Jobs | None = None,
     order: str = "fifo",
     strict: bool = False,
     seed: int = 0,

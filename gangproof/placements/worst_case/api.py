@@ -9,7 +9,8 @@ from fractions import Fraction
 from pathlib import Path
 
 from gangproof.inputs.about import AboutCluster
-from gangproof.inputs.job_table import Nodes, Table, objectives_for, policy_for, with_table
+from gangproof.inputs.job_table import objectives_for, policy_for, with_table
+from gangproof.inputs.kinds import Nodes, Table
 from gangproof.inputs.loading import Input, reading
 from gangproof.inputs.setups import Setups, unread_settings, without_config
 from gangproof.inputs.simulation_input import input_files

@@ -23,6 +23,7 @@ from reference.manifests.core.templates import (
     section,
     text_at,
 )
+from reference.manifests.dropped_fields import likely_meant
 from reference.manifests.workloads.base import (
     EVICTION_CODES,
     GangRequest,
@@ -55,6 +56,8 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
     for task in tasks:
         if task.get("replicas") is None and not is_stored(obj.field):
+            if typo := next((key for key in task.mapping() if likely_meant(key, ["replicas"])), None):
+                raise task.invalid(f"a task has no field {typo}, and without replicas it has no pods")
             index.notices.add(task, "a task without replicas has no pods")
     minimum = _min_available(spec, pod_sets)
     resources = min_resources(pod_sets, minimum, index, stated_requests)

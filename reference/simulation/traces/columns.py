@@ -14,7 +14,15 @@ from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
 from reference.simulation.traces import values
-from reference.simulation.traces.rows import Converted, Row, Submission, convert, prepare_waiting_job, whole_row
+from reference.simulation.traces.rows import (
+    NO_REQUEST,
+    Converted,
+    Row,
+    Submission,
+    convert,
+    prepare_waiting_job,
+    whole_row,
+)
 from reference.simulation.traces.swf import is_swf, swf_lines
 from reference.simulation.traces.values import MEMORY_UNITS, PROCESSOR_UNITS, TIME_UNITS, NoJob
 
@@ -48,6 +56,10 @@ class Layout:
     is_sorted: bool = False
     """Whether the jobs are numbered in order of arrival, instead of file order."""
     task_group: str = "workers"
+    is_log: bool = True
+    """Whether a row that cannot be a job is skipped. Otherwise it is an error."""
+    keeps_queues: bool = False
+    """Whether the jobs may name queues that the cluster does not have."""
 
 
 def parse_columns(given: Mapping[str, str], *, needs_times: bool = True) -> dict[str, Column]:
@@ -84,7 +96,13 @@ def find_header(text: str, names: Collection[str]) -> tables.Header:
 
 
 def read_mapped(
-    file: str, text: str, cluster: Cluster, given: Mapping[str, str], *, reads_times: bool = True
+    file: str,
+    text: str,
+    cluster: Cluster,
+    given: Mapping[str, str],
+    *,
+    reads_times: bool = True,
+    has_queues: bool = True,
 ) -> Converted:
     """Read a table by a user's mapping. A table without a header has the columns 1, 2 and so on. Raises InputError."""
     columns = parse_columns(given, needs_times=reads_times)
@@ -106,6 +124,7 @@ def read_mapped(
         expected = f"a table with {', '.join(map(repr, missing))}"
         raise InputError(f"the columns {shorten(found)!r}", expected, file, max(head.line, 1))
     layout = Layout(columns) if reads_times else _layout_of_waiting_jobs(columns)
+    layout = replace(layout, keeps_queues=not has_queues)
     read = read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
     unread = [name for name in head.columns if name and name not in names]
     if reads_times or not unread:
@@ -124,7 +143,7 @@ def _layout_of_waiting_jobs(columns: Mapping[str, Column]) -> Layout:
         if field in _AMOUNTS
     }
     members = columns["members"].name if "members" in columns else ""
-    return Layout(columns, partial(prepare_waiting_job, requests=requests, members=members))
+    return Layout(columns, partial(prepare_waiting_job, requests=requests, members=members), is_log=False)
 
 
 def read_layout(
@@ -140,7 +159,16 @@ def read_layout(
             layout.prepare(row)
         return _submission(row, layout.columns, gangs)
 
-    found = convert(file, rows, read, cluster, has_dates=layout.has_dates, is_sorted=layout.is_sorted)
+    found = convert(
+        file,
+        rows,
+        read,
+        cluster,
+        has_dates=layout.has_dates,
+        is_sorted=layout.is_sorted,
+        is_log=layout.is_log,
+        keeps_queues=layout.keeps_queues,
+    )
     if missing := sorted(gangs.missing_models):
         note = f"no node has the GPU model {sample(missing)}, so the jobs that ask for it never start"
         if not gangs.models:
@@ -198,7 +226,7 @@ class _Gangs:
             if field in cells:
                 asked[field] = values.amount(cells[field], columns[field].name, units[columns[field].unit])
         if not any(asked.values()):
-            raise NoJob("it asks for no resources")
+            raise NoJob(NO_REQUEST)
         if "members" in cells:
             members = values.count(cells["members"], columns["members"].name, 1)
         elif any(field in cells for field in _PER_MEMBER):

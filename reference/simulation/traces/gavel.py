@@ -16,7 +16,7 @@ from reference.manifests.quantity import INT64_MAX
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.traces.rows import Converted, Submission, convert
 from reference.simulation.traces.throughputs import Throughputs
-from reference.simulation.traces.values import NoJob, count, thousandths
+from reference.simulation.traces.values import Unreadable, count, thousandths
 
 COLUMNS = ("job_type", "steps", "arrival", "scale_factor")
 _PUBLISHED = (
@@ -24,6 +24,7 @@ _PUBLISHED = (
     "job_type command directory steps_flag needs_data steps scale_factor weight slo arrival",
 )
 """The columns in Gavel's folders ``msr`` and ``physical_cluster``."""
+_NUMBER = re.compile(r"[0-9][0-9.eE+-]*")
 
 
 def is_gavel(text: str) -> bool:
@@ -36,7 +37,9 @@ def _columns(text: str) -> tuple[str, ...] | None:
     for columns in map(str.split, _PUBLISHED):
         if len(cells) == len(columns) and cells[columns.index("steps_flag")].startswith("-"):
             return tuple(columns)
-    return COLUMNS if len(cells) == len(COLUMNS) else None
+    # Any other header, or any other text, makes it a table of another kind.
+    is_job = len(cells) == len(COLUMNS) and all(_NUMBER.fullmatch(cell.strip()) for cell in cells[1:])
+    return COLUMNS if is_job or tuple(map(str.strip, cells)) == COLUMNS else None
 
 
 def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Throughputs | int) -> Converted:
@@ -53,12 +56,12 @@ def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Through
     def read(cells: tuple[str, ...]) -> Submission:
         name = next(names)
         if len(cells) != len(columns):
-            raise NoJob(f"it does not have {len(columns)} values with tabs between them")
+            raise Unreadable(f"it does not have {len(columns)} values with tabs between them")
         row = dict(zip(columns, cells, strict=True))
         steps, workers = count(row["steps"], "steps", 1), count(row["scale_factor"], "scale_factor", 1)
         rate = throughputs.get((row["job_type"], workers)) if isinstance(throughputs, Mapping) else throughputs
         if not rate:
-            raise NoJob("the table has no throughput for its type and size", f"{row['job_type']} x {workers}")
+            raise Unreadable("the table has no throughput for its type and size", f"{row['job_type']} x {workers}")
         gang = gangs.setdefault(workers, (TaskGroup("workers", workers, request),))
         # Arrivals are rounded down to milliseconds.
         arrival = thousandths(re.sub(r"(\.[0-9]{3})[0-9]+$", r"\1", row["arrival"]), "arrival")

@@ -12,7 +12,7 @@ from reference.manifests.openb import POD_COLUMNS
 from reference.parsing import tables
 from reference.simulation.traces.columns import Column, Layout, read_layout
 from reference.simulation.traces.rows import Converted, Row
-from reference.simulation.traces.values import NoJob, count, instant, thousandths
+from reference.simulation.traces.values import NoJob, Unreadable, count, instant, thousandths
 
 _HELIOS: Final = {
     "name": Column("job_id"),
@@ -106,7 +106,7 @@ def read_openb_pods(file: str, text: str, cluster: Cluster) -> Converted:
         if lifetime < 0:
             raise NoJob(f"deletion_time is before {start}")
         if gpus and not (share == DEVICE or (gpus == 1 and 0 < share < DEVICE)):
-            raise NoJob("gpu_milli is neither 1000 nor a share of one GPU", str(share))
+            raise Unreadable("gpu_milli is neither 1000 nor a share of one GPU", str(share))
         if row.get("scheduled_time") == "":
             never_bound.append(row["name"])
         row.update(lifetime=str(max(lifetime, 1)), gpu_milli=str(gpus * share))

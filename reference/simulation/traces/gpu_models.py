@@ -80,5 +80,5 @@ def _words(model: str) -> set[str]:
 
 
 def _models_in(cell: str) -> set[str]:
-    models = (model.strip() for model in cell.lower().split("|"))
+    models = (model.strip() for model in re.split("[|,]", cell.lower()))
     return {model for model in models if not is_unknown(model) and model != "any"}

@@ -11,6 +11,7 @@ from collections.abc import Collection, Sequence
 from typing import Final
 
 from reference.cluster import MEMORY, VCORE
+from reference.errors import is_typo
 from reference.manifests.quantity import is_gpu
 
 _RESOURCE_WORDS: Final = {
@@ -23,6 +24,9 @@ _COUNT: Final = re.compile(
     r"count|quantity|qty|(gang|world)size"
     r"|(n|num|numberof)?(pods?|replicas?|workers?|members?|nodes|instances|tasks|machines|servers)"
     r"|(pod|replica|worker|member|node|instance|task)s?(count|num)"
+)
+_OTHER_WORDS: Final = frozenset(
+    {"arrival_ns", "arrival_us", "duration_ns", "duration_us", "mode", "node", "queued", "stat", "stats"}
 )
 
 
@@ -39,6 +43,12 @@ def is_like_count(column: str) -> bool:
 def resource_column_like(column: str) -> str | None:
     """Return the usual column of the resource that this one seems to hold."""
     return next((usual for usual, words in _RESOURCE_WORDS.items() if re.search(words, column.lower())), None)
+
+
+def misspelt(column: str, names: Collection[str]) -> str | None:
+    """Return the name that the column was probably meant to have."""
+    word = column.lower()
+    return None if word in _OTHER_WORDS else min((name for name in names if is_typo(word, name)), default=None)
 
 
 def resource_columns(resources: Collection[str]) -> set[str]:

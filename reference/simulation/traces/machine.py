@@ -19,6 +19,8 @@ from reference.simulation.traces.read import Trace
 
 EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
 MAX_NODES: Final = 100_000
+_DEVICE: Final = re.compile(r"gpu|(gres|[\w-]+(\.[\w-]+)+)/.+")
+"""Such as ``gpu``, ``example.com/fpga`` or Slurm's ``gres/nvme``."""
 _SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
 
 
@@ -89,16 +91,20 @@ def node_with(capacity: Mapping[str, int], labels: Mapping[str, str]) -> Node:
 
 
 def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
-    """Remove the requests for resources that the nodes do not name, and the jobs that ask for nothing else."""
+    """Remove the requests for resources that the nodes do not name, and the jobs that ask for nothing else.
+
+    Every node has CPUs and memory, so nodes that state none do not limit them. Nodes that state no device have none.
+    """
     named = {name for node in cluster.nodes for name in node.capacity}
     named.update(name for change in trace.workload.node_changes if change.node for name in change.node.capacity)
     gangs = trace.workload.gangs()
     others = {name for app in gangs for g in app.task_groups for name, asked in g.min_resource.items() if asked} - named
+    others = {name for name in others if not _DEVICE.fullmatch(name)}
     if not others:
         return trace
 
     def reduced(group: TaskGroup) -> TaskGroup:
-        return replace(group, min_resource=Resources({n: a for n, a in group.min_resource.items() if n in named}))
+        return replace(group, min_resource=Resources({n: a for n, a in group.min_resource.items() if n not in others}))
 
     groups = {id(app.task_groups): tuple(map(reduced, app.task_groups)) for app in gangs}
     kept = {key: own for key, own in groups.items() if not all(group.min_resource.is_zero() for group in own)}
@@ -117,6 +123,5 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
     if skipped:
         note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
     warnings = (*trace.warnings, InputWarning(note, file))
-    return Trace(
-        replace(trace.workload, jobs=jobs), warnings, skipped=trace.skipped + skipped, has_cards=trace.has_cards
-    )
+    workload = replace(trace.workload, jobs=jobs)
+    return Trace(workload, warnings, skipped=trace.skipped + skipped, has_cards=trace.has_cards, caveats=trace.caveats)

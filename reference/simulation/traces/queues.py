@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from itertools import cycle
 
-from reference.cluster import Cluster
+from reference.cluster import Cluster, Queue, QueueTree
 from reference.errors import InputError, sample
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
+from reference.simulation.workload import Workload
 
 
 def leaves_for(cluster: Cluster) -> tuple[str, ...]:
@@ -37,6 +39,20 @@ def leaves_by_name(cluster: Cluster) -> dict[str, str]:
         **_unambiguous(local),
         **{leaf.lower(): leaf for leaf in leaves},
     }
+
+
+def with_queues_of(workload: Workload, cluster: Cluster) -> Cluster:
+    """Give the root a leaf without limits for each queue that only the jobs name."""
+    names = {job.application.queue for job in workload.jobs} - {queue.name for queue in cluster.queues}
+    if not names:
+        return cluster
+    root = cluster.queues.root
+    return replace(cluster, queues=QueueTree(replace(root, children=(*root.children, *map(Queue, sorted(names))))))
+
+
+def new_leaf(name: str) -> str:
+    """Return the full name of the leaf for a queue that the cluster does not declare."""
+    return "root." + name.removeprefix("root.").replace(".", "_")
 
 
 def _unambiguous(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:

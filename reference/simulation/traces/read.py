@@ -7,9 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.errors import InputError, InputWarning, sample
-from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
 from reference.parsing.archives import is_archive, members
 from reference.parsing.document import Field, ManifestError, json_field
 from reference.parsing.files import decode, read_bytes
@@ -18,7 +17,7 @@ from reference.simulation.traces.columns import read_mapped
 from reference.simulation.traces.gavel import is_gavel, read_gavel_with
 from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
-from reference.simulation.traces.queues import leaves_by_name
+from reference.simulation.traces.queues import leaves_by_name, new_leaf, with_queues_of
 from reference.simulation.traces.rows import Converted, Skipped
 from reference.simulation.traces.slurm import is_sacct, is_sacct_without_header, missing_header, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
@@ -43,6 +42,8 @@ class Trace:
     """Whether the format says that a fraction of a GPU is a share of one card."""
     lines: tuple[int, ...] = field(default=(), kw_only=True)
     """The line of each job, if the format is a table."""
+    caveats: tuple[Caveat, ...] = field(default=(), kw_only=True)
+    """They are about the rows that may be jobs, but cannot be read."""
 
     def error(self, problem: Problem, file: str) -> InputError:
         """Return the error for ``problem``, with its position in the file."""
@@ -86,20 +87,21 @@ def parse_trace(
 
     Without ``reads_times``, gangproof's own table and one with ``columns`` need no times, and any are ignored.
     Without ``has_queues``, the nodes come without a cluster that could declare a queue, so a table may name any.
+    ``with_queues_of`` then adds those to the cluster.
     """
     if throughputs is not None and (columns or not is_gavel(text)):
         raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
     with collector_paused():
         if columns:
-            trace = _converted(read_mapped(file, text, cluster, columns, reads_times=reads_times), has_cards=True)
+            found = read_mapped(file, text, cluster, columns, reads_times=reads_times, has_queues=has_queues)
+            trace = _converted(found, has_cards=True)
         elif throughputs is None:
             trace = _read(file, text, cluster, steps_per_second, reads_times=reads_times)
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
-    trace = replace(
-        trace, workload=_in_leaf_queues(trace.workload, cluster, takes_any=bool(trace.rows) and not has_queues)
-    )
-    for problem in trace.workload.problems(cluster):
+    takes_any = not has_queues and bool(trace.rows or columns)
+    trace = replace(trace, workload=_in_leaf_queues(trace.workload, cluster, takes_any=takes_any))
+    for problem in trace.workload.problems(with_queues_of(trace.workload, cluster) if takes_any else cluster):
         raise trace.error(problem, file)
     gangs = trace.workload.gangs() if any(node.taints for node in cluster.nodes) else ()
     pods = {(g.pod_resource, g.constraints): app for app in gangs for g in app.task_groups}
@@ -120,7 +122,7 @@ def _in_leaf_queues(workload: Workload, cluster: Cluster, *, takes_any: bool) ->
         queue = job.application.queue
         if queue in leaves:
             return job
-        leaf = named.get(queue.lower(), DEFAULT_QUEUE if takes_any else queue)
+        leaf = named.get(queue.lower(), new_leaf(queue) if takes_any else queue)
         return replace(job, application=replace(job.application, queue=leaf))
 
     return replace(workload, jobs=tuple(map(resolved, workload.jobs)))
@@ -150,7 +152,14 @@ def is_trace(text: str) -> bool:
 
 
 def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
-    return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards, lines=found.lines)
+    return Trace(
+        found.workload,
+        found.warnings,
+        skipped=found.skipped,
+        has_cards=has_cards,
+        lines=found.lines,
+        caveats=found.caveats,
+    )
 
 
 def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, reads_times: bool) -> Trace:
@@ -160,10 +169,11 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, read
     if is_openb(text):
         return _converted(read_openb_pods(file, text, cluster), has_cards=True)
     if is_table(text) or not (reads_times or is_trace(text)):
-        skipped = Skipped(file)
+        skipped = Skipped(file, is_log=reads_times)
         workload, warnings, rows = read_table(file, text, cluster, skipped, reads_times=reads_times)
         lines = tuple(at.line for row in rows if (at := row.document.nearest(())))
-        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total(), lines=lines)
+        caveats = skipped.caveats(len(rows))
+        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total(), lines=lines, caveats=caveats)
     if is_helios(text):
         return _converted(read_helios(file, text, cluster))
     if is_spot(text):

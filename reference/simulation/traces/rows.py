@@ -5,16 +5,26 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import TypeVar
+from typing import Final, TypeVar
 
-from reference.cluster import Application, Cluster, TaskGroup
+from reference.cluster import Application, Caveat, Cluster, Effect, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
 from reference.simulation.traces.queues import leaves_by_name, round_robin_queues, unknown_queues_text
-from reference.simulation.traces.values import Ambiguous, NoJob, Unit, refuse_grouped_digits, refuse_unit, without_unit
+from reference.simulation.traces.values import (
+    Ambiguous,
+    NoJob,
+    Unit,
+    Unreadable,
+    refuse_grouped_digits,
+    refuse_unit,
+    without_unit,
+)
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
 Row = dict[str, str]
+UNREADABLE_ROWS: Final = "unreadable rows"
+NO_REQUEST: Final = "it asks for no resources"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,24 +49,34 @@ class Converted:
     skipped: int
     lines: tuple[int, ...] = ()
     """The line of each job."""
+    caveats: tuple[Caveat, ...] = ()
 
     def with_warning(self, text: str, file: str) -> Converted:
         """Return the same with one more warning."""
         return replace(self, warnings=(*self.warnings, InputWarning(text, file)))
 
+    def with_assumption(self, text: str, file: str) -> Converted:
+        """Return the same with a way in which the jobs differ from those of the log. The answer lists it."""
+        caveat = Caveat("trace", text, effects=Effect.NONE)
+        return replace(self.with_warning(text, file), caveats=(*self.caveats, caveat))
+
 
 class Skipped:
-    """Counts the rows of a file that cannot be jobs, by cause."""
+    """Counts the rows of a log that cannot be jobs, by cause. Unless it ``is_log``, each row must be a job."""
 
-    def __init__(self, file: str) -> None:
+    def __init__(self, file: str, *, is_log: bool = True) -> None:
         self._file, self.causes = file, Counter[str]()
+        self._is_log = is_log
+        self._unreadable: set[str] = set()
         self._first: dict[str, tuple[int, str]] = {}
 
     def add(self, line: int, error: NoJob) -> None:
-        """Count a row. Raises InputError if its value is ambiguous."""
+        """Count a row. Raises InputError if it must not be skipped."""
         text = error.cause if error.example is None else f"{error.cause} (found {shorten(error.example)!r})"
-        if isinstance(error, Ambiguous):
+        if isinstance(error, Ambiguous) or not (self._is_log or error.cause == NO_REQUEST):
             raise InputError(text, "", self._file, line) from None
+        if isinstance(error, Unreadable):
+            self._unreadable.add(error.cause)
         self.causes[error.cause] += 1
         self._first.setdefault(error.cause, (line, text))
 
@@ -66,17 +86,23 @@ class Skipped:
             [(commonest, _)] = self.causes.most_common(1)
             line, text = self._first[commonest]
             raise InputError(f"no row can be a job: {text}", "", self._file, line)
-        total = jobs + self.causes.total()
-        return tuple(
-            InputWarning(f"skipped {self.causes[cause]:,} of {total:,} rows, this one first: {text}", self._file, line)
-            for cause, (line, text) in self._first.items()
-        )
+        return tuple(self._warning(cause, jobs) for cause in self.causes)
+
+    def caveats(self, jobs: int) -> tuple[Caveat, ...]:
+        """Return a caveat for each cause whose rows may be jobs."""
+        texts = (str(self._warning(cause, jobs)) for cause in self.causes if cause in self._unreadable)
+        return tuple(Caveat(UNREADABLE_ROWS, text, is_about_input=True) for text in texts)
+
+    def _warning(self, cause: str, jobs: int) -> InputWarning:
+        line, text = self._first[cause]
+        share = f"{self.causes[cause]:,} of {jobs + self.causes.total():,} rows"
+        return InputWarning(f"skipped {share}, this one first: {text}", self._file, line)
 
 
 def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
     """Check a result of ``tables.records``, whose columns ``numbers`` are numeric. Raises NoJob."""
     if isinstance(record, int):
-        raise NoJob("it has another number of values than the header")
+        raise Unreadable("it has another number of values than the header")
     if delimiter == ";":  # the locales that use semicolons write a thousand as 1.000
         for column in numbers:
             refuse_grouped_digits(record.get(column, ""), column)
@@ -105,11 +131,16 @@ def convert(
     *,
     has_dates: bool = False,
     is_sorted: bool = False,
+    is_log: bool = True,
+    keeps_queues: bool = False,
 ) -> Converted:
-    """Return the jobs of the numbered ``rows``. With dates, time starts at the first. Raises InputError for no job."""
+    """Return the jobs of the numbered ``rows``. With dates, time starts at the first. Raises InputError for no job.
+
+    With ``keeps_queues``, a job's queue is the text of its row, which the cluster need not have.
+    """
     found: dict[str, Submission] = {}
     lines: dict[str, int] = {}
-    skipped, repeats = Skipped(file), []
+    skipped, repeats = Skipped(file, is_log=is_log), []
     for line, row in rows:
         try:
             job = read(row)
@@ -133,15 +164,21 @@ def convert(
     others = round_robin_queues(cluster)
     tenants = {job.tenant for job in found.values() if job.tenant}
     unknown = {tenant for tenant in tenants if tenant.lower() not in named}
-    if unknown and (len(tenants) > 1 or _has_queue_rules(cluster)):
+    if unknown and not keeps_queues and (len(tenants) > 1 or _has_queue_rules(cluster)):
         warnings += (InputWarning(unknown_queues_text(unknown, cluster), file),)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
-        queue = named.get(job.tenant.lower()) or next(others)
+        queue = (job.tenant if keeps_queues else named.get(job.tenant.lower())) or next(others)
         application = Application(name, queue, job.task_groups, number, priority=job.priority)
         durations = (job.duration,) * len(job.task_groups)
         jobs.append(Job(application, job.arrival - start, durations, requested_ms=job.requested))
-    return Converted(Workload(tuple(jobs)), warnings, skipped.causes.total(), tuple(map(lines.__getitem__, found)))
+    return Converted(
+        Workload(tuple(jobs)),
+        warnings,
+        skipped=skipped.causes.total(),
+        lines=tuple(map(lines.__getitem__, found)),
+        caveats=skipped.caveats(len(found)),
+    )
 
 
 def _has_queue_rules(cluster: Cluster) -> bool:

@@ -17,7 +17,7 @@ from reference.parsing import tables
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
 from reference.simulation.traces.rows import Converted, Row
 from reference.simulation.traces.sacct_rows import sacct_records
-from reference.simulation.traces.values import NoJob, amount, count, is_unknown
+from reference.simulation.traces.values import NoJob, Unreadable, amount, count, is_unknown
 from reference.simulation.workload import Job, Workload
 
 SACCT: Final = (
@@ -118,13 +118,13 @@ def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
     found = read_layout(file, sacct_rows(file, text), Layout(rows.columns, rows.prepare), cluster, head.delimiter)
     lacking = "memory" if "AllocGRES" in head.columns else "GPUs or memory"
     if not has_tres:
-        found = found.with_warning(f"without the column AllocTRES, jobs ask for no {lacking}", file)
+        found = found.with_assumption(f"without the column AllocTRES, jobs ask for no {lacking}", file)
     elif rows.without_tres:
-        found = found.with_warning(
+        found = found.with_assumption(
             f"{rows.without_tres:,} jobs have an empty AllocTRES, and ask for no {lacking}", file
         )
     for note in rows.notes():
-        found = found.with_warning(note, file)
+        found = found.with_assumption(note, file)
     return replace(found, workload=Workload(_with_whole_jobs(found.workload.jobs)))
 
 
@@ -221,7 +221,7 @@ def tres_fields(text: str, column: str) -> Mapping[str, str]:
         name.strip(): value.strip() for name, _, value in (each.partition("=") for each in text.lower().split(","))
     }
     if not all(given.values()):
-        raise NoJob(f"{column} is not a list such as cpu=8,node=1", text)
+        raise Unreadable(f"{column} is not a list such as cpu=8,node=1", text)
     # GPUs are listed in total, by type, or both.
     by_type = {name.partition(":")[2]: count(n, name) for name, n in given.items() if name.startswith("gres/gpu:")}
     given.setdefault("gres/gpu", str(sum(by_type.values())))

@@ -10,7 +10,7 @@ from typing import Final
 from reference.cluster import VCORE, Cluster, Resources, TaskGroup
 from reference.parsing import tables
 from reference.simulation.traces.rows import Converted, Submission, convert
-from reference.simulation.traces.values import NoJob, count, estimate, thousandths
+from reference.simulation.traces.values import NoJob, Unreadable, count, estimate, thousandths
 
 _FIELDS: Final = 18
 _JOB, _SUBMIT_TIME, _RUN_TIME, _ALLOCATED, _REQUESTED, _REQUESTED_TIME, _STATUS = 0, 1, 3, 4, 7, 8, 10
@@ -56,7 +56,7 @@ def read_swf(file: str, text: str, cluster: Cluster) -> Converted:
 
     def read(cells: list[str]) -> Submission:
         if len(cells) < _FIELDS:
-            raise NoJob(f"it does not have {_FIELDS} fields")
+            raise Unreadable(f"it does not have {_FIELDS} fields")
         if cells[_STATUS] not in _PARTIAL:
             return _job([cells])
         if cells[_JOB] in summarised or cells[_JOB] not in parts:
@@ -68,7 +68,7 @@ def read_swf(file: str, text: str, cluster: Cluster) -> Converted:
         found = found.with_warning(f"ignoring the fields after the first {_FIELDS}", file)
     if dependent:
         note = f"ignoring the field Preceding Job: {dependent:,} jobs do not wait for the end of another"
-        found = found.with_warning(note, file)
+        found = found.with_assumption(note, file)
     return found
 
 

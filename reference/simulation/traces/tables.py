@@ -27,6 +27,7 @@ from reference.simulation.traces.lookalikes import (
     is_amount,
     is_like_count,
     likely_mapping,
+    misspelt,
     resource_column_like,
     resource_columns,
 )
@@ -35,6 +36,7 @@ from reference.simulation.traces.rows import Row, Skipped, prepare_waiting_job, 
 from reference.simulation.traces.values import (
     Ambiguous,
     NoJob,
+    Unreadable,
     amount,
     count,
     estimate,
@@ -58,6 +60,9 @@ _WHOLE_UNITS = {
     "memory_mib": (MEMORY, 2**20),
 }
 
+_DECISIVE = (*_WHOLE_UNITS, *OPTIONAL, "nodes", "state")
+"""Without one of these columns, a table gives another answer."""
+
 _Sources = Mapping[str, tuple[str, int]]
 """For each time and resource, its column and the size of that column's unit."""
 
@@ -69,10 +74,10 @@ def is_table(text: str) -> bool:
 
 
 def read_table(
-    file: str, text: str, cluster: Cluster, skipped: Skipped | None = None, *, reads_times: bool = True
+    file: str, text: str, cluster: Cluster, skipped: Skipped, *, reads_times: bool = True
 ) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
     """Return the jobs in file order, warnings, and the row of each job. Raises InputError."""
-    skipped, queues = skipped or Skipped(file), round_robin_queues(cluster)
+    queues = round_robin_queues(cluster)
     head, sources, models, notes = _columns(file, text, cluster, reads_times=reads_times)
     numbers = ["members", *(column for column, _ in sources.values())]
     shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
@@ -86,7 +91,7 @@ def read_table(
         try:
             row = whole_row(record, numbers, head.delimiter)
             if not row.setdefault("name", f"job-{line - head.line}"):
-                raise NoJob("it has no name")
+                raise Unreadable("it has no name")
             arrival, duration = 0, 1
             if reads_times:
                 arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
@@ -127,6 +132,9 @@ def _columns(
     head = tables.header(text, known) if reads_times else _header_without_times(file, text, cluster, known)
     if {"cpu", VCORE} <= set(head.columns):
         raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
+    for column in head.columns:
+        if column not in known and (meant := misspelt(column, {*_DECISIVE} - {*head.columns})):
+            raise InputError(f"the column {column!r} is not read; name it {meant}, or remove it", "", file, head.line)
     notes: list[str] = []
     if models := model_column(file, text, head, cluster):
         known.append(models.name)
@@ -267,8 +275,8 @@ def _gang(row: Row, sources: _Sources, models: ModelColumn | None) -> Applicatio
     size = _whole(row, "members", 1, 1)
     least = _whole(row, "min_members", 1, size)
     if least > size:
-        raise NoJob("min_members is above members", row["min_members"])
-    keys = tuple(dict.fromkeys(row.get("topology", "").split()))
+        raise Unreadable("min_members is above members", row["min_members"])
+    keys = tuple(dict.fromkeys(_words(row, "topology")))
     near = (TopologyConstraint(keys),) if keys else ()
     rules = _constraints(row)
     if models and any(amount and is_gpu(name) for name, amount in asked.items()):
@@ -287,11 +295,16 @@ def _priority(row: Row) -> int:
 
 
 def _constraints(row: Row) -> Constraints:
-    pairs = [each.partition("=") for each in row.get("node_selector", "").split()]
+    pairs = [each.partition("=") for each in _words(row, "node_selector")]
     if not all(key and sign for key, sign, _ in pairs):
-        raise NoJob("node_selector is not labels such as pool=a100, with spaces between", row["node_selector"])
-    tolerations = tuple(Toleration(key, True) for key in row.get("tolerations", "").split())
+        raise Unreadable("node_selector is not labels such as pool=a100, with spaces between", row["node_selector"])
+    tolerations = tuple(Toleration(key, True) for key in _words(row, "tolerations"))
     return Constraints(tuple(sorted({(key, value) for key, _, value in pairs})), tolerations)
+
+
+def _words(row: Row, column: str) -> list[str]:
+    """No label or taint has a comma."""
+    return row.get(column, "").replace(",", " ").split()
 
 
 def _amount(row: Row, column: str, unit: int, least: int = 0) -> int:
@@ -307,5 +320,7 @@ def _whole(row: Row, column: str, least: int, default: int | None = None) -> int
         refuse_grouped_digits(text, column)
         if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
             raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
-        raise NoJob(f"{column} is not a whole number, {least} or more", text)
+        if number == 0 and column in _TIMES:
+            raise NoJob(f"{column} is 0")
+        raise Unreadable(f"{column} is not a whole number, {least} or more", text)
     return number

@@ -66,6 +66,10 @@ class NoJob(Exception):
         self.cause, self.example = cause, example
 
 
+class Unreadable(NoJob):
+    """A row may well be a job, but we cannot read it. An answer without it is in doubt."""
+
+
 class Ambiguous(NoJob):
     """A value has several readings. Leaving out such rows would drop real jobs, so the whole file is refused."""
 
@@ -121,14 +125,14 @@ def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
         if not is_number or "," in text:
             refuse_grouped_digits(text, what)
         if not is_number:
-            raise NoJob(f"{what} is unknown") if is_unknown(text) else NoJob(f"{what} is not a number", text)
+            raise NoJob(f"{what} is unknown") if is_unknown(text) else Unreadable(f"{what} is not a number", text)
         if (exact := Decimal(text.replace(",", "."))) < 0:
             raise NoJob(f"{what} is unknown", text)
         number = round(exact * unit)
     if number < least:
         raise NoJob(f"{what} is 0")
     if number > _MAX_AMOUNT:
-        raise NoJob(f"{what} is too large", text)
+        raise Unreadable(f"{what} is too large", text)
     return number
 
 
@@ -141,7 +145,7 @@ def count(text: str, what: str, least: int = 0) -> int:
     """Read a whole number. Raises NoJob."""
     whole, rest = divmod(amount(text, what, 1000, least), 1000)
     if rest:
-        raise NoJob(f"{what} is not a whole number", text)
+        raise Unreadable(f"{what} is not a whole number", text)
     return whole
 
 
@@ -154,7 +158,7 @@ def span(text: str, what: str, unit: str) -> int:
         return ((int(days) * 24 + int(hours)) * 60 + int(minutes)) * 60_000 + thousandths(seconds, what)
     if is_unknown(text):
         raise NoJob(f"{what} is unknown")
-    raise NoJob(f"{what} is not a length of time such as 1-02:30:00, and has no unit such as {what}:s", text)
+    raise Unreadable(f"{what} is not a length of time such as 1-02:30:00, and has no unit such as {what}:s", text)
 
 
 def estimate(text: str, what: str, unit: str) -> int | None:
@@ -174,7 +178,7 @@ def instant(text: str, what: str, unit: str, field: str = "arrival") -> int:
     if is_unknown(text):
         raise NoJob(f"{what} is unknown")
     if not unit and _NUMBER.fullmatch(text):  # some numbers are also ISO dates
-        raise NoJob(f"{what} is a number, but has no unit such as {what}:s", text)
+        raise Unreadable(f"{what} is a number, but has no unit such as {what}:s", text)
     try:
         time = datetime.strptime(text, unit) if unit else _date(text.removesuffix(" UTC"))
     except (ValueError, re.error):
@@ -182,8 +186,10 @@ def instant(text: str, what: str, unit: str, field: str = "arrival") -> int:
             raise Ambiguous(f"{what} does not have the format {unit}", text) from None
         if formats := _formats(text):
             choices = " or ".join(f"--column {shlex.quote(f'{field}={what}:{each}')}" for each in formats)
-            raise NoJob(f"{what} may begin with the day or the month; choose {choices}", text) from None
-        raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01; --column takes other formats", text) from None
+            raise Unreadable(f"{what} may begin with the day or the month; choose {choices}", text) from None
+        raise Unreadable(
+            f"{what} is not a time such as 2020-06-09 18:41:01; --column takes other formats", text
+        ) from None
     return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND
 
 

@@ -247,6 +247,82 @@ def test_a_reason_does_not_speak_of_a_pod_of_members(policy):
     assert "members" not in row["reason"]
 
 
+def test_a_header_decides_that_four_columns_with_tabs_are_no_gavel_trace(table):
+    text = "name,members,gpus,cpus\ntune,2,2,16\ntrain,1,8,64\n"
+    assert first_fit(table(text.replace(",", "\t"), "jobs.tsv")).snapshot == first_fit(table(text)).snapshot
+
+
+@pytest.mark.parametrize("cell", [pd.array(["n1", None, "n2"]), np.array(["n1", "n2"]), ("n1", "n2"), {"n1", "n2"}])
+def test_any_collection_lists_the_nodes_of_a_job(cell):
+    jobs = [{"name": "serve", "members": 2, "gpus": 6, "nodes": cell}, {"name": "train", "gpus": 8, "nodes": []}]
+    result = first_fit(jobs, [{"name": name, "gpus": 8} for name in ("n1", "n2")])
+    assert ({pod.node for pod in result.snapshot.running}, list(result.placement.pending)) == ({"n1", "n2"}, ["train"])
+
+
+@pytest.mark.parametrize("selector", [{"rack": 2, "pool": "a"}, ["rack=2", "pool=a"], "rack=2,pool=a"])
+def test_a_selector_may_be_a_dictionary_or_a_list(selector):
+    nodes = [{"gpus": 8, "rack": rack, "pool": "a"} for rack in (1, 2)]
+    assert first_fit([{"gpus": 1, "node_selector": selector}], nodes).rows[0]["nodes"] == {"node-2": 1}
+
+
+def test_a_job_that_asks_for_gpus_waits_on_nodes_without_any():
+    assert first_fit([{"gpus": 1, "cpus": 1}, {"gpus": 0, "cpus": 1}], "1:cpu=8").placement.admitted == ("job-2",)
+
+
+TIMED = [
+    {"name": name, "arrival_s": 0, "duration_s": 10, "gpus": 4, "queue": queue}
+    for name, queue in [("a", "research"), ("b", "research"), ("c", "serving.eu")]
+]
+MAPPED = {"name": "name", "arrival": "arrival_s:s", "duration": "duration_s:s", "gpus": "gpus", "queue": "queue"}
+
+
+@pytest.mark.parametrize("columns", [None, MAPPED])
+@pytest.mark.parametrize("command", [gangproof.schedule, gangproof.simulate_cluster])
+def test_a_policy_sees_the_queues_of_a_table(command, columns):
+    seen = {}
+
+    def policy(cluster):
+        seen.update({gang.name: cluster.queues.find(gang.queue).name for gang in cluster.applications})
+        return {}
+
+    command(TIMED, policy, nodes="1:gpu=8", columns=columns)
+    assert seen == {"a": "root.research", "b": "root.research", "c": "root.serving_eu"}
+
+
+def test_a_dataframe_works_wherever_the_path_of_a_table_does(table, tmp_path):
+    frame = pd.DataFrame(TIMED).drop(columns="queue")
+    path, example = table(frame.to_csv(index=False)), ROOT / "examples/greedy-loses"
+
+    def answers(jobs):
+        yield gangproof.simulate_cluster(jobs, "first-fit", nodes="1:gpu=8", log=tmp_path / "log").run.metrics
+        yield gangproof.simulate_cluster(example, "first-fit", trace=jobs).run.metrics
+        yield gangproof.compare_over_time(jobs, ["first-fit"], nodes="1:gpu=8").rows[0].samples[0].metrics
+        yield gangproof.schedule([example, jobs]).placement
+
+    assert list(answers(frame)) == list(answers(path))
+
+
+def test_a_policy_does_not_quietly_miss_the_gpus_of_a_table():
+    def of_one_vendor(cluster):
+        assert all(gang.placeholder_ask.amount("nvidia.com/gpu") for gang in cluster.applications)
+        return {}
+
+    def of_any_vendor(cluster):
+        assert all(gang.placeholder_ask.amount(cluster.gpu_resource) for gang in cluster.applications)
+        return {}
+
+    with pytest.raises(UserError, match=r"reads nvidia\.com/gpu"):
+        gangproof.schedule(JOBS, of_one_vendor, nodes=NODES)
+    for policy, nodes in [(of_one_vendor, "2:nvidia.com/gpu=8"), (of_any_vendor, NODES)]:
+        assert len(gangproof.schedule(JOBS, policy, nodes=nodes).placement.pending) == len(JOBS)
+
+
+def test_a_price_is_a_whole_number():
+    assert type(gangproof.NodeType("large", gangproof.Resources(), price=33.0).price) is int
+    with pytest.raises(ValueError, match=r"price 32\.77"):
+        gangproof.NodeType("large", gangproof.Resources(), price=32.77)
+
+
 def test_a_priority_may_be_negative():
     jobs = [{"gpus": 1, "priority_value": -5}, {"gpus": 1, "priority_value": 3}]
     assert [gang.priority for gang in first_fit(jobs).snapshot.applications] == [-5, 3]

@@ -61,21 +61,22 @@ def test_traces_that_users_have(
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "jobs"),
+    ("text", "line", "jobs", "may_be_a_job"),
     [
-        (OPENB_PODS.replace("5,25,5", "5,4,5"), 2, 2),
-        (OPENB_PODS.replace("1,460", "2,460"), 3, 2),
-        (GAVEL + "A3C\t5\t1\n", 3, 2),
-        (GAVEL.replace("1.5", "later"), 2, 1),
-        (GAVEL.replace("\t2\n", "\t0\n"), 1, 1),
-        (TABLE.replace(",250,", ",0,"), 3, 1),
-        (TABLE + "c,7", 4, 2),
+        (OPENB_PODS.replace("5,25,5", "5,4,5"), 2, 2, False),
+        (OPENB_PODS.replace("1,460", "2,460"), 3, 2, True),
+        (GAVEL + "A3C\t5\t1\n", 3, 2, True),
+        (GAVEL.replace("1.5", "later"), 2, 1, True),
+        (GAVEL.replace("\t2\n", "\t0\n"), 1, 1, False),
+        (TABLE.replace(",250,", ",0,"), 3, 1, False),
+        (TABLE + "c,7", 4, 2, True),
     ],
 )
-def test_a_row_that_is_no_job_is_counted_and_reported(text, line, jobs, cluster, capsys):
+def test_a_row_that_is_no_job_is_counted_and_reported(text, line, jobs, may_be_a_job, cluster, capsys):
     cluster.with_name("trace").write_text(text)
     status, answer, err = told(capsys, cluster, "--policy", "first-fit", "--trace", cluster.with_name("trace"))
-    assert (status, answer["submitted"], answer["skipped_rows"]) == (0, jobs, 1)
+    assert (status, answer["submitted"], answer["skipped_rows"]) == (3 if may_be_a_job else 0, jobs, 1)
+    assert bool(answer["doubts"]) == may_be_a_job
     assert f"trace:{line}: skipped 1 of {jobs + 1} rows" in err
 
 

@@ -41,7 +41,7 @@ def test_the_outputs_of_a_real_slurm(scheduled, nodes):
     tasks = {f"12_{number}": 8 for number in range(12, 20)}
     assert asked == {"7": 8, "8": 16, "9": 36, **tasks, "15": 16, "17": 24, "18": 16}
     assert list(asked)[:3] == ["7", "8", "9"]
-    assert result.placement.admitted == ()  # as in Slurm
+    assert (result.placement.admitted, result.doubts) == ((), {})  # as in Slurm
 
 
 @pytest.mark.parametrize(
@@ -143,7 +143,7 @@ def test_an_exclusive_job_needs_a_whole_node(scheduled, others, starts):
 def test_a_job_that_asks_for_parts_of_gpus_is_left_out_by_name(scheduled, tres, gres, name):
     result = scheduled(HEADER + job(1, 1, tres=tres) + job(2, 1), node("a", gres=gres))
     assert [gang.name for gang in result.snapshot.applications] == ["2"]
-    assert name in " ".join(result.warnings)
+    assert name in result.placement.pending["1"]
 
 
 def test_ended_jobs_of_sacct_take_part_only_alone(scheduled):
@@ -209,9 +209,59 @@ def test_a_job_that_shares_nodes_only_with_its_user_takes_no_part(scheduled):
     assert result.placement.admitted == ("2",)
 
 
-def test_an_exclusive_that_cannot_be_told_gets_a_warning(scheduled):
-    result = scheduled(with_column("OVER_SUBSCRIBE", (job(1, 1), "NO")), node("a"))
-    assert any("Exclusive" in warning for warning in result.warnings)
+@pytest.mark.parametrize(
+    ("release", "exclusive", "admitted", "doubts"),
+    [
+        ("25.11.2", None, ("2",), set()),
+        ("26.05.2", None, ("2", "3"), {"3"}),
+        ("", None, ("2", "3"), {"3"}),
+        ("26.05.2", "NO", ("2", "3"), set()),
+        ("26.05.2", "NODE", ("2",), set()),
+    ],
+)
+def test_the_release_decides_what_no_oversubscription_means(scheduled, release, exclusive, admitted, doubts):
+    rows = job(1, 8, "a").replace("cpu=8", "cpu=64"), job(2, 2, "(None)"), job(3, 2, "(None)")
+    names, cells = ("OVER_SUBSCRIBE|EXCLUSIVE", f"NO|{exclusive}") if exclusive else ("OVER_SUBSCRIBE", "NO")
+    nodes = (node("a", 8, cpus=64) + node("b")).replace("State", f"Version={release} State")
+    result = scheduled(with_column(names, *((row, cells) for row in rows)), nodes)
+    assert (result.placement.admitted, set(result.doubts)) == (admitted, doubts)
+
+
+@pytest.mark.parametrize(
+    ("state", "is_open"),
+    [
+        ("MIXED+REBOOT_REQUESTED", True),
+        ("mix@", True),
+        ("MIXED+DRAIN+REBOOT_REQUESTED", False),
+        ("IDLE+REBOOT_REQUESTED", False),
+        ("mix^", False),
+    ],
+)
+def test_a_busy_node_takes_jobs_until_it_reboots(scheduled, state, is_open):
+    result = scheduled(HEADER + job(1, 1, "(None)"), node("a", 2, state))
+    assert (result.rows[0]["starts"], result.doubts) == (is_open, {})
+
+
+@pytest.mark.parametrize("is_in_nodes", [True, False])
+@pytest.mark.parametrize(
+    ("user", "gpus", "doubts"), [("", 4, {"2"}), ("ann", 4, {"2"}), ("bob", 4, set()), ("ann", 8, set())]
+)
+def test_a_node_of_one_user_is_a_doubt_only_for_jobs_that_may_use_it(scheduled, is_in_nodes, user, gpus, doubts):
+    rows = (job(1, 1, "a"), f"{'OK' if is_in_nodes else 'USER'}|ann"), (job(2, gpus, "(None)"), f"OK|{user}")
+    nodes = node("a", 1).replace("State", f"Owner={'ann(1001)' if is_in_nodes else 'N/A'} State")
+    result = scheduled(with_column("OVER_SUBSCRIBE|USER", *rows), nodes)
+    assert (result.placement.admitted, set(result.doubts)) == ((), doubts)
+
+
+@pytest.mark.parametrize(
+    ("reason", "gpus", "doubts"), [("(None)", 8, {"2", "4"}), ("(Resources)", 8, set()), ("(None)", 17, set())]
+)
+def test_a_job_with_an_unknown_rule_is_in_doubt_with_later_jobs_of_its_nodes(scheduled, reason, gpus, doubts):
+    others = [(job(name, 1, "(None)", partition=own), "") for name, own in [(1, "gpu"), (3, "other"), (4, "gpu")]]
+    jobs = with_column("FEATURES", others[0], (job(2, gpus, reason), "[x*1&y*1]"), *others[1:])
+    result = scheduled(jobs, node("a") + node("b") + node("c", partitions="other"))
+    assert (result.placement.admitted, set(result.doubts)) == (("1", "3", "4"), doubts)
+    assert "2" in result.placement.pending
 
 
 @pytest.mark.parametrize(
@@ -280,7 +330,56 @@ def test_a_job_spans_more_nodes_than_shown_if_its_row_allows_it(scheduled, row, 
     result = scheduled(FULL_HEADER + row, node("a", 4) + node("b", 4) + node("c", 4))
     assert set(result.rows[0]["nodes"]) == hosts
     assert any("-N" in warning for warning in result.warnings) == is_assumed
-    assert not doubted(result)
+    assert set(result.doubts) == ({"1"} if hosts else set())  # with -N 1, the same row would wait
+
+
+def test_a_job_that_fits_on_the_nodes_that_it_shows_is_not_in_doubt(scheduled):
+    result = scheduled(FULL_HEADER + full_row(1, 4, "Priority", "|gres:gpu:4|"), node("a", 4) + node("b", 4))
+    assert (result.placement.admitted, result.doubts) == (("1",), {})
+
+
+@pytest.mark.parametrize(
+    ("tasks", "memory", "starts", "doubts"),
+    [(1, 16, True, set()), (2, 16, False, set()), (4, 16, True, set()), (4, 900, True, {"1"})],
+)
+def test_a_wide_job_has_no_more_nodes_than_tasks_and_may_need_its_memory_on_each(
+    scheduled, tasks, memory, starts, doubts
+):
+    row = full_row(1, 16, "Priority", "|gres:gpu:16|", tasks=tasks).replace("mem=16M", f"mem={memory}M")
+    nodes = "".join(node(name, 4) for name in "abcd").replace("AllocMem=4", "AllocMem=500")
+    result = scheduled(FULL_HEADER + row, nodes)
+    assert (result.rows[0]["starts"], set(result.doubts)) == (starts, doubts)
+
+
+@pytest.mark.parametrize(
+    ("has", "in_use", "asks", "hosts", "doubts"),
+    [
+        ("nvme:2", "nvme:0", "nvme:1", ["b", "b"], set()),
+        ("nvme:2", "nvme:1", "nvme:1", ["b"], set()),
+        ("gpumem:80G", "gpumem:0", "gpumem:75G", ["b"], set()),
+        ("gpumem:48G", "gpumem:0", "gpumem:75G", [], set()),
+        ("gpumem:no_consume:80G", "gpumem:0", "gpumem:75G", ["b", "b"], set()),
+        ("gpumem:no_consume:48G", "gpumem:0", "gpumem:75G", [], set()),
+        ("nvme:2", "nvme:0", "fpga:1", ["a", "a"], {"1", "2"}),
+        ("nvme:slow:2", "nvme:0", "nvme:fast:1", ["b", "b"], {"1", "2"}),
+    ],
+)
+def test_other_gres_are_counted_or_else_in_doubt(scheduled, has, in_use, asks, hosts, doubts):
+    rows = (full_row(name, 1, "Priority", f"gres/gpu:1,gres/{asks}||") for name in (1, 2))
+    special = node("b", 1, gres=f"gpu:8,{has} GresUsed=gpu:1,{in_use}")
+    result = scheduled(FULL_HEADER + "".join(rows), node("a") + special)
+    assert ([host for row in result.rows for host in row["nodes"]], set(result.doubts)) == (hosts, doubts)
+
+
+def test_a_running_job_moves_only_to_a_node_with_its_gres(tmp_path):
+    rows = [
+        full_row(1, 4, "None", "gres/gpu:4,gres/nvme:1||", host="a"),
+        full_row(2, 4, "None", "gres/gpu:4||", host="b"),
+    ]
+    (tmp_path / "squeue").write_text(FULL_HEADER + "".join(rows) + full_row(3, 8, "Resources", "gres/gpu:8||"))
+    (tmp_path / "nodes").write_text(node("a", 4, gres="gpu:8,nvme:1 GresUsed=gpu:4,nvme:1") + node("b", 4))
+    report = gangproof.compare(tmp_path / "squeue", "best-fit", nodes=tmp_path / "nodes")
+    assert [(move.pod, move.target) for move in report.comparison.policies[0].stranding.plan.moves] == [("2", "a")]
 
 
 @pytest.mark.parametrize("asks", ["gres:gpu:4||", "gres:gpu:a100:4||"])

@@ -70,8 +70,8 @@ def _of_placement(subject: Subject) -> Finding:
     if losses.has_loss:
         found += _by_own_fault(subject, losses) or _by_packing(subject, losses)
     doubts = {gang: doubt for gang, doubt in result.doubts.items() if gang in subject.compared.doubts}
-    lost = (*losses.packing.gangs, *losses.passed_over, *(result.stranding.gangs if result.stranding else ()))
-    if found.lost and doubts.keys().isdisjoint(lost):
+    waiting = (*losses.packing.gangs, *losses.passed_over, *(result.stranding.gangs if result.stranding else ()))
+    if found.lost and doubts.keys().isdisjoint(waiting):
         return found
     if doubts:
         return Finding(["That is unknown."], [doubt_text(result)])

@@ -1,0 +1,110 @@
+"""Decides which part of an input is a cluster, and which a table of jobs. The readers then take that as given."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
+
+from gangproof.inputs.in_memory import as_csv, rows_of
+from gangproof.inputs.loading import Input, paths_of
+from gangproof.runtime.arguments import StrPath
+from gangproof.runtime.errors import UsageError
+from reference.cluster import Cluster
+from reference.errors import InputError
+from reference.manifests import LoadResult
+
+
+class DataFrame(Protocol):
+    """A table of pandas, which gangproof does not import."""
+
+    def to_dict(self, *arguments: Any, **keywords: Any) -> Any: ...
+
+
+Table: TypeAlias = DataFrame | Sequence[Mapping[str, object]]
+Nodes: TypeAlias = StrPath | Sequence[str] | Table | Cluster | LoadResult
+"""Groups such as ``8:gpu=8,cpu=96``, a file or table of nodes, or a cluster."""
+
+_IN_MEMORY: Final = "<jobs>"
+"""Stands for the file in a message about a table in memory. Its first row is line 2."""
+_MANIFEST_SUFFIXES: Final = frozenset({".json", ".yaml", ".yml"})
+
+
+class TableText(NamedTuple):
+    """A table, and the name that messages give it."""
+
+    file: str
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Parts:
+    """At least one of ``cluster`` and ``jobs`` is set."""
+
+    cluster: Cluster | LoadResult | list[str] | None
+    jobs: TableText | None = None
+    paths: tuple[str, ...] = ()
+    """Those of both parts."""
+
+
+def parts_of(source: Input | Table, columns: Mapping[str, str] | None, *, expects_jobs: bool) -> Parts:
+    """Split a cluster, a table, or a list of paths and at most one table. Raises UsageError and InputError.
+
+    With ``expects_jobs``, a single file that is no manifest is the table, whatever it looks like.
+    """
+    if isinstance(source, Cluster | LoadResult):
+        return Parts(source)
+    if not isinstance(columns, Mapping | None):
+        raise UsageError("`columns` must be a dictionary such as {'gpus': 'num_gpus'}")
+    if rows_of(source) is not None:
+        return Parts(None, table_text(source, columns))
+    given: Any = source
+    tables: list[Any] = []
+    if isinstance(given, list | tuple):
+        tables = [each for each in given if rows_of(each) is not None]
+        given = [each for each in given if not any(each is table for table in tables)]
+    paths = paths_of(given) if not tables or given else []
+    files = [path for path in paths if not _is_manifest(path)]
+    if not (expects_jobs and len(paths) == 1 and not tables):
+        files = list(filter(_has_jobs, files))
+    if len(names := [*files, *[_IN_MEMORY] * len(tables)]) > 1:
+        raise UsageError(f"{names[0]} and {names[1]} are both tables; give one of jobs, and any of nodes as `nodes`")
+    jobs = table_text([*files, *tables][0], columns) if names else None
+    return Parts([path for path in paths if path not in files] or None, jobs, tuple(paths))
+
+
+def table_text(table: Any, columns: Mapping[str, str] | None) -> TableText:
+    """Return the text of a file, or of a table in memory. Raises UsageError and InputError."""
+    if (rows := rows_of(table)) is None:
+        from gangproof.inputs.node_reading import read_text  # manifests need not load the readers of traces
+
+        if not isinstance(table, str | os.PathLike):
+            raise UsageError(
+                f"this {type(table).__name__} is no table; give a path, a DataFrame or a list of dictionaries"
+            )
+        return TableText(*read_text(os.fspath(table)))
+    if columns and all(str(column).partition(":")[0].isdigit() for column in columns.values()):
+        # Numbers are the positions in a file without a header, so our header would become a job.
+        raise UsageError("`columns` needs names for a table in memory; give its columns names")
+    return TableText(_IN_MEMORY, as_csv(rows))
+
+
+def _is_manifest(path: str) -> bool:
+    return Path(path).is_dir() or Path(path.lower().removesuffix(".gz")).suffix in _MANIFEST_SUFFIXES
+
+
+def _has_jobs(path: str) -> bool:
+    """The lists of openb, and unreadable files, go to the reader of clusters."""
+    from reference.cluster_tables.slurm_jobs import is_squeue
+    from reference.manifests.openb import recognise
+    from reference.parsing.files import format_of
+    from reference.simulation.traces.read import is_trace, text_of
+
+    with suppress(InputError):
+        file, text = text_of(path)
+        is_table = format_of(Path(file), text) == "csv" or Path(file).suffix.lower() == ".tsv"
+        return (is_table or is_trace(text) or is_squeue(text)) and recognise(file, text, is_named=True) is None
+    return False
