@@ -9,7 +9,7 @@ import contextlib
 import functools
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -18,7 +18,7 @@ from reference.cluster.gang import NOBODY, User
 from reference.cluster.omissions import Omission
 from reference.cluster_tables.hostlists import hosts_of
 from reference.cluster_tables.jobs import CurrentJobs, without_nodes_warning
-from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable, Note
+from reference.cluster_tables.nodes import UNKNOWN_ROOM, NodeTable
 from reference.cluster_tables.running import Whereabouts
 from reference.cluster_tables.slurm_doubts import Ambiguity, SlurmQueue
 from reference.cluster_tables.slurm_fields import PARTITION_LABEL, SQUEUE, is_empty, lacking, slurm_sheet
@@ -175,26 +175,22 @@ class _Queue:
         self._waiting.unmodelled = list(unmodelled.values())
         gangs = [gang for name, gang in self._gangs.items() if name not in absent and name not in unmodelled]
         jobs = tuple(Job(gang, 0, (1,) * len(gang.task_groups)) for gang in gangs)
-        waiting = [gang.name for gang in gangs if gang.name not in self._running]
-        assumptions = tuple(self._assumptions()) if waiting else ()
+        assumptions = tuple(self._assumptions()) if len(gangs) > len(self._running) else ()
         caveats = tuple(Caveat("Slurm's rows", text, effects=Effect.NONE) for text in assumptions)
         warnings = tuple(InputWarning(text, self._file) for text in (*self._warnings(), *assumptions))
         return CurrentJobs(
             Trace(Workload(jobs), warnings, caveats=caveats),
             with_owners(self._table, self._owners),
             self._running,
-            tuple(self._omissions(waiting)),
+            tuple(self._omissions()),
             self._waiting,
         )
 
-    def _omissions(self, waiting: Sequence[str]) -> Iterator[Note]:
+    def _omissions(self) -> Iterator[Omission]:
         for node in dict.fromkeys(self._mixed_nodes.values()):
             gangs = {name: Effect.ADMITS for name, own in self._mixed_nodes.items() if own == node}
             text = f"Slurm may also use {node} for one of its types of GPU, but its room for each type is unknown"
             yield Omission(UNKNOWN_ROOM, text, gangs)
-        if waiting and self._command == SQUEUE and not all("REASON" in row for row in self._rows.values()):
-            text = f"without its reason, a job may wait for a hold or a dependency; use `{SQUEUE}`"
-            yield Omission("no reasons", str(InputWarning(text, self._file)), dict.fromkeys(waiting, Effect.BLOCKS))
 
     def _check_partitions(self) -> None:
         of_jobs = {row.get("PARTITION") for row in self._rows.values()}
@@ -328,8 +324,8 @@ class _Queue:
         if pinned := self._requests.pinned:
             causes = [f"{name} ({rule})" for name, rule in pinned.items()]
             yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
-        if self._command == SACCT:
-            yield f"without their reasons, jobs that wait for a limit take part too; use `{SQUEUE}`"
+        if not all("REASON" in row for row in self._rows.values()):
+            yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
         if self._requests.ignored:
             yield f"ignoring what the nodes do not state: {series(sorted(self._requests.ignored), 6)}"
 

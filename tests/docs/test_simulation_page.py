@@ -12,7 +12,7 @@ from gangproof.cli import run as gangproof
 from tests.helpers.docs.console_blocks import ROOT, Command, blocks, run, steady
 
 PAGE = (ROOT / "docs" / "placements" / "simulation.md").read_text(encoding="utf-8")
-TRACES = (ROOT / "docs" / "reference" / "traces.md").read_text(encoding="utf-8")
+TRACES = (ROOT / "docs" / "reference" / "tables.md").read_text(encoding="utf-8")
 
 
 def test_every_command_prints_what_the_page_shows() -> None:

@@ -8,6 +8,7 @@ from typing import Final
 
 from reference.cluster import Caveat, Effect, Resources
 from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Prerequisite, Reaction, either
+from reference.errors import is_typo
 from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.mounts import with_shared_claim
@@ -23,7 +24,6 @@ from reference.manifests.core.templates import (
     section,
     text_at,
 )
-from reference.manifests.dropped_fields import likely_meant
 from reference.manifests.workloads.base import (
     EVICTION_CODES,
     GangRequest,
@@ -56,7 +56,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pod_sets = unique(((task, _task(obj, task, i)) for i, task in enumerate(tasks)), "task")
     for task in tasks:
         if task.get("replicas") is None and not is_stored(obj.field):
-            if typo := next((key for key in task.mapping() if likely_meant(key, ["replicas"])), None):
+            if typo := next((key for key in task.mapping() if is_typo(key, "replicas")), None):
                 raise task.invalid(f"a task has no field {typo}, and without replicas it has no pods")
             index.notices.add(task, "a task without replicas has no pods")
     minimum = _min_available(spec, pod_sets)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -98,9 +98,10 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
     named = {name for node in cluster.nodes for name in node.capacity}
     named.update(name for change in trace.workload.node_changes if change.node for name in change.node.capacity)
     gangs = trace.workload.gangs()
-    others = {name for app in gangs for g in app.task_groups for name, asked in g.min_resource.items() if asked} - named
-    others = {name for name in others if not _DEVICE.fullmatch(name)}
-    if not others:
+    asked = {name for app in gangs for g in app.task_groups for name, amount in g.min_resource.items() if amount}
+    if asked and asked.isdisjoint(named):
+        raise InputError(f"the jobs ask only for {_names(asked)}, which the nodes do not have", "", file)
+    if not (others := {name for name in asked - named if not _DEVICE.fullmatch(name)}):
         return trace
 
     def reduced(group: TaskGroup) -> TaskGroup:
@@ -113,15 +114,13 @@ def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
         for job in trace.workload.jobs
         if (own := kept.get(id(job.application.task_groups)))
     )
-    names, skipped = (
-        series(sorted(kubernetes_quantity(name, 0)[0] for name in others)),
-        len(trace.workload.jobs) - len(jobs),
-    )
-    if not jobs:
-        raise InputError(f"the jobs ask only for {names}, which the nodes do not have", "", file)
-    note = f"ignoring the requests for {names}, which the nodes do not name"
-    if skipped:
+    note = f"ignoring the requests for {_names(others)}, which the nodes do not name"
+    if skipped := len(trace.workload.jobs) - len(jobs):
         note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
     warnings = (*trace.warnings, InputWarning(note, file))
     workload = replace(trace.workload, jobs=jobs)
     return Trace(workload, warnings, skipped=trace.skipped + skipped, has_cards=trace.has_cards, caveats=trace.caveats)
+
+
+def _names(resources: Iterable[str]) -> str:
+    return series(sorted(kubernetes_quantity(name, 0)[0] for name in resources))

@@ -65,7 +65,7 @@ def read_trace(
     throughputs: Throughputs | None = None,
     columns: Mapping[str, str] | None = None,
 ) -> Trace:
-    """Read a trace in one of the formats of ``docs/reference/traces.md``. ``throughputs`` are for Gavel's.
+    """Read a trace in one of the formats of ``docs/reference/tables.md``. ``throughputs`` are for Gavel's.
 
     ``columns`` maps the fields of a job to ``COLUMN[:UNIT]`` of any table. Raises InputError with the file and line.
     """
@@ -190,6 +190,6 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int, *, read
         raise missing_header(file)
     expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's JSON), "
     expected += (
-        "the columns name, arrival_s and duration_s, or --column for any other table; see docs/reference/traces.md"
+        "the columns name, arrival_s and duration_s, or --column for any other table; see docs/reference/tables.md"
     )
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

@@ -10,7 +10,7 @@ from gangproof.inputs.built_cluster import normalised
 from reference.cluster import Constraints, GangStyle
 from tests.helpers.paths import ROOT
 
-NATIVE = (ROOT / "docs/reference/inputs.md").read_text().partition("```json")[2].partition("```")[0]
+NATIVE = (ROOT / "docs/reference/manifests.md").read_text().partition("```json")[2].partition("```")[0]
 
 
 def loaded(tmp_path, text=NATIVE):

@@ -252,7 +252,7 @@ def test_all_commands_doubt_the_same_gang(pod, tmp_path, capsys):
     assert (status, list(answer["policies"][0]["doubts"])) == (3, ["default/odd"])
     assert list(gangproof.explain_pending(path).doubts) == ["default/odd"]
     assert list(gangproof.compare(path, "best-fit").doubts) == ["default/odd"]
-    assert "default/odd" in gangproof.review_cluster(path).placed.result.doubts
+    assert "default/odd" in gangproof.review_cluster(path).review.placed.result.doubts
 
 
 def test_a_caveat_about_the_scheduler_leaves_the_optimum_proved(tmp_path):
