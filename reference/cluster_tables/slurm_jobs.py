@@ -325,7 +325,7 @@ class _Queue:
             causes = [f"{name} ({rule})" for name, rule in pinned.items()]
             yield f"running jobs cannot be moved, because their rules are not modelled: {sample(causes, 3)}"
         if not all("REASON" in row for row in self._rows.values()):
-            yield f"without their reasons, jobs that wait for a hold or a limit take part too; use `{SQUEUE}`"
+            yield "without squeue's field Reason, jobs that wait for a hold or a limit take part too"
         if self._requests.ignored:
             yield f"ignoring what the nodes do not state: {series(sorted(self._requests.ignored), 6)}"
 

@@ -177,7 +177,7 @@ def test_sacct_shows_holds_but_no_limits(scheduled):
     waiting = f"1|PENDING|{ELIGIBLE}|5", "2|PENDING|Unknown|5", f"3|PENDING|{ELIGIBLE}|0"
     result = scheduled(accounting(*waiting, f"4|REQUEUED|{ELIGIBLE}|5", f"5|FAILED|{ELIGIBLE}|5"), node("a"))
     assert result.placement.admitted == ("1",)
-    assert all(text in " ".join(result.warnings) for text in (SQUEUE, "1 of 5"))
+    assert all(text in " ".join(result.warnings) for text in ("field Reason", "1 of 5"))
 
 
 @pytest.mark.parametrize(
