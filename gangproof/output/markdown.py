@@ -18,7 +18,7 @@ _MENTION: Final = re.compile(r"(\S*@\w\S*)")
 _WORD: Final = re.compile(r"(?:\w\([^()]*\)|\S)+")
 """A call is one word, even with spaces between its arguments."""
 _CODE: Final = re.compile(
-    r"((?:\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\))?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)+)"
+    r"((?:\b\w+=[\w.,-]*\w|\b[a-z0-9]+(?:_\w+)+(?:\([^()]*\)|\.\w+)?|\b\w+\([^()]*\)|(?<![\w-])--\w[\w-]*)+)"
 )
 """An assignment, a name with an underscore, a call, or an option. Two code spans may not touch."""
 

@@ -1,8 +1,13 @@
-"""Compares two machines: their declarations, their verdicts, and the runs that they allow. Start at `difference`.
+"""Compares two machines: their declarations, verdicts, runs and costs. Start at `difference`.
 
-`observing` says when a state of one machine corresponds to a state of the other. `inclusion` searches both state graphs
-together for the shortest run that one machine has and the other lacks. A refinement check is the same search, with
-steps that are compared by their effect alone.
+- `declarations` compares the text, and `restating` carries the old statement of a property into the new machine.
+- `observing` says when two states correspond, and `sides` holds both state graphs in those terms.
+- `pairs` follows the runs of one machine in the other. With it, `inclusion` finds the shortest run that only one has.
+  A refinement check is the same search, with steps that are compared by their effect alone.
+- `trends` says whether a property that both machines violate is worse or better. It builds the graph of `together`, in
+  which `safety` and `liveness` search for a new way to fail.
+- `costs` counts how often each action can happen, and `parting` explains where the other machine leaves a run.
+- `facts` and `tally` merge the results of many sets, for `scopes` and `over_ranges`.
 """
 
 from model.difference.comparing import difference
