@@ -1,0 +1,71 @@
+"""The answer of `diff` tells a repair from its revert, and names its cost, in every format."""
+
+import html
+import re
+
+import pytest
+
+import gangproof
+from model.language import when
+from tests.helpers.specs import max_apps, spark_queue
+
+
+def in_each_format(found):
+    page = html.unescape(re.sub(r"<style>.*?</style>|<[^>]+>", " ", found._repr_html_(), flags=re.S))
+    return [" ".join(re.sub(r"[`|\\]", "", text).split()) for text in (str(found), found.markdown(), page)]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "label", "status", "told"),
+    [
+        (
+            "before",
+            "after",
+            "BETTER",
+            0,
+            r"start_driver\(job1\).*In the new spec, at step 4, enqueue\(job2\) is blocked",
+        ),
+        (
+            "after",
+            "before",
+            "WORSE",
+            1,
+            r"start_driver\(job1\).*In the old spec, at step 4, enqueue\(job2\) is blocked",
+        ),
+        ("after", "repair", "HOLDS", 0, r"restart no limit 0 .*enqueue\(job1\).*bind_driver\(job1\).*enqueue\(job2\)"),
+        ("after", "few_restarts", "NO WORSE", 0, r"before after [- ]*restart no limit 1 .*has_room_set_aside\(k\)"),
+    ],
+)
+def test_each_format_has_the_run_and_the_cost(old, new, label, status, told):
+    found = gangproof.diff(getattr(spark_queue, old), getattr(spark_queue, new))
+    assert (found.label, found.exit_status) == (label, status)
+    for text in in_each_format(found):
+        assert re.search(told, text)
+
+
+def test_a_doubt_comes_with_the_run_and_what_got_better():
+    found = gangproof.diff(max_apps.after, max_apps.first_repair, apps=3, limit=1)
+    assert (found.exit_status, found.leading_name) == (3, "limit_is_kept")
+    assert "deadlock_free" in found.reason
+    assert "To decide" in str(found)
+
+
+def test_the_headline_names_what_has_healed_if_a_part_of_the_change_never_runs():
+    new = gangproof.vary(spark_queue.repair)
+    marked = new.scalar("marked", bool, init=False)
+
+    @new.extend("finish")
+    def _(j: new.state.Job):
+        with when(new.state.held[j] == 0):
+            marked.next = True
+
+    found = gangproof.diff(spark_queue.after(), new)
+    assert (found.label, "healed: promises_fit" in found.reason) == ("VACUOUS", True)
+
+
+def test_json_has_the_trend_the_runs_and_the_figures():
+    answer = gangproof.to_json(gangproof.diff(spark_queue.after, spark_queue.hasty_repair))
+    change = next(change for change in answer["properties"] if change["name"] == "promises_fit")
+    calls = [[step["action"] for step in change[key][1:]] for key in ("trace", "no_longer_fails")]
+    assert (change["trend"], calls) == ("worse", [["enqueue", "enqueue"], ["enqueue", "bind_driver", "enqueue"]])
+    assert answer["most_calls"]["finish"] == {"old": 2, "new": 2}
