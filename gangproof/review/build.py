@@ -17,6 +17,7 @@ from gangproof.analysis.start_status import doubts_of
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import time_left, time_share
+from gangproof.output.notebook import Displayed
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.fixes.results import Fixes
@@ -62,7 +63,7 @@ class Waiting:
 
 
 @dataclass(frozen=True, slots=True, repr=False)
-class Review:
+class Review(Displayed):
     """The content of the page. ``cautions`` concern the review as a whole."""
 
     subject: Subject
@@ -101,6 +102,8 @@ class Review:
 
     def __repr__(self) -> str:
         return f"<Review of {self.subject.title}>"
+
+    _renderer = "gangproof.review.result:review_html"
 
 
 def review(

@@ -60,3 +60,8 @@ class Reviewed(Answer):
     def text(self, *, verbose: bool = False, with_fixes: bool = False) -> str:
         """Return what ``gangproof review`` prints. For two inputs, that is the differences, unless more is wanted."""
         return to_text(without_notices(self, verbose=verbose, with_fixes=with_fixes))
+
+
+def review_html(review: Review) -> str:
+    """Return what a notebook shows for the ``review`` of a result."""
+    return Reviewed(review)._repr_html_()

@@ -98,6 +98,7 @@ def test_a_new_lint_finding_is_a_regression(tmp_path: Path) -> None:
         ("lint", "ask-over-quota"),
     ]
     assert "ask-over-quota" in Reviewed(found.after, found)._repr_html_()
+    assert "ask-over-quota" in found.after._repr_html_()
 
 
 def test_a_violation_that_moves_to_another_limit_is_no_regression(tmp_path: Path) -> None:
