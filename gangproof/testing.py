@@ -30,8 +30,8 @@ from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 import gangproof
 from gangproof.designs.check.answer import headline
 from gangproof.designs.check.result import Checked
-from gangproof.designs.drivers.api import FuzzedDriver
 from gangproof.designs.drivers.hypothesis_settings import fuzz_with_settings
+from gangproof.designs.drivers.result import FuzzedDriver
 from gangproof.designs.prove.proof_text import caution_text
 from gangproof.runtime.arguments import fields_of, value_text
 from model.explain.evidence import with_evidence
@@ -189,7 +189,7 @@ def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywor
     result = fuzz_with_settings(spec, driver, keywords)
     if not result:
         is_reused = result.is_replay and keywords.get("replay") is None
-        raise AssertionError(f"{result!r}\n\n{_REUSED}" if is_reused else repr(result))
+        raise AssertionError(f"{result}\n\n{_REUSED}" if is_reused else str(result))
     return result
 
 

@@ -19,7 +19,7 @@ from gangproof.runtime.errors import FileError, UsageError
 
 _STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
 _OF_POLICY = ("policy", "clusters", "exhaustive", "resources_only", "properties")
-_OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
+_OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
 
 
 @click.command("fuzz")
@@ -44,10 +44,15 @@ _OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 @click.option(
     "--inputs",
     type=Count(),
-    help="Number of inputs for the driver, in all runs. Further scopes add half as many.  [default: 30000]",
+    help="Number of inputs for the driver, in all runs and sets.  [default: 30000, or 15000 and 400 for each draw]",
+)
+@click.option(
+    "--draws",
+    type=Count(0),
+    help="Also test this many drawn sets of sizes and values.  [default: up to 37, or 0 if you give a number of SPEC]",
 )
 @click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
-@single_option("--replay", metavar="FILE", help="Send the inputs of a saved failure to the driver.")
+@single_option("--replay", metavar="FILE", help="Repeat a saved failure, or play a trace of `check` or `diff`.")
 @click.option("--time-limit", type=Seconds(), help="Stop after this many seconds.")
 @click.option(
     "-o",
@@ -67,7 +72,8 @@ def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Your own policy gets the basic rules. Add others with --option features=topology,elastic or features=all.
 
     With --spec and --driver, the spec must allow each step that the scheduler takes. NAME=VALUE sets a parameter of the
-    spec. See docs/specs/drivers.md, and `gangproof example own-driver`.
+    spec. Without numbers, the test also draws other sizes and values. --replay tells whether the code has the flaw of a
+    counterexample. See docs/specs/drivers.md, and `gangproof example own-driver`.
 
     Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 the scheduler did too little to test.
     """
@@ -114,7 +120,7 @@ def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: 
         words += [f"--option={name}={value_text(value)}" for name, value in options["options"].items()]
         words += [f"--ignore={name}" for name in options["ignore"]]
         click.echo(f"\nIt is saved in {result.file}. To reproduce:\n  {shlex.join([*words, '--replay', result.file])}")
-    return _STATUS[result.outcome]
+    return result.exit_status
 
 
 def _test_policy(as_json: bool, options: dict[str, Any]) -> int:

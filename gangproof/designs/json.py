@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypedDict
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, NotRequired, TypedDict
 
 from model.results.json_types import StepJson
 
 if TYPE_CHECKING:
+    from model.language import Machine
     from model.results.trace import Trace
 
 
@@ -22,8 +24,15 @@ class TraceAnswer(TypedDict):
     about: str
     loop_start: int | None
     trace: list[StepJson]
+    parameters: NotRequired[Mapping[str, Any]]
 
 
-def trace_answer(spec: str, about: str, trace: Trace) -> TraceAnswer:
+def trace_answer(machine: Machine, about: str, trace: Trace) -> TraceAnswer:
     """Write a trace for ``--trace-format json``."""
-    return {"spec": spec, "about": about, "loop_start": trace.loop_start, "trace": trace.to_json()}
+    return {
+        "spec": machine.name,
+        "about": about,
+        "loop_start": trace.loop_start,
+        "trace": trace.to_json(),
+        "parameters": dict(machine.parameters),
+    }

@@ -14,7 +14,6 @@ from gangproof.output.json_views import plain
 
 WRITERS: Final = {
     # By result type: the schema, and the writer, by default in this package. Names keep other engines unloaded.
-    "gangproof.designs.drivers.api.FuzzedDriver": ("fuzz_driver", "gangproof.designs.drivers.json:FUZZ_DRIVER"),
 }
 
 

@@ -10,7 +10,6 @@ from gangproof.output.text import paragraph
 
 TEXTS: Final = {
     # By result type. Names keep the other commands' engines unloaded.
-    "gangproof.designs.drivers.api.FuzzedDriver": "gangproof.designs.drivers.text:driver_text",
 }
 
 

@@ -16,7 +16,6 @@ from gangproof.output.blocks import Block, to_html, to_text, warnings
 
 VIEWS: Final = {
     # By result type or its base class: the view, by default in this package. Names keep other engines unloaded.
-    "gangproof.designs.drivers.api.FuzzedDriver": "gangproof.designs.drivers.view:fuzzed",
 }
 
 

@@ -19,9 +19,9 @@ StrPath: TypeAlias = str | os.PathLike[str]
 
 _SECONDS: Final = ("time_limit", "check_time_limit", "total_time_limit", "checkpoint_every", "timeout")
 _MINIMA: Final = {
-    **dict.fromkeys(("length", "max_atoms", "step", "steps"), 0),
+    **dict.fromkeys(("draws", "length", "max_atoms", "step", "steps"), 0),
     **dict.fromkeys(("clusters", "compaction", "max_candidates", "max_k", "max_states", "most_k", "samples"), 1),
-    **dict.fromkeys(("draws", "effort", "inputs", "steps_per_second", "threads", "walks", "workers"), 1),
+    **dict.fromkeys(("effort", "inputs", "steps_per_second", "threads", "walks", "workers"), 1),
 }
 _UNITS: Final = {"": 1, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 

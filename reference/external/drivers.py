@@ -9,13 +9,13 @@ import reprlib
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from types import ModuleType
-from typing import Any, Final, Protocol, TypeAlias
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
 import msgspec
 
 from reference.errors import InputError, shorten
 from reference.external.calls import call_user_code
-from reference.external.errors import PolicyError, PolicyTimeout
+from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
 from reference.external.files import Hosted, Remote, UserFile
 from reference.external.guard import parse_timeout
 from reference.external.instance import parameters_of, portable
@@ -47,6 +47,13 @@ class Reply(msgspec.Struct, forbid_unknown_fields=True):
     """Why a program cannot run this test. It is bad input, whereas an exit is a crash of the scheduler."""
 
 
+class Signature(NamedTuple):
+    """The parameters that a driver names. A program, or a class with ``**keywords``, also ``receives_all`` others."""
+
+    named: frozenset[str]
+    receives_all: bool
+
+
 class Connection(Protocol):
     """Runs one scheduler after another. Calls raise PolicyError for a crash or a hang, and InputError for misuse."""
 
@@ -56,8 +63,11 @@ class Connection(Protocol):
     def perform(self, call: Call) -> Reply:
         """Apply one input."""
 
-    def fresh(self) -> Connection:
-        """Return a connection to a new process, if the driver has a process of its own."""
+    def signature(self) -> Signature:
+        """Return which parameters of the spec the driver receives."""
+
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+        """Return a connection to a new process if the driver has its own, with these or the same ``parameters``."""
 
     def close(self) -> None:
         """End the process."""
@@ -83,7 +93,7 @@ def connect(
         return _Piped(name, parameters, own, seconds, Program.parse(driver.removeprefix(EXEC)))
     file, _, attribute = (driver, "", "Driver") if driver.endswith(".py") else driver.rpartition(":")
     hosted = Hosted(UserFile(file, "driver"), partial(_find, file, attribute))
-    return _InFile(name, hosted, partial(_Local, name, portable(parameters), portable(own), seconds), seconds)
+    return _InFile(name, parameters, own, seconds, hosted)
 
 
 def _find(file: str, name: str, module: ModuleType) -> object:
@@ -103,8 +113,11 @@ class _Local:
         make: Callable[..., object],
     ) -> None:
         self._name, self._seconds, self._make = name, seconds, make
+        self._parameters, self._options = parameters, options
         wanted = parameters_of(make)
-        if not any(each.kind is each.VAR_KEYWORD for each in wanted.values()):
+        receives_all = any(each.kind is each.VAR_KEYWORD for each in wanted.values())
+        self._signature = Signature(frozenset(wanted.keys() - options.keys()), receives_all)
+        if not receives_all:
             check_names(name, options, [*wanted, "timeout"])
             self._arguments = {key: value for key, value in {**parameters, **options}.items() if key in wanted}
         else:
@@ -120,7 +133,11 @@ class _Local:
         def create() -> dict[str, object]:
             random.seed(seed)
             lists = {key: list(value) for key, value in self._arguments.items() if type(value) is list}
-            self._driver = self._make(**self._arguments | lists)  # a scheduler may change the lists that it is given
+            try:
+                self._driver = self._make(**self._arguments | lists)  # a scheduler may change the lists that it gets
+            except ValueError as error:
+                cause = f"{user_line(error)}: {describe(error)}"
+                raise InputError(f"the driver {self._name} refuses this test: {cause}", "") from None
             if not hasattr(self._driver, "perform"):
                 raise InputError(f"the driver {self._name} has no method perform", "")
             return self._members("inputs", "unobserved")
@@ -154,8 +171,11 @@ class _Local:
                 reprlib.repr(fields[key]), _SHAPES.get(key, 'names, such as ("submit",)'), where=where
             ) from None
 
-    def fresh(self) -> Connection:
-        return self
+    def signature(self) -> Signature:
+        return self._signature
+
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+        return _Local(self._name, parameters or self._parameters, self._options, self._seconds, self._make)
 
     def close(self) -> None:
         self._driver = None
@@ -186,9 +206,18 @@ def _plain(value: Any) -> object:
 
 
 class _InFile:
-    def __init__(self, name: str, hosted: Hosted, create: Callable[[Any], _Local], seconds: float) -> None:
-        self._name, self._hosted, self._create, self._seconds = name, hosted, create, seconds
-        self._remote: Remote[_Local] = hosted.create(name, create)
+    def __init__(
+        self,
+        name: str,
+        parameters: Mapping[str, object],
+        options: Mapping[str, object],
+        seconds: float,
+        hosted: Hosted,
+    ) -> None:
+        self._name, self._parameters, self._options = name, parameters, options
+        self._seconds, self._hosted = seconds, hosted
+        self._create = partial(_Local, name, portable(parameters), portable(options), seconds)
+        self._remote: Remote[_Local] = hosted.create(name, self._create)
 
     def start(self, seed: int) -> Reply:
         return self._call("start", seed)
@@ -204,8 +233,11 @@ class _InFile:
             raise
         return reply
 
-    def fresh(self) -> Connection:
-        return _InFile(self._name, self._hosted.fresh(), self._create, self._seconds)
+    def signature(self) -> Signature:
+        return self._remote.call(_Local.signature, self._seconds)
+
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+        return _InFile(self._name, parameters or self._parameters, self._options, self._seconds, self._hosted.fresh())
 
     def close(self) -> None:
         self._hosted.file.close()
@@ -251,8 +283,11 @@ class _Piped:
             raise InputError(f"the driver {self._name} refuses this test: {reply.error}", "")
         return reply
 
-    def fresh(self) -> Connection:
-        return _Piped(self._name, self._parameters, self._options, self._seconds, self._program)
+    def signature(self) -> Signature:
+        return Signature(frozenset(), receives_all=True)
+
+    def fresh(self, parameters: Mapping[str, object] | None = None) -> Connection:
+        return _Piped(self._name, parameters or self._parameters, self._options, self._seconds, self._program)
 
     def close(self) -> None:
         if self._process:

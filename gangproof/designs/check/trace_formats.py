@@ -21,7 +21,7 @@ def trace_text(machine: Machine, trace: Trace, form: str, about: str) -> str:
         case "table":
             return trace.table(WIDTH) + "\n"
         case "json":
-            return json.dumps(trace_answer(machine.name, about, trace), indent=2, ensure_ascii=False) + "\n"
+            return json.dumps(trace_answer(machine, about, trace), indent=2, ensure_ascii=False) + "\n"
         case "itf":
             return json.dumps(itf(machine, trace, about), indent=2, ensure_ascii=False) + "\n"
         case "mermaid":

@@ -36,3 +36,15 @@ class Counts:
         self.has_urgent |= run.evidence.has_urgent
         self.outgrown += bool(run.missing_element)
         self.lacking = self.lacking or run.missing_element
+
+    def include(self, other: Counts) -> None:
+        """Count the runs at another set of sizes."""
+        self.runs += other.runs
+        self.inputs += other.inputs
+        self.steps += other.steps
+        self.observations += other.observations
+        self.covered.update(other.covered)
+        self.declined |= other.declined
+        self.has_urgent |= other.has_urgent
+        self.outgrown += other.outgrown
+        self.lacking = self.lacking or other.lacking

@@ -16,6 +16,7 @@ from model.conform import Divergence
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
+from model.language import Machine
 from model.results.errors import FileError
 from model.results.trace import Trace
 from model.results.verdict import Outcome, PropertyVerdict
@@ -31,8 +32,6 @@ class Failure:
     exchanges: tuple[Exchange, ...] = ()
     seed: int = 0
     is_minimal: bool = True
-    repeats: bool = True
-    """False if the same inputs do not always fail."""
     trace: Trace | None = None
     guard: Enabling | None = None
     differences: tuple[tuple[str, str, str], ...] = ()
@@ -43,25 +42,37 @@ class Failure:
     """How often the inputs were sent again."""
     failed: int = 0
     """How many of these attempts failed."""
+    first_repeated: int | None = None
+    """If the run ends in a loop, the position of the first input in it."""
+
+    @property
+    def repeats(self) -> bool:
+        """False if the same inputs do not always fail."""
+        return self.failed == self.attempts
 
 
-def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> Failure:
+def explained(words: Vocabulary, run: Run, is_minimal: bool = False, attempts: int = 0, failed: int = 0) -> Failure:
     """Validate the log of a failing run with `conform`, and say what is wrong."""
     assert run.kind
     machine = words.machine
-    failure = Failure(run.kind, run.detail, tuple(run.exchanges), run.seed, is_minimal, repeats)
+    failure = Failure(
+        run.kind, run.detail, tuple(run.exchanges), run.seed, is_minimal, attempts=attempts, failed=failed
+    )
     if run.kind in (Kind.CRASH, Kind.TIMEOUT, Kind.VALUE):
         return failure
+    if run.ending:
+        first = run.ending.first_repeated
+        failure = replace(failure, first_repeated=first if first < len(run.exchanges) else None)
+        return _of_property(failure, run.detail, _with_evidence(machine, run.detail, run.ending.trace))
     try:
         found = words.tracker.conform(run.records)
     except FileError as error:  # another cell of the same observation is out of range
         return replace(failure, kind=Kind.VALUE, message=f"observed{error}")
     if run.kind is Kind.PROPERTY:
         assert found.budget or run.detail in [each.property for each in found.broken], "conform accepts the run"
-        verdict = PropertyVerdict(run.detail, "", Outcome.VIOLATED, "", found.run)
-        if found.most == 1:  # otherwise the violation may be before the last state, which the evidence describes
-            (verdict,) = with_evidence(machine, [verdict])
-        return replace(failure, message=f"the run violates the property {run.detail}", trace=verdict.trace)
+        # With several candidates, the violation may be before the last state, which the evidence describes.
+        shown = _with_evidence(machine, run.detail, found.run) if found.most == 1 else found.run
+        return _of_property(failure, run.detail, shown)
     assert found.divergence, "conform accepts the run"
     trace = found.divergence.run and illustrated(machine, found.divergence.run)
     if run.kind is Kind.STATE:
@@ -73,6 +84,15 @@ def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> F
     guard = explain_call(machine, *nearest) if nearest else None
     others = tuple(explain_call(machine, *miss) for miss in found.divergence.alternatives)
     return replace(failure, message=_message(run, found.divergence), trace=trace, guard=guard, alternatives=others)
+
+
+def _of_property(failure: Failure, name: str, trace: Trace | None) -> Failure:
+    return replace(failure, message=f"the run violates the property {name}", trace=trace)
+
+
+def _with_evidence(machine: Machine, name: str, trace: Trace | None) -> Trace | None:
+    (verdict,) = with_evidence(machine, [PropertyVerdict(name, "", Outcome.VIOLATED, "", trace)])
+    return verdict.trace
 
 
 def _message(run: Run, divergence: Divergence) -> str:
@@ -100,6 +120,10 @@ class Saved(msgspec.Struct):
     attempts: int = 0
     failed: int = 0
     """As in `Failure`. They tell a replay how rare the failure is."""
+    unchecked: tuple[str, ...] = ()
+    """The properties that are not checked with these parameters, besides those that the user ignores."""
+    sought: str = ""
+    """If the run was found by playing a counterexample, its property."""
 
     def text(self) -> str:
         """Return the JSON, with a line for each input."""
@@ -108,13 +132,11 @@ class Saved(msgspec.Struct):
         return f'{json.dumps(head, default=str)[:-1]},\n "inputs": [{inputs}\n]}}\n'
 
     @classmethod
-    def read(cls, file: Path) -> Saved:
-        """Raises FileError."""
+    def of(cls, content: object, file: Path) -> Saved:
+        """Check the parsed ``content`` of a file. Raises FileError."""
         try:
-            saved = msgspec.convert(json.loads(file.read_bytes()), cls)
-        except OSError as error:
-            raise FileError(f"{file}: cannot be read: {error.strerror}") from None
-        except (ValueError, RecursionError, msgspec.ValidationError) as error:
+            saved = msgspec.convert(content, cls)
+        except msgspec.ValidationError as error:
             raise FileError(f"{file}: not a saved run of a driver: {error}") from None
         if not all(saved.inputs):
             raise FileError(f"{file}: an input is empty, expected a name and its arguments")

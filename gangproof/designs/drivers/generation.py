@@ -98,6 +98,7 @@ def _drawing_thread(_process: int) -> ThreadPoolExecutor:
     return ThreadPoolExecutor(1)
 
 
+@functools.lru_cache(8)  # each set of sizes begins with the same seed
 def _draw_mixes(seed: int) -> list[Mix]:
     drawn: list[Mix] = []
 
@@ -158,7 +159,8 @@ class _Corpus:
 class Generator:
     """The inputs of all runs. The same seed and the same replies give the same inputs."""
 
-    def __init__(self, words: Vocabulary, counts: Counts, seed: int) -> None:
+    def __init__(self, words: Vocabulary, counts: Counts, seed: int, *, steers: bool) -> None:
+        self._steers = steers
         tracker = words.tracker
         self._values = tracker.unpacked
         self._random = Random(seed)
@@ -197,7 +199,8 @@ class Generator:
             before = run.candidates
             length = len(run.exchanges)
             yield call
-            self._steering.note(run, before, call, is_declined=len(run.exchanges) == length)
+            if self._steers:
+                self._steering.note(run, before, call, is_declined=len(run.exchanges) == length)
             if len(sent) < len(run.exchanges) <= _MAX_PREFIX:
                 sent.append(call)
                 self._note(run, before, sent, taken)
@@ -205,7 +208,8 @@ class Generator:
     def _chosen_inputs(self, run: Run) -> Iterator[Call]:
         steered = self._steered
         # Steering gets a smaller share with each round, because less is left to find.
-        if self._steering.can_plan and steered * (1 + self._steering.round) < sum(self._spent.values()):
+        is_due = steered * (1 + self._steering.round) < sum(self._spent.values())
+        if self._steers and is_due and self._steering.can_plan:
             for call in self._steering.inputs(run):
                 self._steered += 1
                 yield call

@@ -19,14 +19,17 @@ import hypothesis
 import hypothesis.core
 from hypothesis.database import ExampleDatabase
 
-from gangproof.designs.drivers.api import DEFAULT_INPUTS, FuzzedDriver, fuzz_driver
+from gangproof.designs.drivers.api import fuzz_driver
+from gangproof.designs.drivers.drawing import default_inputs
+from gangproof.designs.drivers.result import FuzzedDriver
 from gangproof.designs.specs import Spec
+from gangproof.runtime.arguments import check_limits
 from gangproof.runtime.errors import FileError
 from model.language import Machine
 
 _DEFAULT_EXAMPLES: Final = 100
 """Hypothesis's default for ``max_examples``, which stands for the default number of inputs."""
-_NOT_IN_KEY: Final = ("inputs", "time_limit", "output", "progress")
+_NOT_IN_KEY: Final = ("inputs", "draws", "time_limit", "output", "progress")
 """A saved failure is still one after these arguments have changed."""
 
 Driver = str | Callable[..., object]
@@ -41,7 +44,9 @@ def fuzz_with_settings(spec: Spec, driver: Driver, given: Mapping[str, Any]) -> 
         return fuzz_driver(spec, driver, **arguments)
     settings = hypothesis.settings()
     if given.get("inputs") is None and given.get("time_limit") is None:
-        arguments["inputs"] = max(DEFAULT_INPUTS, DEFAULT_INPUTS * settings.max_examples // _DEFAULT_EXAMPLES)
+        check_limits(draws=given.get("draws"))
+        usual = default_inputs(given.get("draws"))
+        arguments["inputs"] = max(usual, usual * settings.max_examples // _DEFAULT_EXAMPLES)
     if "seed" in given or settings.database is None:
         return fuzz_driver(spec, driver, **arguments)
     reuses = hypothesis.Phase.reuse in settings.phases
@@ -81,7 +86,7 @@ def _replayed(spec: Spec, driver: Driver, arguments: Mapping[str, Any], run: byt
         file = Path(folder, "failure.json")
         file.write_bytes(run)
         try:
-            return fuzz_driver(spec, driver, **{**arguments, "inputs": None, "replay": file})
+            return fuzz_driver(spec, driver, **{**arguments, "inputs": None, "draws": None, "replay": file})
         except FileError:
             return None
 

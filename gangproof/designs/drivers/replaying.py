@@ -10,7 +10,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof.designs.drivers.failures import Saved
+from gangproof.designs.drivers.failures import Failure, Saved, explained
 from gangproof.designs.drivers.runs import Kind, Run
 from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.vocabulary import call_text
@@ -40,6 +40,7 @@ class Replays:
     reason: str = ""
     is_obsolete: bool = False
     """Whether a saved input is no longer possible."""
+    failure: Failure | None = None
 
 
 def replayed(search: Search, saved: Saved) -> Replays:
@@ -55,7 +56,10 @@ def replayed(search: Search, saved: Saved) -> Replays:
                 break
     except BudgetSpent as spent:
         found.reason = str(spent)
-    if found.failed:
+    if found.shown:
+        search.count(found.shown)
+    if found.shown and found.failed:
+        found.failure = explained(search.words, found.shown, attempts=found.attempts, failed=found.failed)
         found.reason = ""
     elif not found.reason:
         assert found.shown

@@ -21,6 +21,7 @@ from gangproof.designs.drivers.vocabulary import DISABLED, Vocabulary
 from model.conform import Record
 from model.conform.tracking import Candidates, violated_in_all
 from model.results.errors import FileError
+from model.results.trace import Trace
 from reference.external.drivers import Call, Connection, Reply
 from reference.external.errors import PolicyError, PolicyTimeout
 
@@ -77,6 +78,13 @@ class Evidence:
     rests: list[Rest] = field(default_factory=list)
 
 
+class Ending(NamedTuple):
+    """A deadlock or a loop that violates a property. The inputs from ``first_repeated`` on can be repeated."""
+
+    trace: Trace
+    first_repeated: int
+
+
 class _Rejected(Exception):
     """The spec does not allow what the driver has reported."""
 
@@ -87,9 +95,10 @@ class _Rejected(Exception):
 
 
 class Run:
-    """Starts a scheduler, and judges what it does with each input."""
+    """Starts a scheduler, and judges what it does with each input. If it ``may_decline``, no step is urgent."""
 
-    def __init__(self, words: Vocabulary, driver: Connection, seed: int) -> None:
+    def __init__(self, words: Vocabulary, driver: Connection, seed: int, *, may_decline: bool = False) -> None:
+        self._may_decline = may_decline
         self._words = words
         self._tracker = words.tracker
         self._driver = driver
@@ -99,6 +108,8 @@ class Run:
         self.exchanges: list[Exchange] = []
         self.records: list[Record] = []
         self.evidence = Evidence()
+        self.pauses: list[int] = []
+        """The position in ``evidence.visited`` of the candidates before each input."""
 
         # Where the run is now.
         self.candidates = self._tracker.initial
@@ -113,6 +124,7 @@ class Run:
         self.kind: Kind | None = None
         self.detail = ""
         """The step, property or error of a failure."""
+        self.ending: Ending | None = None
         self.missing_element = ""
         """The element that the scheduler created and the spec lacks, in words. That is no failure."""
 
@@ -123,6 +135,11 @@ class Run:
     def inputs(self) -> list[Call]:
         """The inputs so far."""
         return [exchange.input for exchange in self.exchanges]
+
+    @property
+    def fault(self) -> tuple[Kind | None, str]:
+        """What shrinking must keep: the kind, with the action, the property or the line of a crash."""
+        return self.kind, "" if self.kind is Kind.VALUE else self.detail.partition("\n")[0].partition(": ")[0]
 
     @property
     def dead_end(self) -> Rest | None:
@@ -137,6 +154,12 @@ class Run:
         """Apply one of ``offers``. If the driver declines it, it is only removed from the offers."""
         with self._ending_on_error():
             self._exchange(call)
+
+    def end_in(self, ending: Ending, violated: str, length: int) -> None:
+        """Fail because the run could go on like this forever. Only ``length`` inputs are needed to see that."""
+        del self.exchanges[length:]
+        self.ending = ending
+        self._fail(Kind.PROPERTY, violated)
 
     @contextmanager
     def _ending_on_error(self) -> Iterator[None]:
@@ -180,6 +203,7 @@ class Run:
                 self.evidence.declined.add(call[0])
             return
 
+        self.pauses.append(len(self.evidence.visited) - 1)
         if is_action:
             self._judge_step(call, at_once=True)
         for item in reply.steps or ():
@@ -250,6 +274,8 @@ class Run:
         self._advance(Record("", state=cells, at_once=at_once), after, Kind.STATE)
 
     def _judge_disabled(self, call: Call) -> None:
+        if self._may_decline:
+            return
         self.evidence.has_urgent = True
         patterns, instances = self._words.step(call)
         after = self._tracker.disabling(self.candidates, instances)

@@ -1,7 +1,8 @@
-"""Runs a driver until a run fails."""
+"""Runs a driver at one set of sizes until a run fails."""
 
 from __future__ import annotations
 
+import functools
 import itertools
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import closing, nullcontext, suppress
@@ -10,8 +11,9 @@ from functools import partial
 from typing import Final
 
 from gangproof.designs.drivers.counts import Counts
+from gangproof.designs.drivers.flaws import Flaw
 from gangproof.designs.drivers.generation import Generator
-from gangproof.designs.drivers.progress import Progress, Shortfall
+from gangproof.designs.drivers.progress import Progress
 from gangproof.designs.drivers.runs import Kind, Run
 from gangproof.designs.drivers.vocabulary import Vocabulary
 from model.conform.candidates import BudgetSpent
@@ -20,70 +22,100 @@ from reference.external.drivers import Call, Connection
 _REPEATS: Final = 3
 _EMPTY_RUNS: Final = 100
 """A test ends after this many runs in a row without a possible input. A start may depend on its seed."""
+_SAMPLES: Final = 40
+"""The first runs are short, and differ from each other."""
 
 
 @dataclass
 class Search:
-    """One test. ``check_time`` raises BudgetSpent."""
+    """``check_time`` raises BudgetSpent, and ``show_progress`` gets the number of inputs in each run."""
 
     words: Vocabulary
     driver: Connection
+    seed: int
     check_time: Callable[[], None]
+    show_progress: Callable[[int], None]
+    flaw: Flaw | None = None
+    """What a counterexample shows, if one is played."""
+    steers: bool = True
+    """Whether some inputs follow a plan. In a short test, planning costs more than it finds."""
     counts: Counts = field(default_factory=Counts)
-    shortfall: Shortfall | None = None
+    samples: list[Run] = field(default_factory=list)
+    """Some runs that have passed."""
+    offered: int = 0
+    """The generated inputs, including those that the driver has declined."""
     has_stalled: bool = False
     """Whether the test ended early, because runs no longer had a possible input."""
     is_isolated: bool = False
     """Whether each run gets a new process, because the driver keeps state between runs."""
 
-    def explore(self, inputs: int, seed: int, progress: Callable[[int], None] | None) -> Run | None:
-        """Send this many inputs, and return the first run that fails."""
-        generator = Generator(self.words, self.counts, seed)
-        goals = Progress(self.words, self.counts)
-        offered = 0
+    @functools.cached_property
+    def goals(self) -> Progress:
+        """How far the generated runs have got."""
+        return Progress(self.words, self.counts)
+
+    @functools.cached_property
+    def _generator(self) -> Generator:
+        return Generator(self.words, self.counts, self.seed, steers=self.steers)
+
+    def explore(self, inputs: int) -> Run | None:
+        """Go on until this many inputs have been offered in all, and return the next run that fails."""
         empty_runs = 0
 
         def choose(prefix: list[Call], run: Run) -> Iterator[Call]:
-            nonlocal offered
-            for call in itertools.islice(generator.inputs(run, prefix), inputs - offered):
-                offered += 1
+            for call in itertools.islice(self._generator.inputs(run, prefix), inputs - self.offered):
+                self.offered += 1
                 yield call
 
-        while offered < inputs:
-            before, (run_seed, prefix) = offered, generator.beginning()
+        while self.offered < inputs:
+            before = self.offered
+            run_seed, prefix = self._generator.beginning()
             run = self.play(run_seed, partial(choose, prefix), is_fresh=self.is_isolated)
-            self.counts.add(run)
+            self.count(run)
             if run.kind and not self._is_leftover(run):
                 return run
             if run.kind:
                 self.is_isolated = True
             else:
-                goals.add(run)
-            empty_runs = empty_runs + 1 if offered == before else 0
+                self.goals.add(run)
+                if len(self.samples) < _SAMPLES:
+                    self.samples.append(run)
+            empty_runs = empty_runs + 1 if self.offered == before else 0
             if empty_runs == _EMPTY_RUNS:
-                self.has_stalled = offered > 0
+                self.has_stalled = self.offered > 0
                 break
-            if progress:
-                progress(self.counts.inputs)
-        self.shortfall = goals.shortfall()
         return None
+
+    def count(self, run: Run) -> None:
+        """Add a run that has ended to the totals."""
+        self.counts.add(run)
+        self.show_progress(len(run.exchanges))
 
     def play(self, seed: int, choose: Callable[[Run], Iterable[Call]], *, is_fresh: bool) -> Run:
         """Send those of the inputs that are possible when their turn comes."""
         self.check_time()
         with closing(self.driver.fresh()) if is_fresh else nullcontext(self.driver) as driver:
-            run = Run(self.words, driver, seed)
-            if not run.kind:
+            run = Run(self.words, driver, seed, may_decline=self.flaw is not None)
+            if not self._has_failed(run):
                 self._send_until_failure(run, choose(run))
         return run
+
+    def repeat(self, run: Run) -> Run:
+        """Send the inputs of an earlier run, which may be from another search."""
+        return self.play(run.seed, lambda _: run.inputs, is_fresh=self.is_isolated)
 
     def _send_until_failure(self, run: Run, calls: Iterable[Call]) -> None:
         for call in calls:
             self.check_time()
             if call in run.offers:
                 run.send(call)
-            if run.kind:  # before the time limit can discard it
-                break
+                if self._has_failed(run):  # before the time limit can discard it
+                    break
+
+    def _has_failed(self, run: Run) -> bool:
+        if self.flaw and not run.kind:
+            self.flaw.end_if_endless(run)
+        return run.kind is not None
 
     def _repeats(self, failure: Run, *, is_fresh: bool) -> Iterator[bool]:
         for _ in range(_REPEATS):

@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.designs.drivers.failures import Failure, explained
 from gangproof.designs.drivers.runs import Kind, Run
 from gangproof.designs.drivers.search import Search
 from model.conform.candidates import BudgetSpent
@@ -59,6 +60,10 @@ class Shrinker:
                 shrinker._shrink()  # with several tries, which it now knows to need
             shrinker.is_minimal &= shrinker.failed > 0
         return shrinker
+
+    def failure(self) -> Failure:
+        """Explain the shortest run."""
+        return explained(self.search.words, self.best, self.is_minimal, self.attempts, self.failed)
 
     def _shrink(self) -> None:
         if 0 < self.failed < self.attempts:
@@ -111,13 +116,8 @@ class Shrinker:
             self._left -= 1 + len(run.exchanges) + (_PROCESS_COST if self.is_fresh else 0)
             if run.kind is Kind.TIMEOUT:
                 self._left = 0
-            if _signature(run) == _signature(self.best):
+            if run.fault == self.best.fault:
                 self.best = run
                 self.attempts = self.failed = 0
                 return True
         return False
-
-
-def _signature(run: Run) -> tuple[Kind | None, str]:
-    """Return the kind, with the action, the property or the line of a crash."""
-    return run.kind, "" if run.kind is Kind.VALUE else run.detail.partition("\n")[0].partition(": ")[0]

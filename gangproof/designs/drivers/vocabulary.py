@@ -24,10 +24,11 @@ DISABLED: Final = "!"
 
 def call_text(call: Call) -> str:
     """Return ``allocate(app1, node2)``."""
-    return f"{call[0]}({', '.join(map(_text, call[1:]))})"
+    return f"{call[0]}({', '.join(map(argument_text, call[1:]))})"
 
 
-def _text(value: object) -> str:
+def argument_text(value: object) -> str:
+    """Return an argument as a trace shows it."""
     return value if isinstance(value, str) else str(value).lower()
 
 
@@ -36,6 +37,7 @@ class Vocabulary:
 
     def __init__(self, machine: Machine, driver: str, first: Reply, ignored: Collection[str]) -> None:
         self.machine, self._driver = machine, driver
+        self.ignored = tuple(ignored)
         self._actions = {each.name: each for each in machine.finish().actions}
         if first.inputs is None and first.events is None:
             raise self._error(f"has no inputs; name some of the actions of {machine.name}: {', '.join(self._actions)}")
@@ -88,7 +90,7 @@ class Vocabulary:
         except FileError:
             for name in names:
                 for symbol, value in zip(self._actions[name].symbols, call[1:], strict=False):
-                    self.growth.check_argument(symbol, _text(value))
+                    self.growth.check_argument(symbol, argument_text(value))
             raise
         return patterns, self.tracker.instances(patterns)
 
@@ -102,9 +104,9 @@ class Vocabulary:
             if value == ANY:
                 continue
             known = [self.machine.show(symbol.domain, each) for each in self.machine.values(symbol.domain)]
-            if _text(value) not in known:
+            if argument_text(value) not in known:
                 raise FileError(f"{call_text(call)}: {symbol.name} is {value!r}, expected one of {sample(known, 12)}")
-            arguments[symbol.name] = (_text(value),)
+            arguments[symbol.name] = (argument_text(value),)
         return Pattern(action.name, arguments)
 
     def events(self, reply: Reply) -> list[Call]:

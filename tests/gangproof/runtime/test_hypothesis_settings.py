@@ -91,7 +91,7 @@ def test_a_damaged_entry_is_dropped_and_reuse_can_be_turned_off(use_settings):
 
 @pytest.mark.parametrize(("examples", "given_inputs", "sent"), [(5, None, 100), (250, None, 250), (250, 40, 40)])
 def test_a_profile_raises_the_budget_but_never_lowers_it(examples, given_inputs, sent, use_settings, monkeypatch):
-    monkeypatch.setattr(hypothesis_settings, "DEFAULT_INPUTS", 100)
+    monkeypatch.setattr(hypothesis_settings, "default_inputs", lambda _: 100)
     use_settings(max_examples=examples, database=None)
     assert assert_conforms("gang", Driver, apps=3, inputs=given_inputs).inputs == sent
 

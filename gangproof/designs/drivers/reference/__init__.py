@@ -5,7 +5,7 @@ from __future__ import annotations
 import pkgutil
 from collections.abc import Callable
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from gangproof.runtime.arguments import value_text
 from gangproof.runtime.errors import UsageError
@@ -27,14 +27,23 @@ _DRIVERS: Final = {
 
 def reference_driver(machine: Machine) -> Callable[[], object]:
     """Return the driver for a bundled spec. Raises UsageError for a parameter that it cannot give its scheduler."""
-    name = machine.name.removesuffix(UNNAMED)
-    if name not in _DRIVERS or machine.origin is None or not machine.parameters:
-        raise UsageError(f"{machine.name} has no reference driver; give one of these names: {', '.join(_DRIVERS)}")
-    driver = pkgutil.resolve_name(f"{__name__}.{_DRIVERS[name]}")
+    driver = _class_for(machine)
     for parameter, value in changed(machine.parameters, machine.defaults).items():
         if parameter not in driver.parameters:
             raise UsageError(
-                f"the reference driver of {name} does not support {parameter}={value_text(value)}; "
+                f"the reference driver of {machine.name} does not support {parameter}={value_text(value)}; "
                 f"it supports {', '.join(driver.parameters)}"
             )
     return partial(driver, machine)
+
+
+def supported_parameters(machine: Machine) -> tuple[str, ...]:
+    """Return those that the driver passes on to its scheduler."""
+    return tuple(_class_for(machine).parameters)
+
+
+def _class_for(machine: Machine) -> Any:
+    name = machine.name.removesuffix(UNNAMED)
+    if name not in _DRIVERS or machine.origin is None or not machine.parameters:
+        raise UsageError(f"{machine.name} has no reference driver; give one of these names: {', '.join(_DRIVERS)}")
+    return pkgutil.resolve_name(f"{__name__}.{_DRIVERS[name]}")

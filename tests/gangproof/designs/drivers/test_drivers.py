@@ -274,8 +274,10 @@ def test_the_printed_command_repeats_the_failure(capsys):
     out = capsys.readouterr().out
     assert "3 >= 3" in out
     command = out.splitlines()[-1]
-    variants = (command, command.replace("OverQuota", "Driver"), command.replace("apps=3", ""), f"{command} --all")
-    assert [run(shlex.split(each)[1:]) for each in variants] == [1, 0, 2, 2]
+    variants = (command, command.replace("OverQuota", "Driver"), command.replace("apps=3", ""))
+    assert [run(shlex.split(each)[1:]) for each in variants] == [1, 0, 1]
+    refused = (command.replace("apps=3", "apps=4"), f"{command} --all", f"{command} --draws 5")
+    assert [run(shlex.split(each)[1:]) for each in refused] == [2, 2, 2]
 
 
 def test_the_global_state_of_one_run_does_not_fail_another():

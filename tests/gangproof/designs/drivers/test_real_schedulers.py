@@ -153,8 +153,8 @@ def test_the_time_limit_keeps_the_shortest_failure(failures, monkeypatch):
                 lengths.append(self.sent)
             return steps
 
-    clock = SimpleNamespace(monotonic=lambda: 1000 * (len(lengths) >= failures))
-    monkeypatch.setattr(sys.modules[gangproof.fuzz_driver.__module__], "time", clock)
+    clock = SimpleNamespace(perf_counter=lambda: 1000 * (len(lengths) >= failures))
+    monkeypatch.setattr("gangproof.runtime.deadline.time", clock)
     failure = gangproof.fuzz_driver(records, Late, time_limit=500).failure
     assert len(failure.exchanges) == min(lengths)
 

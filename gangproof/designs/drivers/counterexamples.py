@@ -1,0 +1,159 @@
+"""Reads what ``replay`` names: a saved run of a driver, or a counterexample of `check` or `diff`."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, TypeAlias
+
+from gangproof.designs.drivers.failures import Saved
+from gangproof.designs.drivers.following import SpecCall
+from gangproof.designs.specs import Instance, Spec, machine
+from gangproof.runtime.arguments import StrPath, value_text
+from gangproof.runtime.errors import FileError, UsageError, UserError
+from model.difference.result import Difference, PropertyChange
+from model.export.itf import trace_of_itf
+from model.language import Machine, PropertyKind
+from model.language.storage.upgrades import present_parameters
+from model.results.trace import Trace
+from model.results.verdict import Outcome, PropertyVerdict, Verdict, traced_violations
+from model.results.wording import format_values
+
+Replayable: TypeAlias = StrPath | Verdict | Difference | PropertyVerdict | PropertyChange | Trace
+
+_HOW_TO_WRITE = "write one with `check --trace FILE --trace-format itf`, `check --json` or `diff --json`"
+
+
+@dataclass(frozen=True, slots=True)
+class Counterexample:
+    """``steps`` violate the property ``violated`` with these ``parameters``. Those from ``loop_start`` on repeat."""
+
+    violated: str
+    steps: tuple[SpecCall, ...]
+    loop_start: int | None
+    parameters: Mapping[str, Any]
+
+    @property
+    def loop(self) -> tuple[SpecCall, ...]:
+        """The steps that repeat."""
+        return () if self.loop_start is None else self.steps[self.loop_start :]
+
+
+def to_replay(source: Replayable) -> Saved | Counterexample:
+    """Raises FileError or UsageError if ``source`` has no failing run."""
+    if isinstance(source, str | os.PathLike):
+        return _in_file(Path(source))
+    found = _in_result(source)
+    if found is None:
+        raise UsageError("`replay` has no counterexample; give a file, or a result in which a property is violated")
+    return found
+
+
+def at_stored_set(spec: Spec, stored: Saved | Counterexample) -> Machine:
+    """Build ``spec`` with the stored parameters that the user has not given. Raises FileError if they do not fit."""
+    # An edition brings other parameters and defaults, so one round may not be enough.
+    for _ in range(2):
+        if isinstance(spec, Instance) and (other := _differing(spec.machine, stored, but=spec.values)):
+            spec = spec.given(keywords={**spec.values, **other})
+            try:
+                machine(spec)
+            except UserError as error:
+                raise FileError(f"the run to replay has {format_values(other)}, but {error}") from None
+    built = machine(spec)
+    # A counterexample may be played with another switch, such as that of a repair.
+    if isinstance(stored, Saved) and (other := _differing(built, stored, but=())):
+        raise FileError(f"the saved run of {stored.spec} has {format_values(other)}; give the same parameters, or none")
+    return built
+
+
+def _differing(built: Machine, stored: Saved | Counterexample, but: Collection[str]) -> dict[str, Any]:
+    own = {name: value_text(value) for name, value in built.parameters.items() if name not in but}
+    theirs = present_parameters(stored.parameters, built.parameters)
+    differing = {name: value for name, value in theirs.items() if name in own and value_text(value) != own[name]}
+    return {name: tuple(value) if isinstance(value, list) else value for name, value in differing.items()}
+
+
+def _in_result(result: object) -> Counterexample | None:
+    match result:
+        case Verdict():
+            violations = (result.leading_violation, *traced_violations(result.properties))
+            for violation in violations:
+                if violation is not None and violation.trace and violation.kind != PropertyKind.POSSIBLE.value:
+                    part = result.scope_of(violation)
+                    return _of_trace(violation.name, violation.trace, (part.verdict if part else result).parameters)
+        case Difference(leading_violation=PropertyChange(name=name, new=PropertyVerdict(trace=Trace() as trace))):
+            parts = (
+                part for part in result.scopes if any(own.new and own.new.trace is trace for own in part.properties)
+            )
+            return _of_trace(name, trace, next(parts, result).new.parameters)
+        case PropertyChange():
+            return _in_result(result.new)
+        case PropertyVerdict(outcome=Outcome.VIOLATED, trace=Trace() as trace):
+            return _of_trace(result.name, trace, {})
+        case Trace() if result.violated:
+            return _of_trace(result.violated, result, {})
+    return None
+
+
+def _of_trace(violated: str, trace: Trace, parameters: Mapping[str, Any]) -> Counterexample:
+    steps = tuple((step.action, *(str(value) for _, value in step.arguments)) for step in trace.steps)
+    return Counterexample(violated, steps, trace.loop_start, parameters)
+
+
+def _in_file(file: Path) -> Saved | Counterexample:
+    try:
+        content = json.loads(file.read_bytes())
+    except OSError as error:
+        raise FileError(f"{file}: cannot be read: {error.strerror}") from None
+    except (ValueError, RecursionError) as error:
+        raise FileError(f"{file}: not a saved run or a trace in JSON ({error}); {_HOW_TO_WRITE}") from None
+    if not isinstance(content, dict) or content.keys().isdisjoint({"states", "trace", "properties"}):
+        return Saved.of(content, file)
+    try:
+        found = _in_json(content)
+    except (AttributeError, LookupError, TypeError, ValueError):
+        raise FileError(f"{file}: not a trace that gangproof has written; {_HOW_TO_WRITE}") from None
+    if found is None:
+        raise FileError(f"{file}: it has no run that violates a property")
+    return found
+
+
+def _in_json(content: dict[str, Any]) -> Counterexample | None:
+    if "states" in content:  # ITF
+        meta = content["#meta"]
+        name = _violated_in(meta["description"])
+        return _of_trace(name, trace_of_itf(content), dict(meta["parameters"])) if name else None
+    if "new" in content:  # diff --json
+        traced = [change for change in content["properties"] if change["trace"]]
+        change = min(traced, key=lambda change: (change["old"] == "violated", len(change["trace"])), default=None)
+        if change is None:
+            return None
+        parts = (
+            part
+            for part in content.get("scopes", ())
+            if any(own["trace"] == change["trace"] for own in part["properties"])
+        )
+        return _of_rows(change["name"], change, next(parts, content)["new"]["parameters"])
+    if "properties" in content:  # check --json
+        violated = [result["name"] for result in content["properties"] if result["verdict"] == "violated"]
+        parts = (part for part in content.get("scopes", ()) if part["name"] == content["trace_scope"])
+        name = content["trace_property"]
+        return _of_rows(name, content, next(parts, content)["parameters"]) if name in violated else None
+    name = _violated_in(content["about"])  # --trace-format json
+    return _of_rows(name, content, content.get("parameters", {})) if name else None
+
+
+def _of_rows(violated: str, traced: Mapping[str, Any], parameters: Mapping[str, Any]) -> Counterexample:
+    steps = tuple((str(row["action"]), *map(str, row["arguments"].values())) for row in traced["trace"][1:])
+    loop_start = None if traced["loop_start"] is None else int(traced["loop_start"])
+    return Counterexample(str(violated), steps, loop_start, dict(parameters))
+
+
+def _violated_in(title: str) -> str | None:
+    """The title of a trace is like "gang, node_capacity: violated after 6 steps"."""
+    found = re.search(r", (\S+): ", title)
+    return found[1] if found else None

@@ -1,0 +1,168 @@
+"""Tests a driver at drawn sets of sizes and values, after it has passed at the first set."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from gangproof.designs.drivers.awareness import Awareness
+from gangproof.designs.drivers.failures import Failure
+from gangproof.designs.drivers.result import DrawnSets
+from gangproof.designs.drivers.runs import Kind
+from gangproof.designs.drivers.search import Search
+from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
+from gangproof.designs.drivers.shrinking import Shrinker
+from gangproof.designs.drivers.simplifying import Failing, Simplifier
+from gangproof.designs.drivers.subject import Refusal, Subject, TimeIsUp
+from gangproof.designs.specs import Instance
+from gangproof.runtime.arguments import value_text
+from model.conform.candidates import BudgetSpent
+from model.language import Machine
+from model.parameters.points import Point
+from model.parameters.tuples import is_numeric, items_of
+from model.results.verdict import changed
+from model.results.wording import format_values
+from reference.errors import InputError
+
+DEFAULT_INPUTS: Final = 30_000
+_PER_SET: Final = 400
+"""These take about as long as building and compiling a spec of two pages. More sets find more than longer tests."""
+_PER_SECOND: Final = 2000
+"""A set gets at least so many inputs for each second that it takes to build."""
+_LEAST_TO_STEER: Final = 2000
+
+
+class Shares(NamedTuple):
+    """The ``first`` set gets so many inputs at once, each drawn one ``per_set``, and the first what is left."""
+
+    first: int
+    per_set: int
+    sets: int
+    is_flexible: bool
+    """Whether a set that is slow to build takes the place of several."""
+
+
+def default_inputs(draws: int | None) -> int:
+    """Return the inputs of a test for which the user gives no number."""
+    return DEFAULT_INPUTS // 2 + _PER_SET * draws if draws else DEFAULT_INPUTS
+
+
+def shares_of(inputs: int, draws: int | None) -> Shares:
+    """Divide ``inputs``. Without a number of ``draws``, the drawn sets get half of them."""
+    if draws is None:
+        sets = inputs // 2 // _PER_SET
+        return Shares(first=inputs - sets * _PER_SET, per_set=_PER_SET, sets=sets, is_flexible=True)
+    per_set = max(_PER_SET * inputs // default_inputs(draws), 1)
+    sets = min(draws, (inputs - 1) // per_set)
+    return Shares(first=inputs - sets * per_set, per_set=per_set, sets=sets, is_flexible=False)
+
+
+class Found(NamedTuple):
+    """A failure with ``machine``, in which the properties ``unchecked`` do not count."""
+
+    machine: Machine
+    unchecked: tuple[str, ...]
+    failure: Failure
+
+
+class Drawing:
+    """``first`` is the search that has passed at ``instance``."""
+
+    def __init__(self, subject: Subject, first: Search, instance: Instance) -> None:
+        self._subject = subject
+        self._first = first
+        self._sets = Sets(instance, first.words.inputs)
+        self._awareness = Awareness(subject, first, self._sets)
+        self._space = self._sets.space(self._awareness.fixed, self._awareness.uniform)
+        self._passed: list[Point] = []
+        self._skipped: list[str] = []
+        self.offered = 0
+
+    @property
+    def summary(self) -> DrawnSets:
+        """What has been covered so far."""
+        fixed = self._awareness.fixed
+        values = {name: [point[name] for point in (self._sets.given, *self._passed)] for name in self._sets.given}
+        varied = (name for name, own in values.items() if name not in fixed and own.count(own[0]) < len(own))
+        return DrawnSets(
+            sets=len(self._passed),
+            ranges={name: _range_text(values[name]) for name in varied},
+            fixed=tuple(fixed),
+            implied=tuple(name for name in self._space.sizes if not self._awareness.takes(name)),
+            uniform=tuple(name for name in self._awareness.uniform if name not in fixed),
+            skipped=len(self._skipped),
+            why_skipped=self._skipped[0] if self._skipped else "",
+        )
+
+    def test(self, shares: Shares) -> Found | None:
+        """Return the first failure, shrunk. Raises TimeIsUp."""
+        total = shares.sets * shares.per_set
+        for point, machine in itertools.islice(self._drawn(), shares.sets):
+            inputs = max(shares.per_set, int(_PER_SECOND * cost_of(machine))) if shares.is_flexible else shares.per_set
+            where = f"with {format_values(changed(machine.parameters, self._subject.machine.parameters))}"
+            try:
+                found = self._test_at(point, machine, min(inputs, total - self.offered))
+            except TimeIsUp:
+                raise
+            except (Refusal, BudgetSpent) as cause:
+                self._skipped.append(f"{where}, {cause}")
+            except InputError as error:
+                raise InputError(f"{where}, {error}; `draws` 0 tests only the first set", "") from None
+            else:
+                if found:
+                    return found
+            if self.offered >= total:
+                break
+        return None
+
+    def _drawn(self) -> Iterator[tuple[Point, Machine]]:
+        """Yield sets from the current space, which narrows if the driver turns out to ignore a parameter."""
+        first = self._subject.machine.parameters
+        space = None
+        while space is not self._space:
+            space = self._space
+            unfollowed = [*self._awareness.fixed, *(name for name in space.derived if not self._awareness.takes(name))]
+            for point, machine in self._sets.drawn(space, self._subject.seed):
+                if all(machine.parameters.get(name) == first.get(name) for name in unfollowed):
+                    yield point, machine
+                if space is not self._space:
+                    break
+
+    def _test_at(self, point: Point, machine: Machine, inputs: int) -> Found | None:
+        with self._subject.search_at(machine, self._unchecked(point, machine)) as search:
+            search.is_isolated = self._first.is_isolated
+            search.steers = inputs >= _LEAST_TO_STEER
+            try:
+                run = search.explore(inputs)
+            finally:
+                self.offered += search.offered
+            if run is None:
+                if search.counts.steps or search.counts.observations:  # a set at which nothing fits covers nothing
+                    self._passed.append(point)
+                return None
+            shrunk = Shrinker.of(search, run)
+        return self._simplest(Failing(point, machine, shrunk.best), search, shrunk)
+
+    def _simplest(self, failing: Failing, search: Search, shrunk: Shrinker) -> Found | None:
+        """Return the failure at a simple set, or None if it is due to a parameter that the driver ignores."""
+        is_repeatable = failing.run.kind is not Kind.TIMEOUT and shrunk.failed > 0
+        best = Simplifier(self._subject, self._sets, self._space, failing).simplify() if is_repeatable else failing
+        if best is not failing:
+            with self._subject.search_at(best.machine, self._unchecked(best.point, best.machine)) as search:
+                search.is_isolated = self._first.is_isolated
+                shrunk = Shrinker.of(search, best.run)
+        if is_repeatable and self._awareness.fix_unread(search, shrunk.best):
+            self._space = self._sets.space(self._awareness.fixed, self._awareness.uniform)
+            return None
+        return Found(best.machine, self._unchecked(best.point, best.machine), shrunk.failure())
+
+    def _unchecked(self, point: Point, machine: Machine) -> tuple[str, ...]:
+        return unchecked_at(self._space, point, machine)
+
+
+def _range_text(values: list[object]) -> str:
+    if not all(map(is_numeric, values)):
+        return "|".join(dict.fromkeys(map(value_text, values)))
+    numbers = [number for value in values for number in items_of(value)]  # type: ignore[arg-type]
+    return f"{min(numbers)}..{max(numbers)}"

@@ -1,0 +1,131 @@
+"""Recognises a run of the code that violates the property of a counterexample.
+
+A run notices a broken invariant by itself. A deadlock or a starving gang is a claim about the future, so the code must
+show that it stays that way. Once the spec's state is stuck, or has come round in a fair loop, the code gets the same
+inputs many more times. A scheduler that has a timeout which the spec lacks then moves on, and is not blamed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+from typing import Final
+
+from gangproof.designs.drivers.goals import Goals
+from gangproof.designs.drivers.runs import Ending, Kind, Run
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from model.conform.tracking import Candidates
+from model.language.terms.properties import DEADLOCK_FREE, NO_FAULT
+from model.results.trace import Trace
+from model.semantics.liveness import demands, refutes
+from reference.external.drivers import Call
+
+ROUNDS: Final = 100
+"""Far more than the retries or clock ticks after which a scheduler in a test gives up."""
+_LONGEST_RUN: Final = 200
+"""Each input of a run costs a pass over its states, and a counterexample is much shorter."""
+_MOST_REJECTED: Final = 300
+"""The interpreter takes some milliseconds to judge a loop."""
+
+
+class Flaw:
+    """The violation of the property ``name``. A loop is only looked at if it has all ``loop_actions``."""
+
+    def __init__(self, words: Vocabulary, name: str, loop_actions: Collection[str] = ()) -> None:
+        self.name = name
+        self._words = words
+        self._tracker = words.tracker
+        self._loop_actions = frozenset(loop_actions)
+        self._goals = Goals(words.tracker)
+        claim = words.tracker.properties.get(name)
+        self._liveness = claim if claim and claim.kind.is_liveness else None
+        fairness = self._liveness.fairness if self._liveness else ()
+        demanded = demands(words.machine, words.tracker.semantics.instances, fairness)
+        self._fair_steps = {instance for demand in demanded for instance in demand.instances}
+        self._rejected: set[frozenset[Candidates]] = set()
+        """The states of each loop or standstill that has turned out to be no violation."""
+
+    def is_shown_by(self, run: Run) -> bool:
+        """Whether the run has failed with this flaw, and not in another way."""
+        if self.name in NO_FAULT and run.kind is Kind.STEP:  # a step that is enabled can only fail by its fault
+            return bool(self._tracker.enabled(run.candidates, self._tracker.instances(run.records[-1].patterns)))
+        return run.fault == (Kind.PROPERTY, self.name)
+
+    def end_if_endless(self, run: Run) -> None:
+        """Make the run fail if it has reached a deadlock or a loop that violates the property, and stays there."""
+        if self.name == DEADLOCK_FREE:
+            if all(self._is_deadlock(state) for state, _ in run.candidates):
+                self._confirm(run, len(run.exchanges), self._tracker.conform(run.records).run)
+        elif self._liveness and len(run.candidates) == 1 and len(run.exchanges) <= _LONGEST_RUN:
+            for first in self._loop_starts(run):
+                states = frozenset(run.evidence.visited[self._pause(run, first) :])
+                if states not in self._rejected and len(self._rejected) < _MOST_REJECTED:
+                    lasso = self._lasso(run, first)
+                    self._confirm(run, first, lasso)
+                    if not run.ending:
+                        self._rejected.add(states)
+                    if lasso:  # the run has ended or moved on
+                        return
+
+    def _is_deadlock(self, state: int) -> bool:
+        tracker = self._tracker
+        return not tracker.targets(state) and not tracker.semantics.is_terminal(tracker.unpacked(state))
+
+    def _loop_starts(self, run: Run) -> Iterator[int]:
+        """Yield the end of the run if it may stand still, and the first input of the longest loop that ends there."""
+        waiting_since = self._waiting_since(run)
+        if waiting_since is None:
+            return
+        ((state, _),) = run.candidates
+        if all(target == state for step, target in self._tracker.targets(state).items() if step in self._fair_steps):
+            yield len(run.exchanges)
+        for first, pause in enumerate(run.pauses):
+            if pause >= waiting_since and run.evidence.visited[pause] == run.candidates:
+                calls = (call for exchange in run.exchanges[first:] for call in (exchange.input, *exchange.steps))
+                actions = {action for call in calls for action in str(call[0]).split("|")}
+                if self._loop_actions <= {*actions, *self._words.unobserved}:
+                    yield first
+                return
+
+    def _waiting_since(self, run: Run) -> int | None:
+        """Return the position in the visited states since which a goal is owed, whatever hidden steps were taken."""
+        if self.name not in self._goals.promised:  # it limits how often something happens
+            return 0
+        since: dict[tuple[int, ...], int] = {}
+        for position, candidates in enumerate([self._tracker.initial, *run.evidence.visited], -1):
+            cases = [self._goals.cases(self.name, state) for state, _ in candidates]
+            if position < 0 or (self._liveness and self._liveness.trigger is not None):
+                since = dict.fromkeys(frozenset.intersection(*(own.triggered for own in cases)), position) | since
+            since = {case: at for case, at in since.items() if not any(case in own.fulfilled for own in cases)}
+        return min(since.values(), default=None)
+
+    def _pause(self, run: Run, first: int) -> int:
+        return run.pauses[first] if first < len(run.pauses) else len(run.evidence.visited) - 1
+
+    def _lasso(self, run: Run, first: int) -> Trace | None:
+        """Return the run as a fair run of the spec that violates the property, or None if it is none."""
+        assert self._liveness
+        if (trace := self._tracker.conform(run.records).run) is None:
+            return None
+        states = [trace.initial, *(step.state for step in trace.steps)]
+        returns = [position for position, state in enumerate(states) if state == trace.last]
+        rounds = sum(run.evidence.visited[pause] == run.candidates for pause in run.pauses[first:])
+        lasso = replace(trace, loop_start=returns[max(len(returns) - 1 - rounds, 0)])
+        return None if refutes(self._tracker.semantics, self._liveness, lasso) else lasso
+
+    def _confirm(self, run: Run, first: int, trace: Trace | None) -> None:
+        """End the run if it returns to its state after each round of the inputs from ``first`` on, or of its events."""
+        length = len(run.exchanges)
+        if trace and all(self._returns(run, run.inputs[first:length]) for _ in range(ROUNDS)):
+            run.end_in(Ending(trace, first), self.name, length)
+
+    def _returns(self, run: Run, loop: Sequence[Call]) -> bool:
+        before = run.candidates
+        visits = len(run.evidence.visited)
+        for call in loop or [offer for offer in run.offers if offer[0] not in self._words.inputs]:
+            if call in run.offers:
+                run.send(call)
+            elif loop:
+                return False
+        is_same_way = set(run.evidence.visited[visits:]) <= set(run.evidence.visited[:visits])
+        return not run.kind and not run.missing_element and run.candidates == before and is_same_way

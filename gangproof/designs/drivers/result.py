@@ -1,0 +1,148 @@
+"""The result of a driver's test."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from gangproof.designs.drivers.answer import document
+from gangproof.designs.drivers.failures import Failure, Saved
+from gangproof.designs.drivers.json import FUZZ_DRIVER
+from gangproof.designs.drivers.untaken import Untaken
+from gangproof.output.answer import Answer, Json
+from gangproof.output.document import Block
+from model.language import Machine
+
+_EXIT_STATUS: Final = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
+
+
+@dataclass(frozen=True, slots=True)
+class DrawnSets:
+    """The number of drawn ``sets`` that passed, and the ``ranges`` that they cover together with the first set."""
+
+    sets: int
+    ranges: Mapping[str, str]
+    """For each parameter that varied, its least and greatest number, such as ``1..8``, or else its values."""
+    fixed: tuple[str, ...]
+    """The parameters that kept their value because the driver does not take them."""
+    implied: tuple[str, ...]
+    """The sizes that it does not take either, but learns from its inputs."""
+    uniform: tuple[str, ...]
+    """The parameters that had one number for all elements, because the driver fails with a list."""
+    skipped: int
+    """The sets that the driver refused, or at which the spec could be in too many states."""
+    why_skipped: str
+
+
+@dataclass(frozen=True, slots=True)
+class Played:
+    """How the code has followed a counterexample of so many ``steps``."""
+
+    steps: int
+    parting_step: int | None = None
+    """If the code did not violate the property, the number of the first step that it left out."""
+    parting_call: str = ""
+    other_failure: str = ""
+    """How the first run failed that did not show the violation."""
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class FuzzedDriver(Answer):
+    """The ``failure`` of a driver, if any, after ``inputs`` inputs in ``runs`` runs.
+
+    The counts are for all sets of sizes together. ``parameters`` is the first set, or the one that did not pass.
+    """
+
+    spec: str
+    parameters: Mapping[str, Any]
+    driver: str
+    seed: int
+    machine: Machine = field(compare=False)
+    failure: Failure | None = None
+    reason: str = ""
+    """Why the outcome is unknown."""
+    runs: int = 0
+    inputs: int = 0
+    steps: int = 0
+    """The scheduler's own steps."""
+    observations: int = 0
+    covered: Mapping[str, int] = field(default_factory=dict)
+    """How often each action was sent or reported. An ``unobserved`` one is listed only if it was."""
+    unobserved: tuple[str, ...] = ()
+    has_urgent: bool = False
+    is_replay: bool = False
+    seconds: float = 0
+    file: str = ""
+    """Where the failure is saved."""
+    outgrown: int = 0
+    """The runs that ended early because they needed more elements than the spec has."""
+    lacking: str = ""
+    """The first such element, in words."""
+    replays: int = 0
+    """How often a saved run was sent. The other counts are those of one of these runs."""
+    untaken: Mapping[str, Untaken] = field(default_factory=dict)
+    """For each action that a test without a failure never took: ``impossible``, ``declined`` or ``not_reached``."""
+    missed_goal: str = ""
+    """A property whose goal no run reached, because the scheduler kept stopping short of it."""
+    missed_action: str = ""
+    """A step of the scheduler on the way to that goal."""
+    is_obsolete: bool = False
+    """Whether an input of the replayed run is no longer possible."""
+    scopes: tuple[str, ...] = ()
+    """The further parameters with which a reference scheduler was tested."""
+    changed: Mapping[str, Any] = field(default_factory=dict)
+    """Those of ``parameters`` that the user has not chosen, and that differ from the defaults."""
+    unchecked: tuple[str, ...] = ()
+    """The properties that are not checked with ``parameters``, because the spec is not meant to keep them there."""
+    draws: DrawnSets | None = None
+    sought: str = ""
+    """The property of the counterexample that was played."""
+    played: Played | None = None
+
+    json_format = Json("fuzz_driver", FUZZ_DRIVER)
+
+    def __repr__(self) -> str:
+        """The whole answer, which is what a failed ``assert`` should show."""
+        return str(self)
+
+    def document(self) -> Iterator[Block]:
+        """Yield the answer."""
+        return document(self)
+
+    @property
+    def exit_status(self) -> int:
+        """0 only for a pass."""
+        return _EXIT_STATUS[self.outcome]
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Those of the spec."""
+        return self.machine.warnings
+
+    @property
+    def outcome(self) -> str:
+        """``violated``, ``unknown``, ``vacuous`` if nothing was compared or a goal was missed, or ``passed``."""
+        if self.failure:
+            return "violated"
+        if self.reason:
+            return "unknown"
+        if self.missed_goal:
+            return "vacuous"
+        is_checked = self.is_replay and self.inputs and self.has_urgent  # the right answer may be no step at all
+        return "passed" if self.steps or self.observations or is_checked else "vacuous"
+
+    def failure_json(self) -> str:
+        """Return the failing inputs as driver-run/v1."""
+        assert self.failure
+        return Saved(
+            "driver-run/v1",
+            [exchange.input for exchange in self.failure.exchanges],
+            spec=self.spec,
+            parameters=self.parameters,
+            seed=self.failure.seed,
+            attempts=self.failure.attempts,
+            failed=self.failure.failed,
+            unchecked=self.unchecked,
+            sought=self.sought,
+        ).text()

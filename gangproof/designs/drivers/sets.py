@@ -1,0 +1,159 @@
+"""The sets of sizes and values at which a driver is tested.
+
+Half of them are those of ``check --draws``. That pays for every state, and so hardly draws more than two gangs. A test
+of code does not, so the other half are *crowded*: up to eight elements of one sort, with small unequal values.
+"""
+
+from __future__ import annotations
+
+import inspect
+import itertools
+from collections import Counter
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from random import Random
+from typing import Final
+
+from gangproof.designs.specs import Instance
+from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.owners import owner_of
+from model.language import Machine
+from model.language.terms.properties import BUILT_IN
+from model.parameters.budget import Budget
+from model.parameters.building import Failure, machine_at
+from model.parameters.cost import SearchCost, cost_to_build
+from model.parameters.draws import examples
+from model.parameters.draws.search import in_turns
+from model.parameters.draws.space import MAX_COUNTED, Space, Value, space_of
+from model.parameters.draws.strategies import drawn_points
+from model.parameters.draws.thresholds import numbers_in_source
+from model.parameters.draws.uniform import mixed_points
+from model.parameters.points import Point, value_of
+from model.parameters.shape import Shape
+from model.parameters.trials import Trials
+from model.parameters.tuples import items_of
+from specs._support.families import ordinary_family
+from specs._support.forwarding import may_derive_defaults
+
+_CROWD: Final = (3, 4, 4, 5, 6, 8)
+"""Few bugs need many elements, and each makes an input slower to judge."""
+_SMALL: Final = 3
+"""Three different numbers let an element be neither the least nor the greatest."""
+_MOST_MISSES: Final = 200
+"""If so many points in a row are rejected or not new, there are hardly any left."""
+_COSTLIEST: Final = 2.0
+"""In the units of `parameters.cost`, about seconds. A set may always cost twice as much as the first."""
+
+
+def cost_of(machine: Machine) -> float:
+    """Return about the seconds that pass before the first input can be sent."""
+    return cost_to_build(machine) + SearchCost(machine).to_compile
+
+
+class Sets:
+    """The sets around ``instance``. The parameters that the user has given keep their values.
+
+    The sort that most ``inputs`` are about comes first among the sizes. It is usually the gangs.
+    """
+
+    def __init__(self, instance: Instance, inputs: Collection[str]) -> None:
+        sent = (action for action in instance.machine.actions if action.name in inputs)
+        self._subjects = Counter(symbol.domain for action in sent for symbol in action.symbols[:1])
+        family = ordinary_family(instance)
+        self.given: Final = family.parameters
+        self._instance = instance
+        self._build = family.build
+        self._budget = Budget(Deadline(None))
+        derives_defaults = may_derive_defaults(instance.written)
+        self._trials = Trials(
+            self._build, self.given, instance.machine, self._budget, derives_defaults=derives_defaults
+        )
+        self.shape: Final = Shape(self._trials.brief, self.given, instance.machine, self.given)
+        self._seen = {tuple(self.given.values())}
+
+    def space(self, fixed: Collection[str] = (), uniform: Collection[str] = ()) -> Space:
+        """Return what may vary. Each of the parameters in ``uniform`` has one number for all elements."""
+        written = inspect.unwrap(self._instance.written)
+        # As in `check`, the switches of a bundled spec are not drawn. They select other designs and known faults.
+        own = inspect.signature(written).parameters if owner_of(written).is_users else ()
+        space = space_of(self.shape, self._trials.full, None, {*fixed, *self._instance.values}, own)
+        return replace(
+            space,
+            sizes=tuple(sorted(space.sizes, key=self._rank)),
+            values=tuple(replace(value, length=None) if value.name in uniform else value for value in space.values),
+            lengths={name: length for name, length in space.lengths.items() if name not in uniform},
+        )
+
+    def _rank(self, size: str) -> tuple[int, int]:
+        sorts = enumerate(self._instance.machine.sorts)
+        return min((-self._subjects[sort], place) for place, sort in sorts if sort.__name__ in self.shape.sizes[size])
+
+    def machine(self, point: Point) -> Machine | None:
+        """Return the spec at ``point``, unless it rejects that."""
+        machine = machine_at(self._build, point, self._budget)
+        return None if isinstance(machine, Failure) else machine
+
+    def drawn(self, space: Space, seed: int) -> Iterator[tuple[Point, Machine]]:
+        """Yield the sets that the spec accepts and that were not drawn before."""
+        first = self._instance.machine
+        limit = max(_COSTLIEST, 2 * cost_of(first))
+        misses = 0
+        for point in _points(space, numbers_in_source(first), Random(seed)):
+            key = tuple(point.values())
+            is_small = all(value_of(size, point) <= max(*_CROWD, space.greatest(size)) for size in space.sizes)
+            machine = self.machine(point) if is_small and key not in self._seen else None
+            self._seen.add(key)
+            if machine and cost_of(machine) <= limit:
+                misses = 0
+                yield point, machine
+            elif (misses := misses + 1) == _MOST_MISSES:
+                return
+
+
+def unchecked_at(space: Space, point: Point, machine: Machine) -> tuple[str, ...]:
+    """Return the properties that the spec itself need not keep there. Its steps bind the code all the same."""
+    if space.undeclared(point):
+        return tuple(claim.name for claim in machine.properties)
+    return tuple(name for name in machine.known_violations if name not in BUILT_IN)
+
+
+def _points(space: Space, numbers: list[int], random: Random) -> Iterator[Point]:
+    # Near the defaults, the limits are such that a crowd has to compete for them.
+    near = itertools.cycle(itertools.chain(mixed_points(space), [space.given]))
+    crowded = (_crowded(space, base, random) for base in near)
+    drawn = drawn_points(space, numbers)
+    others = in_turns(examples.exact_fits(space, numbers), drawn, examples.scaled_up(space, numbers), drawn)
+    yield from examples.flipped(space)
+    yield from in_turns(examples.small_and_unequal(space), crowded, examples.zeros(space), crowded, others, crowded)
+
+
+def _crowded(space: Space, base: Point, random: Random) -> Point:
+    """Give ``base`` many elements: mostly of the first sort."""
+    changes: dict[str, object] = {}
+    if space.sizes:
+        size = space.sizes[0] if random.random() < 0.8 else random.choice(space.sizes)
+        changes[size] = count = random.choice(_CROWD)
+        sized = space.point(changes, base)
+        for value in space.values:
+            if value.length == size:
+                changes[value.name] = tuple(random.choices(_numbers(value, sized), k=count))
+    for name, switch in space.switches.items():
+        if random.random() < 0.3:
+            changes[name] = random.choice(switch.others)
+    point = space.point(changes, base)
+    if space.values and random.random() < 0.2:
+        name = random.choice(space.values).name
+        items = list(items_of(point[name]))
+        items[random.randrange(len(items))] = 0
+        point = space.widened().point({name: tuple(items)}, point)
+    return point
+
+
+def _numbers(value: Value, point: Point) -> list[int]:
+    """Return the numbers for an element. Amounts repeat those of ``point``, so that sums still meet its limits."""
+    if value.positions_in:
+        return list(range(value_of(value.positions_in, point)))
+    items = items_of(point[value.name])
+    if max(items) > MAX_COUNTED:
+        return [*items, *(item // 2 for item in items)]
+    return list(range(value.least, max(*items, value.least + _SMALL - 1) + 1))

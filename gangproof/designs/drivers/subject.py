@@ -1,0 +1,130 @@
+"""The driver under test. It can be started at any set of sizes, and counts the runs at all of them."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import closing, contextmanager
+
+from gangproof.designs.drivers.counts import Counts
+from gangproof.designs.drivers.reference import REFERENCE, reference_driver, supported_parameters
+from gangproof.designs.drivers.search import Search
+from gangproof.designs.drivers.vocabulary import Vocabulary
+from gangproof.runtime.deadline import Deadline
+from gangproof.runtime.streams import redirected
+from model.conform.candidates import BudgetSpent
+from model.language import Machine
+from reference.errors import InputError
+from reference.external.drivers import Connection, Reply, Signature, connect, name_of
+from reference.external.errors import PolicyError
+
+
+class TimeIsUp(BudgetSpent):
+    """The time limit ends the whole test. Another budget only ends the search at one set."""
+
+
+class Refusal(Exception):
+    """The driver cannot be tested at a further set. The message says why."""
+
+
+class Subject:
+    """``machine`` is the spec at the first set. ``ignored`` are the properties that the user leaves out."""
+
+    def __init__(
+        self,
+        driver: str | Callable[..., object],
+        machine: Machine,
+        *,
+        options: Mapping[str, object],
+        ignored: Collection[str],
+        seed: int,
+        deadline: Deadline,
+        progress: Callable[[int], None] | None,
+    ) -> None:
+        self.name = name_of(driver)
+        self.machine = machine
+        self.is_reference = driver == REFERENCE
+        self.seed = seed
+        self.deadline = deadline
+        self._options = options
+        self._ignored = ignored
+        self._progress = progress
+        self._stderr = sys.stderr
+        self._connection = connect(
+            reference_driver(machine) if self.is_reference else driver, machine.parameters, options
+        )
+        self._first_reply = Reply()
+        self._sent = 0
+        self._counts: list[Counts] = []
+
+    def close(self) -> None:
+        """End the driver's process."""
+        self._connection.close()
+
+    @property
+    def counts(self) -> Counts:
+        """The totals of all searches."""
+        total = Counts()
+        for counts in self._counts:
+            total.include(counts)
+        return total
+
+    def is_late(self) -> bool:
+        """Whether the time limit has been reached."""
+        return self.deadline.left == 0
+
+    def signature(self) -> Signature:
+        """Return which parameters of the spec reach the scheduler."""
+        if self.is_reference:
+            return Signature(frozenset(supported_parameters(self.machine)), receives_all=False)
+        return self._connection.signature()
+
+    def first_search(self, unchecked: Collection[str] = ()) -> Search:
+        """Start the driver at the first set. Raises PolicyError if it crashes."""
+        self._first_reply = self._connection.start(0)
+        return self._search(self._words(self.machine, self._first_reply, unchecked), self._connection)
+
+    @contextmanager
+    def search_at(self, machine: Machine, unchecked: Collection[str]) -> Iterator[Search]:
+        """Start the driver in a new process, at a further set. Raises Refusal."""
+        with closing(self._connect(machine)) as connection:
+            try:
+                words = self._words(machine, self._reply_to_start(connection), unchecked)
+            except InputError as error:
+                raise Refusal(str(error)) from None
+            yield self._search(words, connection)
+
+    @contextmanager
+    def misinformed(self, search: Search, parameters: Mapping[str, object]) -> Iterator[Search]:
+        """Judge the driver as ``search`` does, but give it other ``parameters``."""
+        with closing(self._connection.fresh(parameters)) as connection:
+            yield Search(search.words, connection, self.seed, self._check_time, self._show_progress)
+
+    def _connect(self, machine: Machine) -> Connection:
+        if self.is_reference:
+            return connect(reference_driver(machine), machine.parameters, self._options)
+        return self._connection.fresh(machine.parameters)
+
+    def _reply_to_start(self, connection: Connection) -> Reply:
+        try:
+            return connection.start(0)
+        except PolicyError:  # the first run then fails in the same way, and is shrunk like any other
+            return self._first_reply
+
+    def _words(self, machine: Machine, first: Reply, unchecked: Collection[str]) -> Vocabulary:
+        return Vocabulary(machine, self.name, first, {*self._ignored, *unchecked})
+
+    def _search(self, words: Vocabulary, connection: Connection) -> Search:
+        search = Search(words, connection, self.seed, self._check_time, self._show_progress)
+        self._counts.append(search.counts)
+        return search
+
+    def _check_time(self) -> None:
+        if self.is_late():
+            raise TimeIsUp("the time limit was reached")
+
+    def _show_progress(self, inputs: int) -> None:
+        self._sent += inputs
+        if self._progress:
+            with redirected("stderr", self._stderr):  # or it would be discarded with the driver's output
+                self._progress(self._sent)

@@ -1,0 +1,149 @@
+"""A test without sizes finds the bugs that need other sizes, and blames no driver for a value that it does not take."""
+
+import json
+import shlex
+import sys
+from pathlib import Path
+
+import jsonschema
+import pytest
+
+import gangproof
+from tests.helpers.gangproof.drivers import Driver
+from tests.helpers.gangproof.quota import Right, quota_spec
+from tests.helpers.paths import ROOT
+
+pytestmark = pytest.mark.extended
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def fuzz(driver, spec=quota_spec, **keywords):
+    return gangproof.fuzz_driver(spec, driver, **{"inputs": 1500, "draws": 20, **keywords})
+
+
+def with_rule(fits):
+    return type("Faulty", (Right,), {"fits": fits})
+
+
+@pytest.mark.parametrize(
+    ("fits", "gangs", "length"),
+    [
+        pytest.param(lambda self, sizes: sum(sizes) < self.quota, 2, 1, id="an exact fit"),
+        pytest.param(lambda self, sizes: sum(sizes) <= (self.quota or 99), 2, 1, id="a zero"),
+        pytest.param(lambda self, sizes: sum(sizes[-2:]) <= self.quota, 3, 3, id="three gangs"),
+    ],
+)
+def test_a_bug_at_other_sizes_is_found_shrunk_and_replayed(fits, gangs, length):
+    faulty = with_rule(fits)
+    assert fuzz(faulty, draws=0, inputs=300)
+    result = fuzz(faulty, output="run.json")
+    assert result.parameters["gangs"] <= gangs
+    assert len(result.failure.exchanges) <= length + 1
+    assert gangproof.fuzz_driver(quota_spec, faulty, replay="run.json").failure.message == result.failure.message
+    assert gangproof.fuzz_driver(quota_spec, Right, replay="run.json").outcome == "passed"
+
+
+def test_the_shortest_call_draws_and_a_given_number_does_not():
+    result = gangproof.fuzz_driver(quota_spec, Right, inputs=4000)
+    assert (result.outcome, result.inputs) == ("passed", 4000)
+    assert result.draws.sets >= 3
+    assert result.draws.fixed == ("counts_launching",)
+    assert f"gangs={result.draws.ranges['gangs']}" in str(result)
+    schema = json.loads((ROOT / "gangproof/schemas/fuzz_driver.json").read_text())
+    jsonschema.validate(gangproof.to_json(result), schema)
+    given = gangproof.fuzz_driver(quota_spec, Right, inputs=1000, quota=5)
+    assert given.draws is None
+    assert "size=2,3 quota=5" in " ".join(str(given).split())
+
+
+def test_a_given_number_stays_in_drawn_sets():
+    assert fuzz(Right, quota=5, draws=4, inputs=400).draws.ranges.keys() == {"gangs", "size"}
+
+
+def test_a_value_that_the_driver_has_in_its_code_stays_fixed():
+    result = fuzz(lambda size: Right(size, 4))
+    assert result.outcome == "passed"
+    assert "quota" in result.draws.fixed
+
+
+@pytest.mark.parametrize("urgent", [("allocate",), ()])
+def test_gangs_are_drawn_without_being_taken_but_nodes_are_not(urgent):
+    kind = type("Kind", (Driver,), {"urgent": urgent})
+    result = fuzz(lambda size, capacity, quota: kind(size, 2, capacity, quota), "gang", draws=8)
+    assert (result.outcome, result.draws.fixed) == ("passed", ("nodes",))
+    assert "apps" in result.draws.ranges
+
+
+def test_a_count_that_also_sets_a_limit_stays_fixed():
+    def spec(gangs: int = 2):
+        return quota_spec(gangs, size=2, quota=gangs)
+
+    result = fuzz(lambda: Right([2] * 8, 2), spec)
+    assert (result.outcome, result.draws.fixed) == ("passed", ("gangs",))
+
+
+def test_a_driver_that_takes_only_one_number_gets_no_list():
+    def spec(gangs: int = 2, size: int | tuple[int, ...] = 2):
+        return quota_spec(gangs, size)
+
+    result = fuzz(lambda size: Right([size] * 8, 4), spec, draws=8)
+    assert (result.outcome, result.draws.uniform) == ("passed", ("size",))
+
+
+def test_a_set_that_the_driver_refuses_is_left_out_and_named():
+    def picky(size, quota):
+        if quota < 3:
+            raise ValueError("too small for me")
+        return Right(size, quota)
+
+    result = fuzz(picky)
+    assert result.outcome == "passed"
+    assert result.draws.ranges["quota"].startswith("3..")
+    assert "too small for me" in " ".join(str(result).split())
+
+
+def test_a_crash_at_the_start_of_a_drawn_set_is_a_failure():
+    result = fuzz(lambda size, quota: Right(size, quota + 0 // quota))
+    assert (result.outcome, result.changed) == ("violated", {"quota": 0})
+
+
+def test_a_switch_that_the_driver_takes_is_drawn():
+    result = fuzz(lambda size, quota, counts_launching: Right(size, quota))
+    assert (result.outcome, result.changed) == ("violated", {"counts_launching": False})
+
+
+PROGRAM = """
+import json, sys
+for request in map(json.loads, sys.stdin):
+    if "start" in request:
+        size, quota, phase = request["start"]["size"], {quota}, {{}}
+        print(json.dumps({{"inputs": ["submit", "pods_up", "finish"], "urgent": ["admit"]}}), flush=True)
+        continue
+    gang, steps = request["arguments"][0], []
+    phase[gang] = request["action"]
+    for name in phase:
+        used = sum(size[int(other[4:]) - 1] for other in phase if other == name or phase[other] in ("admit", "pods_up"))
+        if phase[name] == "submit" and used {fits} quota:
+            phase[name] = "admit"
+            steps.append(["admit", name])
+    print(json.dumps({{"steps": steps}}), flush=True)
+"""
+
+
+@pytest.mark.parametrize(
+    ("quota", "fits", "outcome", "is_fixed"),
+    [('request["start"]["quota"]', "<", "violated", False), ("4", "<=", "passed", True)],
+)
+def test_a_program_is_blamed_only_for_the_values_that_it_reads(quota, fits, outcome, is_fixed):
+    Path("mine.py").write_text(PROGRAM.format(quota=quota, fits=fits))
+    result = fuzz(f"exec:{shlex.quote(sys.executable)} -S mine.py", draws=12, inputs=1000)
+    assert (result.outcome, "quota" in result.draws.fixed) == (outcome, is_fixed)
+
+
+def test_draws_need_a_function():
+    with pytest.raises(gangproof.UserError, match="draws"):
+        fuzz(Right, quota_spec())

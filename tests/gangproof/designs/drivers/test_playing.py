@@ -1,0 +1,184 @@
+"""A counterexample of a spec is VIOLATED on the code that has the flaw, and on no other."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import gangproof
+from gangproof.cli import run
+from model.language import Machine, require
+from tests.helpers.gangproof.quota import Right, quota_spec
+
+pytestmark = pytest.mark.extended
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+class Flawed(Right):
+    counted = ("RUNNING",)
+
+
+@pytest.fixture(scope="module")
+def flaw():
+    return gangproof.check(quota_spec, counts_launching=False, quota=3)
+
+
+def play(driver, replay, spec=quota_spec, **keywords):
+    return gangproof.fuzz_driver(spec, driver, replay=replay, inputs=400, **keywords)
+
+
+def test_a_bundled_counterexample_is_reproduced_on_the_reference_scheduler(capsys):
+    assert run(["check", "yunikorn", "queues=two_leaves", "capacity=3", "--trace=t.json", "--trace-format=itf"]) == 1
+    capsys.readouterr()
+    assert run(["fuzz", "--spec=yunikorn", "--driver=reference", "--replay=t.json", "--json"]) == 1
+    answer = json.loads(capsys.readouterr().out)
+    assert (answer["sought"], answer["failure"]["kind"]) == ("no_starving_gangs", "violated property")
+
+
+def test_a_result_brings_its_sizes_and_the_saved_run_repeats(flaw):
+    result = play(Flawed, flaw, output="run.json")
+    assert (result.outcome, result.sought, result.parameters["quota"]) == ("violated", "quota_holds", 3)
+    assert gangproof.fuzz_driver(quota_spec, Flawed, replay="run.json").outcome == "violated"
+
+
+@pytest.mark.parametrize(
+    "members", [{}, {"unobserved": ("admit",), "perform": lambda *call: list(Right.perform(*call))[:0]}]
+)
+def test_code_that_declines_the_flawed_step_is_not_violated(flaw, members):
+    result = play(type("Careful", (Right,), members), flaw)
+    assert result.outcome == "unknown"
+    assert result.played.parting_call == ("pods_up(gang1)" if members else "admit(gang2)")
+    assert "no proof" in str(result)
+
+
+def test_another_failure_is_named_but_is_not_the_flaw(flaw):
+    result = play(type("Crashing", (Right,), {"fits": lambda *_: 1 / 0}), flaw)
+    assert result.outcome == "unknown"
+    assert "ZeroDivisionError" in result.played.other_failure
+
+
+def test_the_flaw_is_found_if_the_code_needs_other_inputs(flaw):
+    class Slow(Flawed):
+        """It admits one gang in every second cycle, and the spec has no cycles."""
+
+        urgent = ()
+        events = (("cycle",),)
+        cycles = 0
+
+        def perform(self, action, gang=None):
+            if gang:
+                self.phase[gang] = {"submit": "WAITING", "pods_up": "RUNNING", "finish": "DONE"}[action]
+                return []
+            self.cycles += 1
+            waiting = [name for name, phase in self.phase.items() if phase == "WAITING"]
+            return [next(super().perform("submit", waiting[0]), {})] if waiting and self.cycles % 2 == 0 else []
+
+    assert play(Slow, flaw).outcome == "violated"
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "check {spec} counts_launching=false quota=3 --trace-format json",
+        "check {spec} counts_launching=false --draws 2 --json",
+        "diff {spec} {spec} quota=3 --new counts_launching=false --json",
+    ],
+)
+def test_each_json_with_a_trace_can_be_played(command, capsys):
+    assert run(command.format(spec="tests.helpers.gangproof.quota:quota_spec").split()) == 1
+    Path("flaw.json").write_text(capsys.readouterr().out)
+    result = play(Flawed, "flaw.json")
+    assert (result.outcome, result.parameters["counts_launching"]) == ("violated", False)
+
+
+def test_a_difference_can_be_played():
+    change = gangproof.diff(quota_spec, quota_spec, new_parameters={"counts_launching": False})
+    assert play(Flawed, change).outcome == "violated"
+
+
+@pytest.mark.parametrize("content", ["step  action", "[]", '{"states": 1}', '{"trace": [], "about": 3}'])
+def test_a_file_without_a_run_is_bad_input(content):
+    Path("flaw.json").write_text(content)
+    with pytest.raises(gangproof.UserError, match=r"flaw\.json"):
+        play(Right, "flaw.json")
+
+
+def test_a_result_without_a_run_or_with_other_elements_is_bad_input():
+    with pytest.raises(gangproof.UserError, match="no counterexample"):
+        play(Right, gangproof.check(quota_spec))
+    larger = gangproof.check(quota_spec, gangs=3, size=(1, 1, 1), quota=2, counts_launching=False)
+    with pytest.raises(gangproof.UserError, match="gang3"):
+        play(Flawed, larger["quota_holds"])
+
+
+def retrying(retries: bool = True) -> Machine:
+    """An attempt may fail for ever. Without ``retries``, one failure is a deadlock."""
+    m = Machine("retrying")
+    state = m.scalar("state", range(4), init=0)
+
+    @m.action
+    def attempt():
+        require((state == 0) | ((state == 2) & retries))
+        state.next = 1
+
+    @m.action
+    def fail():
+        require(state == 1)
+        state.next = 2
+
+    @m.action
+    def succeed():
+        require(state == 1)
+        state.next = 3
+
+    @m.terminal
+    def done():
+        return state == 3
+
+    if retries:
+
+        @m.eventually(fairness=[m.progress()])
+        def succeeds():
+            return state == 3
+
+    return m
+
+
+class Failing:
+    inputs = ("attempt",)
+
+    def __init__(self, failures):
+        self.left = failures
+
+    def perform(self, _):
+        self.left -= 1
+        return [("fail" if self.left >= 0 else "succeed",)]
+
+
+@pytest.mark.parametrize(("failures", "outcome"), [(10**6, "violated"), (20, "unknown"), (0, "unknown")])
+def test_a_loop_counts_only_if_the_code_stays_in_it(failures, outcome):
+    result = play(Failing, gangproof.check(retrying), retrying, options={"failures": failures}, output="run.json")
+    assert result.outcome == outcome
+    if result.failure:
+        assert len(result.failure.exchanges) == 2
+        assert gangproof.fuzz_driver(retrying, Failing, replay="run.json", options={"failures": failures}).failure
+
+
+@pytest.mark.parametrize(("has_timeout", "outcome"), [(False, "violated"), (True, "unknown")])
+def test_a_deadlock_counts_only_if_no_event_ends_it(has_timeout, outcome):
+    class Ticking(Failing):
+        events = (("tick",),)
+        waited = 0
+
+        def perform(self, name):
+            self.waited = self.waited + 1 if name == "tick" and self.left < 1 else 0
+            if name == "tick":
+                return [("attempt",)] if has_timeout and self.waited == 30 else []
+            return super().perform(name)
+
+    stuck = gangproof.check(retrying, retries=False)
+    assert play(Ticking, stuck, retrying, options={"failures": 1}).outcome == outcome
