@@ -197,6 +197,15 @@ def test_users_can_run_each_reference_driver(spec):
     assert gangproof.fuzz_driver(spec, "reference", inputs=300, ignore=violated).outcome == "passed"
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("spec", DRIVERS)
+def test_each_reference_driver_passes_with_draws(spec):
+    draws = example_count(5, full=40)
+    result = gangproof.fuzz_driver(spec, "reference", draws=draws, inputs=300 * draws)
+    assert result
+    assert result.draws.sets >= draws - 2
+
+
 @pytest.mark.parametrize(("spec", "parameters"), [("gang", {}), ("yunikorn", {"edition": "current"})])
 def test_a_spec_without_a_reference_driver_is_refused(spec, parameters):
     with pytest.raises(gangproof.UserError, match="reference driver"):

@@ -158,7 +158,7 @@ class Drawing:
         return Found(best.machine, self._unchecked(best.point, best.machine), shrunk.failure())
 
     def _unchecked(self, point: Point, machine: Machine) -> tuple[str, ...]:
-        return unchecked_at(self._space, point, machine)
+        return unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
 
 
 def _range_text(values: list[object]) -> str:

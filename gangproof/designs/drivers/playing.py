@@ -31,9 +31,7 @@ def check_playable(machine: Machine, counterexample: Counterexample) -> None:
     name = counterexample.violated
     check_properties(machine, [name])
     if any(claim.name == name and claim.kind is PropertyKind.POSSIBLE for claim in machine.properties):
-        raise UsageError(
-            f"{name} says what stays possible, which no single run violates; play another property"
-        )
+        raise UsageError(f"{name} says what stays possible, which no single run violates; play another property")
     elements = {element for declared in machine.sorts.values() for element in declared.names}
     stems = {element.rstrip("0123456789") for element in elements}
     for step in counterexample.steps:

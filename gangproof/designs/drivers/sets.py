@@ -110,9 +110,12 @@ class Sets:
                 return
 
 
-def unchecked_at(space: Space, point: Point, machine: Machine) -> tuple[str, ...]:
-    """Return the properties that the spec itself need not keep there. Its steps bind the code all the same."""
-    if space.undeclared(point):
+def unchecked_at(space: Space, point: Point, machine: Machine, *, is_reference: bool) -> tuple[str, ...]:
+    """Return the properties that the spec itself need not keep there. Its steps bind the code all the same.
+
+    A reference scheduler is meant to have the flaws of its design.
+    """
+    if is_reference or space.undeclared(point):
         return tuple(claim.name for claim in machine.properties)
     return tuple(name for name in machine.known_violations if name not in BUILT_IN)
 

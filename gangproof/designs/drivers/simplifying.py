@@ -140,7 +140,7 @@ class Simplifier:
         if (machine := self._sets.machine(point)) is None:
             return False
         sent = best.run.inputs if inputs is None else inputs
-        unchecked = unchecked_at(self._space, point, machine)
+        unchecked = unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
         with contextlib.suppress(Refusal, InputError), self._subject.search_at(machine, unchecked) as search:
             run = search.play(best.run.seed, lambda _: sent, is_fresh=True)
             if run.fault == best.run.fault:
