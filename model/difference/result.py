@@ -424,6 +424,10 @@ class Difference:
             found.add(Outcome.UNKNOWN)
         return next((each for each in _WORST_FIRST if each in found), Outcome.HOLDS)
 
+    def part_with_calls(self, action: str) -> Difference:
+        """Return the first of the ``scopes`` that has the ``most_calls`` of ``action``."""
+        return next((part for part in self.scopes if part.most_calls.get(action) == self.most_calls[action]), self)
+
     def part_with(self, finding: PropertyVerdict | Inclusion | None) -> Difference:
         """Return the difference in the scope from which ``finding`` was taken. Without scopes, that is this one."""
         for part in self.scopes:

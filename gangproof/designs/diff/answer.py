@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import changes_in_force, instance_text, warning_lines
+from gangproof.designs.diff.costs import cost_table
 from gangproof.designs.diff.edits import Edits
 from gangproof.designs.diff.headline import effect_in_scope
 from gangproof.designs.diff.runs import failing_run, healed_briefly, healed_run, inclusion_blocks, still_failing_briefly
@@ -14,14 +15,12 @@ from gangproof.output.document import Block, Code, Details, Headline, Lines, Sta
 from gangproof.output.text import counted
 from model.difference import Difference
 from model.difference.result import NO_EFFECT, Trend
+from model.results.covered import in_sets
 from model.results.verdict import Outcome, PropertyVerdict, Verdict
 from model.results.wording import format_values
 
 if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
-
-_MAX_COSTS = 5
-"""When a loop comes or goes, the figures of all its actions change."""
 
 
 def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
@@ -30,21 +29,21 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_commands(found), found.extent])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
-    yield from _costs(found)
+    yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")
 
     healed = healed_names(found)
     name = shown or found.leading_name
     is_gain_first = shown is None and found.outcome is Outcome.HOLDS and bool(found.better or (healed and not name))
     if is_gain_first:
         part = found.part_with(found[healed[0]].old)
-        yield _scope(part)
+        yield _scope(found, part)
         yield from healed_run(part, healed[0])
         yield still_failing_briefly(found.part_with(found[name].new), name) if name else ""
         name, trace = None, part[healed[0]].healed_run
     elif name:
         verdict = found[name].new or found.new[name]
         part, trace = found.part_with(verdict), verdict.trace
-        yield _scope(part)
+        yield _scope(found, part)
         yield from failing_run(part, name)
     else:
         trace = None
@@ -59,7 +58,7 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
     yield from notes(found)
     for runs in found.comparisons:
         part = found.part_with(runs)
-        yield _scope(part) if runs.trace is not None else ""
+        yield _scope(found, part) if runs.trace is not None else ""
         yield from inclusion_blocks(part, runs, trace)
     yield from other_runs(found, failing=name, healed=healed[0] if is_gain_first else None)
 
@@ -134,22 +133,12 @@ def _scope_rows(found: Difference) -> Iterator[tuple[str, ...]]:
             yield part.scope.name, *states, effect_in_scope(part)
 
 
-def _scope(part: Difference) -> str:
-    if part.scope is None:
+def _scope(found: Difference, part: Difference) -> str:
+    if part.scope is None or len(found.scopes) == 1:
         return ""
     if part.command:
         return f"At {format_values(part.point)}:"
     return instance_text(f"In the scope {part.scope.name}:", part.new.changed_parameters).removesuffix(":") + "."
-
-
-def _costs(found: Difference) -> Iterator[Block]:
-    """The first figures that change, and the first that rises, because falling ones must not hide it."""
-    rising = [cost for cost in found.costs if cost[1].increase > 0]
-    shown = dict([*found.costs[:_MAX_COSTS], *rising[:1]])
-    rows = [(name, *("no limit" if calls is None else f"{calls:,}" for calls in most)) for name, most in shown.items()]
-    others = len(found.costs) - len(shown)
-    more = f"... and {counted(others, 'other action')}; --json lists all" if others else ""
-    yield Lines([Table(("in one run, at most", "before", "after"), rows), more])
 
 
 def _properties(found: Difference) -> Iterator[Block]:

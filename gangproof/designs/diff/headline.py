@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from model.difference.comparing import is_size
 from model.difference.result import DRAWN, NO_EFFECT, Change, Difference, Trend
 from model.results.covered import in_sets
 from model.results.drawn import Draws
@@ -27,7 +28,8 @@ def reason(found: Difference) -> str:
     """The outcome's reason in one line, and what makes it mean less."""
     sentences = [with_assumption(finding(found, list(_gains(found))), found)]
     if (drawn := found.drawn) is not None:
-        sentences.append(f"That is {where(drawn)}, which the draws have found")
+        rejected = ", which only the old spec rejects" if drawn.is_newly_accepted else ""
+        sentences[0] = f"{where(drawn)}{rejected}, {sentences[0]}"
     if found.draws and found.draws.undeclared:
         causes = listed_briefly([violation.cause for violation in found.draws.undeclared])
         sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
@@ -89,6 +91,11 @@ def _faults(found: Difference) -> Iterator[str]:
 def _new_failures(found: Difference) -> Iterator[str]:
     if found.worse:
         yield f"{_with_verb(found, found.worse, 'fail')} in a new way"
+    yield from perhaps_worse(found)
+
+
+def perhaps_worse(found: Difference) -> Iterator[str]:
+    """Yield the clause on the properties that both specs violate, and that are not proved to be no worse."""
     in_doubt = {c.name: c.failures for c in found.properties if c.failures and c.trend is Trend.UNKNOWN}
     if in_doubt:
         limit = next((failures.limit for failures in in_doubt.values() if failures.limit), None)
@@ -139,12 +146,16 @@ def where(part: Difference) -> str:
 
 def extent(found: Difference) -> str:
     """A sentence on the sets that were drawn, or if it holds at one set of sizes although there are others."""
+    if found.draws is not None and found.outcome is Outcome.VIOLATED:
+        return "" if found.drawn is None else "The draws have found that set."
     if found.draws is not None:
-        return _extent_of_draws(found, found.draws) if found.outcome is not Outcome.VIOLATED else ""
-    others = len(found.machines[1].scopes)
-    if found.scopes or found.outcome is not Outcome.HOLDS or not others:
+        return _extent_of_draws(found, found.draws)
+    if found.scopes or found.outcome is not Outcome.HOLDS:
         return ""
-    return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
+    if others := len(found.machines[1].scopes):
+        return f"This covers one set of sizes; --scopes also compares {others} other scope{'s' * (others > 1)}."
+    can_draw = found.scope is None and found.refines is None and any(map(is_size, found.new.parameters.values()))
+    return "This covers one set of sizes; --draws 100 also tries others." if can_draw else ""
 
 
 def _extent_of_draws(found: Difference, draws: Draws) -> str:

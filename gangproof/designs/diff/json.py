@@ -11,7 +11,6 @@ if TYPE_CHECKING:
     from gangproof.designs.diff.result import Diffed
     from model.difference import Inclusion, PropertyChange
     from model.difference.over_ranges.changes import Changes
-    from model.difference.result import MostCalls
     from model.results.verdict import Verdict
 
 
@@ -178,7 +177,7 @@ def diff_answer(result: Diffed) -> DiffAnswer:
         {"name": scope.name, "properties": scope.properties, "command": scope.command} for scope in result.broken_scopes
     ]
     changes: Changes | None = getattr(result, "ranges", None)
-    ranges = None if changes is None else _changes(changes, result.costs)
+    ranges = None if changes is None else _changes(changes, result)
     return {
         **_difference(result),
         "scopes": scopes,
@@ -189,7 +188,7 @@ def diff_answer(result: Diffed) -> DiffAnswer:
     }
 
 
-def _changes(changes: Changes, costs: Sequence[tuple[str, MostCalls]]) -> ChangesJson:
+def _changes(changes: Changes, result: Difference) -> ChangesJson:
     return {
         **changes.covered.to_json(),
         "changes": cast("dict[str, PropertyCountsJson]", changes.changes),
@@ -201,8 +200,8 @@ def _changes(changes: Changes, costs: Sequence[tuple[str, MostCalls]]) -> Change
         "loses_action": changes.loses_action,
         "costed": changes.costed,
         "costs": {
-            name: {"at": dict(changes.place_of(name, figures)), "sets": changes.sets_like(name, figures)}
-            for name, figures in costs
+            name: {"at": dict(result.part_with_calls(name).point), "sets": changes.sets_like(name, figures)}
+            for name, figures in result.costs
         },
     }
 

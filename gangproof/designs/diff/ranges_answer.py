@@ -7,14 +7,17 @@ from typing import TYPE_CHECKING
 
 from gangproof.designs.blocks import instance_text
 from gangproof.designs.diff.answer import advice_on_doubt, healed_names, notes, other_runs, other_violations
+from gangproof.designs.diff.costs import cost_table
 from gangproof.designs.diff.edits import Edits
+from gangproof.designs.diff.ranges_counts import cost_in_sound_sets, property_table
 from gangproof.designs.diff.ranges_headline import lead_in, remarks
 from gangproof.designs.diff.runs import failing_run, healed_briefly
 from gangproof.output.document import Block, Code, Headline, Lines, Section, Table
 from gangproof.output.text import WIDTH
 from model.difference.facts import Fact, Kind
-from model.difference.over_ranges.changes import FIGURES
+from model.difference.over_ranges.changes import Changes
 from model.difference.result import Difference
+from model.results.covered import in_sets
 from model.results.verdict import with_subject
 from model.results.wording import listed_briefly
 
@@ -32,11 +35,10 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) 
         for side, spec, verdict in zip(("old", "new"), found.names, (found.old, found.new), strict=True)
     )
     yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), found.extent])
-    yield Table(*found.ranges.table)
+    yield Table(*property_table(found.ranges))
     yield Lines(remarks(found, in_python=in_python))
-    if figures := found.ranges.figures(found.costs):
-        yield Lines([found.ranges.extent_of_figures, Table(FIGURES, figures)])
-    yield Lines([" ".join(found.ranges.cost())])
+    yield cost_table(found, _costed_sets(found.ranges), found.ranges.sets_like)
+    yield Lines([" ".join(cost_in_sound_sets(found.ranges))])
     yield _healed(found)
     if name := shown or found.leading_name:
         part = found.part_with(found[name].new or found.new[name])
@@ -51,6 +53,12 @@ def ranges_blocks(found: DiffedInRanges, shown: str | None, *, in_python: bool) 
         yield Section("To see that lost run:", [Code(found.command_of(example))])
     yield from notes(found)
     yield from other_runs(found, failing=name, healed=None)
+
+
+def _costed_sets(changes: Changes) -> str:
+    if changes.costed == changes.covered.searched and not changes.ended_by:
+        return changes.covered.share_searched
+    return f"the {in_sets(changes.costed)} that had a diff of their own"
 
 
 def _healed(found: DiffedInRanges) -> Block:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 
-from gangproof.designs.diff import headline
+from gangproof.designs.diff import headline, ranges_counts
 from model.difference.facts import Kind
 from model.difference.over_ranges.result import DifferenceInRanges
 from model.difference.result import NO_EFFECT, Change, Difference, Trend
@@ -45,7 +45,7 @@ def remarks(found: DifferenceInRanges, *, in_python: bool) -> list[str]:
     covered = found.ranges.covered
     # `extent` has told the sizes and the rejected sets, so only the excluded sets are news.
     covered = replace(covered, lengths={}, rejected=(covered.excluded and covered.excluded.sets) or 0)
-    remarks = [*found.ranges.remarks(), *covered.remarks(is_unknown=found.outcome is Outcome.UNKNOWN)]
+    remarks = [*ranges_counts.remarks(found.ranges), *covered.remarks(is_unknown=found.outcome is Outcome.UNKNOWN)]
     if covered.assumption and found.outcome is Outcome.HOLDS:
         remarks.append(advice_on_rule(found.machines[1], in_python=in_python))
     return remarks
@@ -79,7 +79,7 @@ def _finding(found: DifferenceInRanges) -> str:
         finding = ", and ".join([*gains, "breaks no selected property" if found.new.selected else "breaks nothing"])
     else:
         return headline.finding(found, [f"the change {gain}" for gain in gains])
-    return "; ".join([f"the change {finding}", *headline.unhealed(found)])
+    return "; ".join([f"the change {finding}", *headline.perhaps_worse(found), *headline.unhealed(found)])
 
 
 def _gains(found: DifferenceInRanges) -> Iterator[str]:
@@ -143,4 +143,4 @@ def _reservations(found: DifferenceInRanges) -> Iterator[str]:
 
 def where(found: DifferenceInRanges, part: Difference) -> str:
     """The set of one of the ``scopes``, as in "at quota=2"."""
-    return found.ranges.place(part.point) if part.scope else ""
+    return ranges_counts.place(found.ranges, part.point) if part.scope else ""

@@ -10,6 +10,7 @@ from gangproof.designs.diff import headline, ranges_headline
 from gangproof.designs.diff.answer import diff_blocks
 from gangproof.designs.diff.json import diff_answer
 from gangproof.designs.diff.ranges_answer import ranges_blocks
+from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.output.answer import IN_PYTHON, Answer, Json, as_markdown, with_notices
 from gangproof.output.document import Block
 from gangproof.output.text import to_text
@@ -110,7 +111,7 @@ class DiffedInRanges(Diffed, DifferenceInRanges):
 
     def remark_on(self, change: PropertyChange) -> str:
         """The row of the table for this property."""
-        (_, *headings), rows = self.ranges.table
+        (_, *headings), rows = property_table(self.ranges)
         counts = next((counts for name, *counts in rows if name == change.name), ())
         cells = [f"{heading} in {count}" for heading, count in zip(headings, counts, strict=False) if count != "0"]
         return f"Of {in_sets(self.ranges.covered.searched)}: {', '.join(cells)}" if cells else ""

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof import Between, Outcome
+from gangproof.designs.diff.ranges_counts import property_table
 from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.errors import UserError
 from model.difference.facts import Fact, Kind
@@ -155,7 +156,7 @@ def compare(old, new, only, monkeypatch):
         assert counts["only_new"] == sum(after and not before for _, before, after in accepted)
         assert counts["loses_run"] == words["loses_run", True]
         assert found.rows() == rows
-        (_, *headings), table = found.ranges.table
+        (_, *headings), table = property_table(found.ranges)
         cells = {
             (name, heading): int(count) for name, *row in table for heading, count in zip(headings, row, strict=True)
         }

@@ -1,0 +1,101 @@
+"""The counts of ``diff`` with ranges, as a table and as sentences."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from typing import Final
+
+from gangproof.output.text import counted
+from model.difference.facts import Fact, Kind
+from model.difference.over_ranges.changes import Changes
+from model.difference.over_ranges.pair import other_than_defaults
+from model.difference.result import Difference
+from model.parameters.points import Point
+from model.results.covered import in_sets
+from model.results.wording import format_values, listed
+
+_USUAL_HEADINGS: Final = ("healed", "broke", "still violated")
+
+
+def property_table(changes: Changes) -> tuple[list[str], list[list[str]]]:
+    """The headings, and a row for each property that has changed or is violated. No set is in two columns."""
+    worse, perhaps_worse = Counter(changes.of(Kind.WORSE)), Counter(changes.of(Kind.PERHAPS_WORSE))
+    counts = {
+        "healed": Counter(changes.of(Kind.HEALED)) - Counter(changes.of(Kind.EMPTIED)),
+        "broke": Counter(changes.of(Kind.BROKE)),
+        "worse": worse,
+        "perhaps worse": perhaps_worse,
+        "still violated": Counter(changes.of(Kind.STILL)) - worse - perhaps_worse,
+        "became vacuous": Counter(changes.of(Kind.BECAME_VACUOUS)),
+        "unknown": Counter(changes.of(Kind.UNKNOWN)),
+    }
+    headings = [heading for heading in counts if counts[heading] or heading in _USUAL_HEADINGS]
+    names = dict.fromkeys(name for heading in headings for name in counts[heading])
+    rows = [[name, *(f"{counts[heading][name]:,}" for heading in headings)] for name in names]
+    return ["property", *headings], rows
+
+
+def place(changes: Changes, point: Point) -> str:
+    """The values of a set that differ from the defaults, as in "at quota=2"."""
+    others = format_values(other_than_defaults(point, changes.defaults, tables=changes.covered.lengths))
+    return f"at {others}" if others else "at the default values"
+
+
+def remarks(changes: Changes) -> Iterator[str]:
+    """Yield a sentence for each limit of the ranges, and for each count that the table lacks."""
+    for name, side in changes.one_sided.items():
+        yield f"The range of {name} applies only to the {side} spec."
+    if shared := [name for name, lengths in changes.covered.lengths.items() if max(lengths) == 1]:
+        yield f"All elements share one value of {listed(shared)}."
+    for name, count in changes.of(Kind.ONLY_AS_RESTATED).items():
+        yield f"{name} is restated. In {in_sets(count)}, the new spec violates only its old statement."
+    for name, count in changes.of(Kind.ADDED).items():
+        yield f"{name} is new, and is violated in {in_sets(count)}."
+    for name, count in changes.of(Kind.REMOVED).items():
+        yield f"{name} is removed, and was violated in {in_sets(count)}."
+    if rejection := changes.rejections.get(Kind.ONLY_OLD):
+        yield f"For example, only the new spec rejects {str(rejection).removesuffix('.')}."
+    if count := changes.only_new:
+        faults = [f"{name} in {violating:,}" for name, violating in changes.of(Kind.FAULT_IN_ADDED_SET).items()]
+        finding = f"Among them, it violates {listed(faults)}." if faults else "None of them has a fault."
+        yield f"The new spec also accepts {in_sets(count)} that the old one rejects. {finding}"
+
+
+def cost_in_sound_sets(changes: Changes) -> Iterator[str]:
+    """Yield the sentences on what the change does to the sets that had no fault."""
+    sound, gains = changes.sound, changes.gains_run
+    turned_away = changes.only_old - changes.count(Kind.FAULT_IN_DROPPED_SET)
+    if not (sound or turned_away):
+        if not changes.ended_by:
+            yield "The old spec has a fault in every set, so there is no cost to count."
+        return
+    sets = f"{in_sets(sound)} {'so far ' if changes.ended_by else ''}that had no fault"
+    if changes.loses_run or changes.ended_by or turned_away:
+        lose = f"{changes.loses_run:,} {'loses' if changes.loses_run == 1 else 'lose'} a run"
+        yield f"Of the {sets}{' and that both specs accept' if turned_away else ''}, {lose}."
+    else:
+        yield f"It removes no run where nothing was wrong, in the {sets}."
+    actions = defaultdict(list)
+    for name, count in changes.loses_action.items():
+        actions[count].append(name)
+    for count in sorted(actions, reverse=True):
+        yield f"In {count:,}, {listed(actions[count])} can no longer happen."
+    if gains:
+        yield f"In {gains:,}, the new spec allows a run that the old one does not."
+    if (example := changes.tally.examples.get(Fact(Kind.LOSES_RUN))) is not None:
+        yield _lost_run(changes, example)
+    if turned_away:
+        yield f"The new spec rejects {in_sets(turned_away)} that had no fault, and so removes every run there."
+
+
+def _lost_run(changes: Changes, example: Difference) -> str:
+    """A figure says more than the last step of a run."""
+    where = place(changes, example.point)
+    for name, (before, after) in example.costs:
+        if after and (before is None or after < before):
+            earlier = "had no limit" if before is None else f"was {before:,}"
+            return f"For example, {where}, {name} happens at most {counted(after, 'time')}; that {earlier}."
+    if example.only_old is not None and (run := example.only_old.trace) is not None and run.steps:
+        return f"One lost run ends with {run.steps[-1].call}, {where}."
+    return f"One lost run has another initial state, {where}."
