@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterator[Block]:
     """Yield the answer, with the new spec's run for the property ``shown``, or else the run that matters most."""
     sides = map(_side, ("old", "new"), found.names, (found.old, found.new))
-    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), *_commands(found), found.extent])
+    yield Lines([*sides, Headline(f"{found.label}: {found.reason}."), found.extent, *_commands(found)])
     if found.scopes and not found.draws:
         yield Table(("scope", "old states", "new states", "result"), list(_scope_rows(found)))
     yield cost_table(found, in_sets(len(found.scopes)) if len(found.scopes) > 1 else "")

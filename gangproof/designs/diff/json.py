@@ -188,7 +188,7 @@ def diff_answer(result: Diffed) -> DiffAnswer:
     }
 
 
-def _changes(changes: Changes, result: Difference) -> ChangesJson:
+def _changes(changes: Changes, result: Diffed) -> ChangesJson:
     return {
         **changes.covered.to_json(),
         "changes": cast("dict[str, PropertyCountsJson]", changes.changes),

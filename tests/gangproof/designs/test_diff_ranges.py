@@ -1,11 +1,14 @@
 """`diff` with ranges: what a change heals, breaks and costs."""
 
 import enum
+import html
 import json
+import re
 import shlex
 from collections import Counter
 
 import pytest
+from markdown_it import MarkdownIt
 
 import gangproof
 from gangproof import Between, Outcome, cli
@@ -546,9 +549,10 @@ def test_a_size_may_grow_beyond_its_default_beside_a_table():
     assert len(gangproof.check(pool, **ranges).rows()) == (2 + 4 + 8) * 2
 
 
-def test_a_comment_quotes_the_assumption_as_code():
-    assumption = "max(size) * 2 < quota"
-    assert f"`{assumption}`" in changed("strict", "right", assume=assumption).markdown()
+def test_a_comment_shows_the_assumption_as_it_is():
+    assumption = "max(size)*2*1 <quota or quota> 9"
+    page = MarkdownIt().render(changed("strict", "right", assume=assumption).markdown())
+    assert assumption in html.unescape(re.sub("<[^>]*>", "", page))
 
 
 GRID = {"a": Between(1, 7), "b": Between(1, 7)}
