@@ -146,7 +146,7 @@ class Bar:
         text, done, total, _ = self._status
         title, seconds = f"{self._name}  {text}".rstrip(), time.monotonic() - self._started
         layout = _WITH_TOTAL if total and done <= total else _WITHOUT_TOTAL
-        return [tqdm.format_meter(done, total, seconds, prefix=title, bar_format=layout), *self._kept]
+        return [tqdm.format_meter(done, total or 0, seconds, prefix=title, bar_format=layout), *self._kept]
 
 
 def _display() -> _Cell | _Terminal | None:
