@@ -89,6 +89,3 @@ class Conformance:
     """The parts of the log that the verdict does not cover."""
     inferred: tuple[str, ...] = ()
     """The parameters of the spec that were taken from the log, as ``NAME=VALUE``."""
-
-
-__all__ = ["Broken", "Conformance", "Divergence", "Ending"]

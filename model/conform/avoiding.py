@@ -45,6 +45,3 @@ class Avoiding:
         pairs = zip(sources.tolist(), targets.tolist(), strict=True)
         holds = [bool(evaluate(condition, unpack(a), {}, unpack(b))) for a, b in pairs]
         return np.array(holds, np.bool_)
-
-
-__all__ = ["Avoiding"]

@@ -157,6 +157,3 @@ def rows_of(layer: Layer) -> Iterator[tuple[bytes, int, int, int]]:
     columns: Sequence[tuple[int, int]] = list(zip(layer.worlds.tolist(), layer.matched.tolist(), strict=True))
     for row, (world, matched) in enumerate(columns):
         yield layer.states[row].tobytes(), world, matched, layer.first + row
-
-
-__all__ = ["NO_STEP", "BudgetSpent", "Builder", "History", "Layer", "Steps", "both", "expand", "rows_of"]

@@ -133,6 +133,3 @@ def stretches(records: Sequence[Record]) -> list[list[Record]]:
         else:
             found.append([record])
     return found
-
-
-__all__ = ["MAX_MERGED", "Changes", "stretches"]

@@ -133,6 +133,3 @@ class Teller:
                 fault = None if failing else self._semantics.fire(instance, state)
                 call = self._semantics.call(instance)
                 yield fault.message if isinstance(fault, Fault) else None, (failing, call, state)
-
-
-__all__ = ["Place", "Teller"]

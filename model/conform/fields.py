@@ -48,6 +48,3 @@ class Fields:
 def _short(value: object) -> str:
     text = repr(value)
     return text if len(text) <= 100 else f"{text[:100]}..."
-
-
-__all__ = ["Fields"]

@@ -275,6 +275,3 @@ class Follower:
         for world in others:
             shared &= set(self.worlds[world].elements)
         return {name: self._work.naming.own_name(sort, e) for (sort, name), e in sorted(shared)}
-
-
-__all__ = ["Follower", "Limits", "Work"]

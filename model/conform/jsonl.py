@@ -177,6 +177,3 @@ def _texts(values: Iterable[object]) -> bool:
 def _short(told: object) -> str:
     text = json.dumps(told, ensure_ascii=False)
     return text if len(text) <= 60 else f"{text[:57]}..."
-
-
-__all__ = ["parse_log"]

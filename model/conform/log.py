@@ -116,6 +116,3 @@ def groups(records: Sequence[Record]) -> list[list[Record]]:
                 )
             found.append(some)
     return found
-
-
-__all__ = ["Log", "Pattern", "Record", "Told", "groups"]

@@ -157,6 +157,3 @@ def _same(value: object, told: Told) -> bool:
     if isinstance(value, SetText) and isinstance(told, list) and isinstance(mine, list):
         return sorted(map(repr, mine)) == sorted(map(repr, told))
     return bool(mine == told)
-
-
-__all__ = ["States", "Steps"]

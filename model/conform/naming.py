@@ -214,6 +214,3 @@ def _exchangeable(machine: Machine) -> dict[str, list[int]]:
             for element in group:
                 numbers[sort.__name__][element] = group[0]
     return numbers
-
-
-__all__ = ["Key", "Naming", "World"]

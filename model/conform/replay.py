@@ -163,6 +163,3 @@ def _at(function: Any, names: Sequence[str]) -> Any:
         if elements == [names[0]] and len(names) > 1:
             return _at(value, names[1:])
     raise KeyError(", ".join(names))
-
-
-__all__ = ["Replayed", "replay_itf"]

@@ -56,6 +56,3 @@ def values(text: str, name: str, first: int = 1) -> Iterator[object]:
 
 def _line(text: str, at: int, first: int) -> int:
     return text.count("\n", 0, at) + first
-
-
-__all__ = ["no_half_characters", "values", "whole_number"]

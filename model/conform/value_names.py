@@ -117,6 +117,3 @@ def _kinds(machine: Machine, labels: Mapping[str, tuple[str, ...]]) -> dict[str,
         elif inner:
             kinds[label] = _Kind(inner, many=view.holder is not None)
     return kinds
-
-
-__all__ = ["Element", "Key", "ValueNames"]

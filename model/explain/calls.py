@@ -49,6 +49,3 @@ def _word(text: str, node: ast.expr) -> str:
         case ast.Attribute(attr=member):
             return member
     raise QueryError(f"{text!r}: an argument must be an element, an enum member, a number, true or false")
-
-
-__all__ = ["read_call"]

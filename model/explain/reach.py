@@ -63,6 +63,3 @@ def nearest(
         return Reached(Outcome.VACUOUS, f"unreachable in all {count}", search.count)
     how = f"{search.budget}; no match in the {count} explored, which are complete up to depth {search.complete_depth}"
     return Reached(Outcome.UNKNOWN, how, search.count)
-
-
-__all__ = ["Reached", "nearest"]

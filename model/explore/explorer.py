@@ -362,6 +362,3 @@ class Exploration:
         """A qualifier for "all states" if there is a faulty step, which has no successor."""
         faulty = (Event(EventKind.RANGE, "values_in_range"), Event(EventKind.WRITE, "one_write_per_cell"))
         return " reached without a faulty step" if any(self._first(f) is not None for f in faulty) else ""
-
-
-__all__ = ["Exploration", "explore"]

@@ -254,6 +254,3 @@ class Graphs:
                 self.restarts = True
             if kept is not None:
                 budget.take((edge - before) * self._edge_bytes + len(states) * edges.degrees.itemsize)
-
-
-__all__ = ["WORK_BYTES", "Components", "Flags", "Graph", "Graphs", "ranges_of"]

@@ -94,6 +94,3 @@ def layout_of(machine: Machine) -> Layout:
                 cell.variable.at,
             )
     return Layout(tuple(fields), len(used))
-
-
-__all__ = ["INSTANCES", "INSTANCE_BITS", "MAX_WORDS", "Field", "Layout", "layout_of"]

@@ -33,6 +33,3 @@ def pack(machine: Machine, *, symmetry: bool = False, lowering: Callable[[Machin
     return PackedProgram(
         **(ground | {"live": ()}), layout=layout, canonical=Canonical(machine, layout, symmetry_of(machine))
     )
-
-
-__all__ = ["PackedProgram", "pack"]

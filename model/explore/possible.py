@@ -43,6 +43,3 @@ def _sweep(steps: Steps, flags: Flags, budget: Budget) -> None:
         for batch in steps.batches(level[flags[level] == 0]):
             budget.check_time()
             flags[batch.sources[flags[batch.targets] != 0]] = 1
-
-
-__all__ = ["first_stuck"]

@@ -91,6 +91,3 @@ class Columns:
     @staticmethod
     def _position(indices: tuple[Expr, ...], env: Mapping[int, int]) -> tuple[int, ...]:
         return tuple(env[i.uid] for i in indices if isinstance(i, Symbol))
-
-
-__all__ = ["Column", "Columns"]

@@ -35,6 +35,3 @@ _ESCAPED = {ord(c): f"&#{ord(c)};" for c in "<>`"}
 def _table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
     for row in [head, ["---"] * len(head), *rows]:
         yield f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in row)} |"
-
-
-__all__ = ["document"]

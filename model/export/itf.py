@@ -205,6 +205,3 @@ def plain_value(value: Any) -> Value:
     if isinstance(value, (bool, int, str)):
         return value
     raise TypeError(f"a value must be a boolean, an integer or a string, not {value!r}")
-
-
-__all__ = ["cells_of", "itf", "plain_value", "trace_of_itf"]

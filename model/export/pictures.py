@@ -102,6 +102,3 @@ def _quoted(text: str, newline: bool = False) -> str:
 def _text(words: str) -> str:
     """Escape Mermaid's syntax in ``words``."""
     return _SPECIAL.sub(lambda found: f"#{ord(found[0])};", words)
-
-
-__all__ = ["dot", "edges", "label", "mermaid"]

@@ -101,6 +101,3 @@ def _breaks(words: list[str]) -> str:
 
 def _quoted(title: str) -> str:
     return '"' + " ".join(title.split()).replace("\\", "\\\\").replace('"', '\\"') + '"'
-
-
-__all__ = ["sequence_diagram"]

@@ -288,6 +288,3 @@ def parts(roots: Iterable[Node]) -> list[Node]:
             seen[node.number] = node
             open_ += node.args
     return [seen[n] for n in sorted(seen)]
-
-
-__all__ = ["Graph", "equality", "fixed_cells", "parts"]

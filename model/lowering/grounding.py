@@ -213,6 +213,3 @@ def applied(graph: Graph, op: str, x: list[Node]) -> Node:
         case "~":
             return graph.no(x[0])
     raise ValueError(f"unknown operator {op!r}")
-
-
-__all__ = ["Environment", "Grounder"]

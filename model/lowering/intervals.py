@@ -58,6 +58,3 @@ class Facts:
             case _:
                 found = max(a, c), max(b, d)
         return max(known[0], found[0]), min(known[1], found[1])
-
-
-__all__ = ["Facts", "Interval"]

@@ -361,18 +361,3 @@ class Lowering:
 def _flat(parts: list[Node]) -> list[Node]:
     """The conjuncts of ``parts``, with nested conjunctions flattened."""
     return [x for part in parts for x in (_flat(list(part.args)) if part.op == "and" else [part])]
-
-
-__all__ = [
-    "BUILT_IN_EVENTS",
-    "MAX_INSTANCES",
-    "MAX_IN_ALL",
-    "MAX_LIVE",
-    "Event",
-    "EventKind",
-    "Instance",
-    "LiveClaim",
-    "Program",
-    "Write",
-    "lower",
-]

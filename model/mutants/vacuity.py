@@ -235,6 +235,3 @@ def _states(exploration: Exploration) -> bytes:
     """A digest of the set of states."""
     states = distinct(np.concatenate([shard.states for shard in exploration.search.shards]))
     return hashlib.sha256(states.tobytes()).digest()
-
-
-__all__ = ["vacuity", "with_vacuity"]

@@ -107,6 +107,3 @@ class Search:
                     traces[claim.name] = trace
                     claims.remove(claim)
                     self.left.remove(claim)
-
-
-__all__ = ["Bounded", "Search", "bounded"]

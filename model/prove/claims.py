@@ -96,6 +96,3 @@ def violated_by(encoding: Encoding, claim: Claim, view: View, chosen: Formula) -
         # For other claims the caller asserts the step.
         bad.append(encoding.words.every([*this, encoding.is_enabled(instance, view)] if claim.leads_nowhere else this))
     return encoding.words.some(bad)
-
-
-__all__ = ["Claim", "claims", "premise_name", "premises", "violated_by", "violated_in"]

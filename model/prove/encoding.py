@@ -202,6 +202,3 @@ def _writers(words: Words | Integers) -> dict[str, Callable[[Node, list[Formula]
         "not": lambda _, x: z3.Not(x[0]),
         "ite": lambda _, x: z3.If(x[0], x[1], x[2]),
     }
-
-
-__all__ = ["Encoding", "State", "View"]

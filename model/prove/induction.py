@@ -142,6 +142,3 @@ class Induction:
             return [c.name for c in others if c.name in names and c is not claim]
         raw, instance = unrolling.state(model, last), unrolling.instance(model, last)
         return Blocked(self._k, raw, named_state(unrolling.encoding.machine, raw), instance)
-
-
-__all__ = ["Blocked", "Induction", "Inductive"]

@@ -14,5 +14,3 @@ LENGTH: Final = 12
 """Steps of the runs that are searched for counterexamples to unproved properties."""
 SAMPLES: Final = 500_000
 """States that are explored for lemmas."""
-
-__all__ = ["LENGTH", "LONGEST_K", "MAX_ATOMS", "MAX_K", "SAMPLES"]

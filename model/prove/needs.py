@@ -61,6 +61,3 @@ def all_below(names: Iterable[T], needs: Callable[[T], Iterable[T]]) -> set[T]:
             found.add(name)
             open_ += needs(name)
     return found
-
-
-__all__ = ["USUAL", "Limits", "all_below", "claim_atoms"]

@@ -121,6 +121,3 @@ def _symmetry(machine: Machine) -> Symmetry | None:
         return symmetry_of(machine)
     except SpecError:  # it tells its elements apart, or has none to exchange
         return None
-
-
-__all__ = ["MAX_PAIRS", "Orderings"]

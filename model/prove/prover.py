@@ -455,6 +455,3 @@ class _Prover:
 
 def _count(number: int, what: str) -> str:
     return f"1 {what}" if number == 1 else f"{number:,} {what}s"
-
-
-__all__ = ["prove"]

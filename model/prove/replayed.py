@@ -53,6 +53,3 @@ def _condition(semantics: Semantics, claim: Claim) -> tuple[Expr, bool]:
             if premise_name(p.name, n) == claim.name:
                 return premise, True
     raise AssertionError(f"{claim.name} is no claim of {semantics.machine.name}")
-
-
-__all__ = ["assert_violated"]

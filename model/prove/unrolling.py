@@ -74,6 +74,3 @@ class Unrolling:
     def instance(self, model: z3.ModelRef, number: int) -> int:
         """The number in `Semantics.instances` of the step from state ``number``."""
         return self.encoding.program.instances[self.encoding.place(model, self._chosen[number])].number
-
-
-__all__ = ["Unrolling"]

@@ -107,6 +107,3 @@ def _atoms(node: Node) -> int:
     if node.op in ("and", "or", "not") or (node.op in ("same", "ite") and node.boolean):
         return sum(map(_atoms, node.args))
     return 1
-
-
-__all__ = ["Words", "atoms_of"]

@@ -158,6 +158,3 @@ def _blocked(blocked: Blocked) -> BlockedJson:
         ],
         "never_together": [list(each) for each in blocked.never_together],
     }
-
-
-__all__ = ["Arguments", "Blocked", "Conjunct", "Idle", "Stuck", "Taken", "Unseen", "values_json"]

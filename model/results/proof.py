@@ -442,6 +442,3 @@ class Proof:
             "certificate": None if self.certificate is None else self.certificate.to_json(),
             **trace_json(self.first_violation),
         }
-
-
-__all__ = ["AnySize", "Blocked", "Claimed", "Lemma", "Method", "Proof", "assumptions"]

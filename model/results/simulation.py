@@ -104,6 +104,3 @@ class Simulation:
             "compile_seconds": round(seen.compile_seconds, 3),
             **trace_json(told),
         }
-
-
-__all__ = ["Seen", "Simulation"]

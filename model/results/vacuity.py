@@ -53,6 +53,3 @@ class Vacuity:
             "budget": self.budget,
             "seconds": round(self.seconds, 3),
         }
-
-
-__all__ = ["Broken", "Vacuity"]

@@ -195,6 +195,3 @@ _COMPARISONS: Final[Mapping[str, Callable[[int, int], bool]]] = {
     ">=": operator.ge,
 }
 _FOLDS: Final[Mapping[str, Callable[[list[int]], int]]] = {"sum": sum, "count": sum, "min": min, "max": max}
-
-
-__all__ = ["Environment", "Meaning", "Meanings", "State"]

@@ -227,6 +227,3 @@ def refutes(s: Semantics, p: Property, trace: Trace) -> str | None:
         if any(all(lacks[i:]) for i in begins):
             return None
     return "what is claimed happens on this run"
-
-
-__all__ = ["Demand", "demands", "fair_states", "refutes", "violations"]

@@ -110,6 +110,3 @@ def _fairness(scope: Scope) -> list[Fairness]:
         else:
             found.append(kind(function))
     return found
-
-
-__all__ = ["live_machines", "machines_with_recurrence"]

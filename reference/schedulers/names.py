@@ -21,6 +21,3 @@ def pod_name(app: str, group: str, number: int) -> str:
 def running_name(pod: str) -> str:
     """Return the name of a bound pod. It has one bar, so it is never the name of a pending pod."""
     return f"running|{part(pod)}"
-
-
-__all__ = ["group_name", "part", "pod_name"]

@@ -77,6 +77,3 @@ def _only(defaults: Mapping[str, Any], edition: str) -> Iterable[str]:
 
 def _defaults(function: Callable[..., Machine]) -> dict[str, Any]:
     return {n: p.default for n, p in inspect.signature(function).parameters.items()}
-
-
-__all__ = ["EDITION", "ByEdition", "by_edition", "default_edition", "editions", "of_edition"]

@@ -159,6 +159,3 @@ def _opened(
 def _detect(text: str, formats: Mapping[str, Format]) -> str:
     fitting = (name for name, each in formats.items() if importlib.import_module(each.module).looks_like(text))
     return next(fitting, "jsonl")
-
-
-__all__ = ["FORMATS", "Format", "read", "validate"]

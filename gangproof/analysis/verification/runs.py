@@ -7,15 +7,11 @@ from collections.abc import Collection, Hashable, Iterator
 from typing import Final
 
 from gangproof.analysis import strategies
-from gangproof.analysis.reductions import MAX_EXPLORED_GANGS
-from gangproof.analysis.regions import TOO_LARGE
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions, variants
-
-__all__ = ["MAX_EXPLORED_GANGS", "TOO_LARGE", "DefaultRuns", "cause_of"]
 
 _MAX_REPEATS: Final = 64
 

@@ -58,6 +58,3 @@ def _check_names(steps: Iterable[tuple[str, tuple[object, ...]]]) -> None:
         for each in arguments:
             if not isinstance(each, str):
                 raise ValueError(f"the argument {each!r} of {action} is not a name")
-
-
-__all__ = ["looks_like", "read"]

@@ -293,9 +293,6 @@ class _Linter:
         return ask.fits_in_limit(effective) and all(ask.amount(r) <= amount for r, amount in left.items())
 
 
-__all__ = ["SOURCES", "Finding", "Rule", "cluster_findings", "ray_findings"]
-
-
 class _Conflict(NamedTuple):
     """The largest ``pair`` of gangs in different leaves needs ``excess`` times what is free of a resource."""
 

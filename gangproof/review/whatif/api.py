@@ -24,7 +24,7 @@ from gangproof.review.whatif.durations import Durations
 from gangproof.review.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
 from gangproof.review.whatif.missed_losses import with_missed_losses
 from gangproof.review.whatif.moved_pods import with_order_caveats
-from gangproof.review.whatif.result import GangAnswer, Moves, Victim, WhatIf
+from gangproof.review.whatif.result import GangAnswer, WhatIf
 from gangproof.runtime.arguments import StrPath, with_checked_limits
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.files import OutputKind, check_outputs, write_text
@@ -40,7 +40,6 @@ from reference.parsing.pipes import pipes_read_once
 if TYPE_CHECKING:
     from gangproof.review.difference import Changes
 
-__all__ = ["GangAnswer", "Moves", "Victim", "WhatIf", "what_if"]
 TIME_LIMIT = DefaultLimit(30)
 _MAY_BE_PENDING = "may be pending"
 

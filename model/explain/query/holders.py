@@ -72,6 +72,3 @@ def subscripted(node: ast.expr) -> tuple[str, list[ast.expr]]:
 def listed(index: ast.expr) -> list[ast.expr]:
     """The parts of ``a, n``."""
     return index.elts if isinstance(index, ast.Tuple) else [index]
-
-
-__all__ = ["Holders", "is_empty", "listed", "subscripted"]

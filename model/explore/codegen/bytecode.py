@@ -337,6 +337,3 @@ class _Assembler:
                 row[3], section_end = section_end - at, at
             words[at : at + len(row)] = row
         return Bytecode(np.array(words[at - op.HEADER :], np.int64), end)
-
-
-__all__ = ["Bytecode", "conditions_code", "successors_code"]

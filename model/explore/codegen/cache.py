@@ -88,6 +88,3 @@ def _evict(where: Path) -> None:
             break
         path.unlink(missing_ok=True)
         total -= size
-
-
-__all__ = ["directory", "keep", "load"]

@@ -224,6 +224,3 @@ def network(size: int) -> list[tuple[int, int]]:
 def _struct_of(words: int) -> str:
     """The return type of ``canon``."""
     return "{ " + ", ".join(["i64"] * words) + " }"
-
-
-__all__ = ["canon_text", "network"]

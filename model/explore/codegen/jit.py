@@ -116,6 +116,3 @@ def _machine() -> Any:
     llvm.initialize_native_asmprinter()
     name, features = _processor()
     return llvm.Target.from_default_triple().create_target_machine(cpu=name, features=features, opt=2)
-
-
-__all__ = ["Code", "compile_kernels", "compile_text"]

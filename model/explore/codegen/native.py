@@ -151,6 +151,3 @@ def nap_address() -> int:
     """The address of a C function that sleeps for a number of microseconds."""
     library = ctypes.CDLL(None)
     return ctypes.cast(library.usleep, ctypes.c_void_p).value or 0
-
-
-__all__ = ["Kernels", "Native", "Predicates", "analysis_kernel", "kernels", "nap_address"]

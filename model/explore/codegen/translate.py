@@ -263,6 +263,3 @@ class _Writer:
                     self._called.append(function)
                 return self._let(f"call i64 @{function.__name__}({', '.join(f'i64 {x}' for x in operands)})"), None
         raise self._unsupported(node)
-
-
-__all__ = ["Kernel", "signed", "translate"]

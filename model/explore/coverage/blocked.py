@@ -143,6 +143,3 @@ def never_together(patterns: set[int], width: int) -> tuple[tuple[int, ...], ...
         if found:
             return tuple(found)
     return ()
-
-
-__all__ = ["Blockers", "conjuncts_of", "never_together"]

@@ -86,6 +86,3 @@ class DistinctStates:
         if len(self._least) < _KEPT:
             return len(self._least), False
         return round((_KEPT - 1) * 2.0**64 / float(self._least[-1])), False
-
-
-__all__ = ["MAX_EXACT", "DistinctStates", "distinct", "hashes"]

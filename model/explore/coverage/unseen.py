@@ -169,6 +169,3 @@ class _IdleSteps:
             return None
         at = min(nearest, key=self._search.rank)
         return Stuck(total, recovery.trace(Occurrence(at, None)))
-
-
-__all__ = ["unseen"]

@@ -106,6 +106,3 @@ def _display_name(machine: Machine, variable: VariableBase) -> str:
     """The display name of ``variable``."""
     words = [view.words[variable.name] for view in machine.views if variable.name in view.words]
     return words[0] if words else variable.label
-
-
-__all__ = ["Values"]

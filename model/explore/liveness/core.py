@@ -52,6 +52,3 @@ def _trim(steps: Steps, alive: Flags, budget: Budget) -> None:
         before, left = left, int(np.count_nonzero(alive))
         if left == before:
             break
-
-
-__all__ = ["Core"]

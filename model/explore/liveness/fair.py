@@ -120,6 +120,3 @@ class FairParts:
 def edges_of(offsets: Numbers, nodes: Numbers) -> Numbers:
     """The concatenated edge numbers of ``nodes``."""
     return ranges_of(offsets[nodes], offsets[nodes + 1] - offsets[nodes])
-
-
-__all__ = ["Demanded", "FairParts", "Masks", "any_bit", "demanded_of", "edges_of", "fair_states"]

@@ -107,6 +107,3 @@ def edge_of(parts: FairParts, number: int) -> Edge:
     """The edge with this number."""
     source = int(np.searchsorted(parts.offsets, number, side="right")) - 1
     return Edge(source, int(parts.targets[number]), int(parts.instances[number]))
-
-
-__all__ = ["Edge", "Loop", "edge_of"]

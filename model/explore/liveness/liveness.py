@@ -363,6 +363,3 @@ def _describe(found: _Violation) -> str:
     stays = f"stays forever in a state reached after {in_steps(found.stem)}"
     rounds = f"repeats a loop of {in_steps(loop)} forever, after {in_steps(found.stem)}"
     return f"a fair run{about} {rounds if loop else stays}"
-
-
-__all__ = ["FailingRuns", "Liveness"]

@@ -68,6 +68,3 @@ class Region:
             if len(hits):
                 return int(batch.sources[hits[0]]), int(batch.instances[hits[0]])
         raise AssertionError(f"state {state} has no predecessor in its region")
-
-
-__all__ = ["Region"]

@@ -205,6 +205,3 @@ def loops_of(parts: FairParts, states: Numbers, budget: Budget) -> tuple[Mapping
     nodes = np.searchsorted(parts.states, states).tolist()
     short = ShortLoops(parts, nodes, budget)
     return {int(parts.states[node]): loop for node, loop in short.found.items()}, short.doubt
-
-
-__all__ = ["ShortLoops", "loops_of"]

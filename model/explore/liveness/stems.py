@@ -87,6 +87,3 @@ def simple_way(
         path = recovery.path(plain.found(start)) + [(plain.found(s), instance) for s, instance in way]
         return path, f"the trace is shortest, but was not simplified: {found}"
     return found.path, found.note
-
-
-__all__ = ["simple_way"]

@@ -21,6 +21,3 @@ def batch_ends(starts: Sequence[int], ends: Sequence[int], expanded: Sequence[in
     # Shards that have finished the batch wait for the others.
     number = min((at - start) // size for start, end, at in places if at < end)
     return [max(at, min(end, start + (number + 1) * size)) for start, end, at in places]
-
-
-__all__ = ["batch_ends"]

@@ -67,6 +67,3 @@ class Budget:
             raise OutOfTime(INTERRUPTED)
         if self._deadline is not None and time.perf_counter() > self._deadline:
             raise OutOfTime(out_of_time(self._search.limits.seconds or 0))
-
-
-__all__ = ["Budget", "OutOfBudget", "OutOfMemory", "OutOfTime"]

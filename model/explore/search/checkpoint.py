@@ -425,6 +425,3 @@ def _restore(path: Path, file: BinaryIO, header: dict[str, Any], search: Search,
     for event, number, state, instance in header["first"]:
         search.first[event] = Occurrence(Found(number, state), instance)
     search.resumed = True
-
-
-__all__ = ["CheckpointError", "check_target", "identity", "read", "short_digest", "write"]

@@ -86,6 +86,3 @@ class Recording:
         edges = self._edges
         self.drop()
         return edges if all(block.words[c.LINKED] == block.words[c.COUNT] for block in self._blocks) else None
-
-
-__all__ = ["Edges", "Recording", "instance_type", "smallest"]

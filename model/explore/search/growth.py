@@ -265,6 +265,3 @@ class Growth:
         self._expect(in_order=False)
         self.peak = max(self.peak, self.memory)
         self.update()
-
-
-__all__ = ["MAX_BITS", "Growth"]

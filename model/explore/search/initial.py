@@ -53,6 +53,3 @@ def initial_batches(program: PackedProgram, native: Native, most: int) -> Iterat
         constraints = machine.initial_constraints
         names = ", ".join(c.name for c in constraints)
         raise SpecError(f"{machine.name} {NO_INITIAL_STATE}: no combination satisfies {names}", constraints[0].at)
-
-
-__all__ = ["initial_batches"]

@@ -51,6 +51,3 @@ def workers(threads: int | None) -> int:
     if threads < 1:
         raise ValueError(f"threads must be at least 1, got {threads}")
     return threads
-
-
-__all__ = ["Limits", "Progress", "workers"]

@@ -249,16 +249,3 @@ def _below_ulimit() -> int:
 def default_budget() -> int:
     """The default memory budget in bytes."""
     return int(available_memory() * _SHARE)
-
-
-__all__ = [
-    "LARGE",
-    "Array",
-    "address_of",
-    "addresses_are_free",
-    "available_memory",
-    "default_budget",
-    "keep_freed_memory",
-    "reserve",
-    "sparse",
-]

@@ -99,6 +99,3 @@ class Saving:
             if self._warn is not None:
                 self._warn(text + kept)
         self._last = time.perf_counter()
-
-
-__all__ = ["Saving"]

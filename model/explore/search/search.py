@@ -448,6 +448,3 @@ class Search:
         queue = self.count - sum(self.expanded)
         level = max(0, self._level)
         self._report(Progress(self.count, self.transitions, level, queue, self.memory, now - self._started))
-
-
-__all__ = ["INTERRUPTED", "Found", "Keeper", "Occurrence", "Search"]

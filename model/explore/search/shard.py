@@ -187,6 +187,3 @@ def rows_of(records: NDArray[np.uint64]) -> NDArray[np.int64]:
 def instances_of(records: NDArray[np.uint64]) -> NDArray[np.int64]:
     """For each record, the action instance that produced it."""
     return (records[:, -1] & np.uint64(INSTANCES - 1)).astype(np.int64)
-
-
-__all__ = ["FULL", "LOAD", "Block", "Rows", "Shard", "instances_of", "rows_of"]

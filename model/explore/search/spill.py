@@ -80,6 +80,3 @@ class Spill:
         """Advise the system whether spilled states will be read sequentially or at random."""
         for moved, shard in zip(self._moved, shards, strict=True):
             shard.rows.expect(0, moved, in_order)
-
-
-__all__ = ["Spill", "SpillError"]

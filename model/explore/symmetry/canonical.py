@@ -117,6 +117,3 @@ class Canonical:
         for cell, place in zip(keys.cells[at], keys.places, strict=True):
             words[place.word] |= (state[cell] - self.layout.fields[cell].start) << place.shift
         return tuple(words)
-
-
-__all__ = ["Canonical", "Keys", "Place", "keys_of"]

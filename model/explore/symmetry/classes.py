@@ -158,6 +158,3 @@ def _arranged(machine: Machine, classes: Sequence[Class]) -> Symmetry:
 def _independent(machine: Machine, sorts: Sequence[type[Sort]]) -> bool:
     """Whether no variable is indexed by two elements of ``sorts``."""
     return all(sum(s in sorts for s in v.sorts) <= 1 for v in machine.variables)
-
-
-__all__ = ["MAX_PERMUTATIONS", "alike", "symmetry_of"]

@@ -94,6 +94,3 @@ def _neighbours(size: int) -> list[int]:
         found += down[::-1] if at_left else down
         at_left = not at_left
     return found
-
-
-__all__ = ["Class", "Symmetry", "moves", "swapped_cells"]

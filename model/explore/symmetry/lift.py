@@ -60,6 +60,3 @@ def _inverse(image: Sequence[int]) -> list[int]:
     for element, place in enumerate(image):
         found[place] = element
     return found
-
-
-__all__ = ["Lift", "Run"]

@@ -42,6 +42,3 @@ class Changes:
 def counted(marks: Words) -> NDArray[np.int64]:
     """The number of marks in each row."""
     return np.asarray(np.bitwise_count(marks).sum(axis=1, dtype=np.int64))
-
-
-__all__ = ["Changes", "Words", "counted"]

@@ -153,6 +153,3 @@ class Finder:
                 what = [graph.no(instance.write_fault), graph.no(instance.range_fault), *conditions]
         node = graph.both([*instance.conjuncts, *what])
         return None if node is graph.false else node
-
-
-__all__ = ["Endings", "Finder", "LastSteps", "NoEndings"]

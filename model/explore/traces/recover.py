@@ -224,6 +224,3 @@ class Recovery:
                     return Found(shard, first + int(rows_of(hit)[0])), int(instances_of(hit)[0])
                 first = behind
         raise AssertionError(f"{state} has no predecessor")
-
-
-__all__ = ["Recovery"]

@@ -303,6 +303,3 @@ def _joined(marks: NDArray[np.uint64]) -> list[int]:
     for k, column in enumerate(columns):
         joined = [whole | part << (64 * k) for whole, part in zip(joined, column, strict=True)]
     return joined
-
-
-__all__ = ["FAR", "MAX_STATES", "Level", "SimpleRun", "Simplest"]

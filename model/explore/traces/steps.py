@@ -143,6 +143,3 @@ class Steps:
             targets = [block.send(to, native.kernels.find, shard) + self.offsets[to] for to, shard in enumerate(shards)]
             yield Batch(numbers[first:last], rows_of(origins), np.concatenate(targets), instances_of(origins))
             first = last
-
-
-__all__ = ["Batch", "Numbers", "Steps"]

@@ -135,6 +135,3 @@ class Shortener:
             found = _Expansion(events, dict(zip(instances.tolist(), targets, strict=True)))
             self._known[state] = found
         return found
-
-
-__all__ = ["Run", "Shortener"]

@@ -210,6 +210,3 @@ class _Verdicts:
         run = self._shortener.shorten(number, sighting.start, sighting.instances)
         start = self._program.layout.unpack(run.states[0])
         return self._semantics.run(start, (*run.instances, *(() if run.last is None else (run.last,))))
-
-
-__all__ = ["simulate"]

@@ -95,6 +95,3 @@ class Stepper:
         ]
         words[c.LOG_COUNT] = 0
         return found
-
-
-__all__ = ["Noted", "Packed", "Stepper", "Successors"]

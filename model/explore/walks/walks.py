@@ -143,6 +143,3 @@ class Walker:
             states = distinct(np.concatenate(visited))
             self.values.look_into(states, result.values)
             result.states.append(states)
-
-
-__all__ = ["BatchResult", "Sighting", "Walker", "batch_size"]

@@ -223,6 +223,3 @@ def _apply(op: str, x: list[Term]) -> Term:
         case "~":
             return terms.negation(x[0])
     raise ValueError(f"unknown operator {op!r}")
-
-
-__all__ = ["MOST", "Environment", "Grounder"]

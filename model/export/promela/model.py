@@ -361,6 +361,3 @@ def comment(text: str, indent: str = "  ") -> list[str]:
         f"{indent}{'/* ' if i == 0 else '   '}{line}{' */' if i == len(lines) - 1 else ''}"
         for i, line in enumerate(lines)
     ]
-
-
-__all__ = ["Model", "promela"]

@@ -156,6 +156,3 @@ class Steps:
     def _assert(self, flag: str, holds: Term) -> list[str]:
         self.used.add(flag)
         return [f"{flag} = {holds.text}", f"assert({flag})"]
-
-
-__all__ = ["Flags", "Steps"]

@@ -214,6 +214,3 @@ def _closed(lines: list[str]) -> list[str]:
     """``lines`` in parentheses."""
     lines = hanging("(", lines)
     return [*lines[:-1], f"{lines[-1]})"]
-
-
-__all__ = ["Claims"]

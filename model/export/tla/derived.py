@@ -209,6 +209,3 @@ def _functions(file: str) -> tuple[tuple[str, int, int], ...]:
         for node in ast.walk(tree)
         if isinstance(node, ast.FunctionDef)
     )
-
-
-__all__ = ["Definition", "Derived", "expressions", "same"]

@@ -261,6 +261,3 @@ def indented(lines: list[str]) -> list[str]:
 def hanging(prefix: str, lines: list[str]) -> list[str]:
     """``lines`` after ``prefix``, aligned with the first."""
     return [(prefix if i == 0 else " " * len(prefix)) + line for i, line in enumerate(lines)]
-
-
-__all__ = ["MOST", "WIDTH", "Writer", "comment", "hanging", "indented"]

@@ -306,6 +306,3 @@ def _joined(head: str, lines: list[str], room: int) -> list[str]:
     if len(lines) == 1 and len(head) + len(lines[0]) + 1 <= room:
         return [f"{head} {lines[0]}"]
     return [head, *indented(lines)]
-
-
-__all__ = ["Module", "tla"]

@@ -277,6 +277,3 @@ def _if(condition: list[str], then: list[str], otherwise: list[str], room: int) 
 def _parenthesised(lines: list[str]) -> list[str]:
     lines = hanging("(", lines)
     return [*lines[:-1], lines[-1] + ")"]
-
-
-__all__ = ["Updates"]

@@ -189,6 +189,3 @@ class Bag(Store):
                     counts.append(({field: shown[field] for field in self.type.fields}, held))
         shown_length = values[self.length.name, index]
         return BagText(counts, "" if shown_length == in_all else f" of {shown_length}")
-
-
-__all__ = ["Bag"]

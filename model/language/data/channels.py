@@ -181,6 +181,3 @@ def declare_channel(
     if lossy:
         store.lose_action = machine.environment_action(f"lose_{name}", f"{name} loses a message.", store.lose)
     return ChannelFamily(machine, name, store) if store.over else Channel(store, ())
-
-
-__all__ = ["Channel", "ChannelFamily", "Message", "Order", "declare_channel"]

@@ -215,6 +215,3 @@ class DataDeclarations:
         machine._check_new_action(name, at)
         machine._add_action(name, (), act, at)
         return act
-
-
-__all__ = ["DataDeclarations"]

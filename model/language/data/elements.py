@@ -179,6 +179,3 @@ def _show(machine: Machine, variable: VariableBase, values: CellValues) -> Shown
         label = f"{variable.label}[{', '.join(names)}]" if names else variable.label
         shown[label] = "+".join(held_elements(machine, variable, index, values)) or "none"
     return shown
-
-
-__all__ = ["ElementArray", "ElementScalar", "ElementValue", "declare_element", "held_elements"]

@@ -193,6 +193,3 @@ class Fifo(Store):
 
 def _choice(condition: Expr, then: Expr, otherwise: Expr) -> Expr:
     return then if is_true(condition) else ite(condition, then, otherwise)
-
-
-__all__ = ["Fifo"]

@@ -151,6 +151,3 @@ class Record(Derived):
 def contents(of: RecordType) -> list[tuple[Const, ...]]:
     """Every combination of values of the plain fields, in order."""
     return list(itertools.product(*(of.values(field) for field in of.plain)))
-
-
-__all__ = ["Record", "RecordType", "contents", "record", "record_type"]

@@ -89,6 +89,3 @@ def in_json(value: Plain | Compound) -> Plain | Sequence[object]:
         case BagText(counts=counts):
             return [{"message": dict(m), "count": n} for m, n in counts]
     return value
-
-
-__all__ = ["BagText", "Compound", "Element", "Message", "Plain", "QueueText", "SetText", "in_json", "message_text"]

@@ -330,6 +330,3 @@ def as_symbol(value: Expr) -> Symbol:
     """A field over a sort, which was checked to be an element."""
     assert isinstance(value, Symbol)
     return value
-
-
-__all__ = ["Delivery", "Sent", "Store", "Taken", "Traffic", "as_symbol", "guard", "plain_value"]

@@ -179,6 +179,3 @@ def declare_clock(
 
     doc = f"A unit of time passes: {', '.join(t.name for t in timers)} count down."
     return machine.environment_action(name, doc, tick)
-
-
-__all__ = ["EXPIRED", "OFF", "NotOverdue", "Timer", "declare_clock"]

@@ -132,6 +132,3 @@ def levels_of_rank(machine: Machine, claim: Property, rank: FunctionType, at: Lo
             raise SpecError(f"{owner} must return an integer expression or a tuple of them, found {level!r}", at)
         checks.check_expression(reader(machine), owner, lift(level), bound, at)
     return tuple(map(lift, results))
-
-
-__all__ = ["declaration", "levels_of_rank"]

@@ -127,6 +127,3 @@ def _candidates(expr: Ite) -> list[Expr]:
         else:
             found.append(part)
     return found
-
-
-__all__ = ["Wording"]

@@ -155,6 +155,3 @@ def check_fairness(given: object, actions: Sequence[Action] | Machine, use: str,
         if not all(map(actions.__contains__ if isinstance(actions, Sequence) else actions._has_action, one.actions)):
             raise SpecError(f"@m.{use}: {one} belongs to another machine", one.at)
     return tuple(given)
-
-
-__all__ = ["Each", "Fairness", "check_fairness", "each", "strong", "weak"]

@@ -387,6 +387,3 @@ def check_indices(name: str, sorts: tuple[type[Sort], ...], index: object) -> tu
             hint = f"; {how_to_name(sort, each)}" if type(each) in (int, str) else ""
             raise SpecError(f"{name} is indexed by [{wanted}], found {found} where {belongs}{hint}", where())
     return given
-
-
-__all__ = ["Addition", "Initial", "OneOf", "Scalar", "Table", "Value", "Variable", "VariableBase", "integer", "one_of"]

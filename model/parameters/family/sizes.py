@@ -261,6 +261,3 @@ def _first(part: str, mine: tuple[str, ...]) -> str:
     known = {line for each in mine for line in each.splitlines()}
     lines = part.splitlines()
     return repr(next((line.strip() for line in lines if line not in known), " ".join(lines[:2])))
-
-
-__all__ = ["SIZES", "Build", "Family", "built", "family_of", "resized"]

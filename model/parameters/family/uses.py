@@ -186,6 +186,3 @@ def _called(
     for (name, number), use in record.compared.items():
         compared[name].setdefault(number, use)
     return _Call(made, record, is_cut_short)
-
-
-__all__ = ["MAX_COMPARED", "points"]

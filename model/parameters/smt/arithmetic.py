@@ -110,6 +110,3 @@ def words_for(nodes: Iterable[Node], domains: Iterable[range] = ()) -> Words:
         if node.op in ("//", "%"):
             low, high = min(low, node.args[0].low - node.value), max(high, node.value)
     return Words(max((-low - 1).bit_length() if low < 0 else 0, high.bit_length()) + 1)
-
-
-__all__ = ["LOGIC", "Formula", "Integers", "Terms", "Words", "words_for"]

@@ -163,6 +163,3 @@ def _ends_at(variable: VariableBase, bounds: Ends) -> Iterator[End]:
         if bound is not None:
             body = Op(sign, BOOL, Read(variable, symbols), bound)
             yield End(symbols, body, IN_RANGE, reads, variable=variable, bound=bound, is_upper=sign == "<=")
-
-
-__all__ = ["Words"]

@@ -114,6 +114,3 @@ def _shown(machine: Machine, read: Read, raw: int) -> int | bool | str:
     if read.type == BOOL:
         return bool(raw)
     return machine.show(read.variable.domain, raw) if isinstance(read.type, EnumType) else raw
-
-
-__all__ = ["atoms_in", "claim_text", "expression_text", "state_of"]

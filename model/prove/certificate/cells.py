@@ -65,6 +65,3 @@ class CellNames:
         """The number ``value`` is in the domain of the cell with this index."""
         values = self.values[index]
         return ("<=", number(values.start), value, number(values.stop - 1))
-
-
-__all__ = ["CellNames"]

@@ -231,6 +231,3 @@ def _short(text: str, most: int = 100) -> str:
 
 class _Rejected(RuntimeError):
     """The solver cannot read a command."""
-
-
-__all__ = ["Answer", "Checked", "Solved", "check_certificate", "solve"]

@@ -118,6 +118,3 @@ def _formulas(machine: Machine, lemmas: Sequence[Lemma]) -> tuple[SExpr | OfAll,
         arguments = tuple(tuple(cells.cell(n, 0) for n in instance) for instance in schema.instances)
         found.append(OfAll(parameters, renamed(body, names), arguments))
     return tuple(found)
-
-
-__all__ = ["Written", "certificate_of", "write_certificate"]

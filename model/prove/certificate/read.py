@@ -259,6 +259,3 @@ def _sort(term: SExpr, sorts: Mapping[str, str]) -> str:
         if by != "0":
             return "Int"
     raise _WrongTerm(f"has an unsupported term: {one_line(term)[:60]}")
-
-
-__all__ = ["LARGEST", "MAX_LEMMAS", "Certified", "read_certificate"]

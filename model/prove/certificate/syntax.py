@@ -120,18 +120,3 @@ def commands(text: str) -> Iterator[Command]:
 def _lines_before(text: str) -> int:
     """Line breaks before the first character that is no space."""
     return text[: len(text) - len(text.lstrip())].count("\n")
-
-
-__all__ = [
-    "DEEPEST",
-    "Command",
-    "NotSMT",
-    "SExpr",
-    "commands",
-    "number",
-    "one_line",
-    "printed",
-    "quoted",
-    "symbol",
-    "unquoted",
-]

@@ -107,6 +107,3 @@ def shared(roots: list[Node]) -> list[Node]:
             found.append(node)
             size[node.number] = depth[node.number] = 1
     return found
-
-
-__all__ = ["Terms", "is_linear", "parts", "shared"]

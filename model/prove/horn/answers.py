@@ -169,6 +169,3 @@ def _minus(sums: Sums) -> Sums:
 
 def _flat(op: str, parts: list[Node]) -> list[Node]:
     return [x for part in parts for x in (part.args if part.op == op else (part,))]
-
-
-__all__ = ["clause_of", "nodes_of"]

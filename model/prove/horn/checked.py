@@ -92,6 +92,3 @@ class Invariants:
         names = {literal: name for name, literal in self._literals.items() if not z3.is_true(literal)}
         model, core = ask_also(solver, violated, deadline, tuple(names))
         return tuple(names[each] for each in core) if model is None else None
-
-
-__all__ = ["Clause", "Invariants", "Name"]

@@ -88,6 +88,3 @@ class Horn:
             sound = [] if claim.leads_nowhere else e.sound(instance, view)
             bad.append(e.words.every([e.is_enabled(instance, view), *sound, e.holds(condition, view)]))
         return e.words.some(bad)
-
-
-__all__ = ["Horn"]

@@ -84,6 +84,3 @@ class BySpacer:
         how += f", with {', '.join(helped)}" if helped else ""
         verdict = PropertyVerdict(claim.name, claim.kind, Outcome.HOLDS, how)
         return Claimed(verdict, Method.SPACER, 1, lemmas, helped, helping=helping)
-
-
-__all__ = ["LONGEST", "TURNS", "BySpacer", "Unproved"]

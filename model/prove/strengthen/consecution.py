@@ -129,6 +129,3 @@ class Consecution:
                 del self._solvers[next(iter(self._solvers))]
         self._solvers[name] = solver
         return solver
-
-
-__all__ = ["Consecution", "State"]

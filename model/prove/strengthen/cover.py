@@ -192,6 +192,3 @@ def _greedy(rows: Bits) -> list[int] | None:
         if others and (np.bitwise_or.reduce(rows[others]) == 0xFF).all():
             chosen = others
     return chosen
-
-
-__all__ = ["MAX_LITERALS", "Literal", "Samples"]

@@ -119,6 +119,3 @@ def _equality(graph: Graph, unknowns: Sequence[Node], coefficients: Sequence[int
             side = int(coefficient < 0)
             sides[side] = graph.add(sides[side], graph.mul(unknown, graph.const(abs(coefficient))))
     return graph.equal(*sides)
-
-
-__all__ = ["equalities"]

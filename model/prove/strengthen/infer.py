@@ -96,6 +96,3 @@ class Inference:
         known = Samples(vocabulary(program, claims, equalities(program, states, tick)), states, sizes, tick)
         # The encoding comes last: its words must be wide enough for what the lemmas add up.
         return Learner(Encoding(program), claims, known, Schemas(program, states), self._deadline)
-
-
-__all__ = ["Inference"]

@@ -235,6 +235,3 @@ class Learner:
         self._lemmas[number] = lemma
         self._assumed.add(number)
         return True
-
-
-__all__ = ["Learned", "Learner", "Lemma", "Name"]

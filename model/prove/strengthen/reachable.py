@@ -158,6 +158,3 @@ class ReachableLearner:
         solver.add(encoding.in_domains(state), encoding.initial(state), violated)
         if ask(solver, self._deadline) is not None:
             raise AssertionError("z3 and the explorer disagree about the initial states")
-
-
-__all__ = ["ReachableLearner", "Separator"]

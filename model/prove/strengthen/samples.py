@@ -118,6 +118,3 @@ _OF_ONE: dict[str, Callable[..., int]] = {
     "not": lambda a: 1 - a,
     "ite": lambda c, a, b: a if c else b,
 }
-
-
-__all__ = ["Bits", "States", "Values", "numbers", "truth"]

@@ -175,6 +175,3 @@ def _free_letters(elements: Sequence[Element], taken: Set[str]) -> dict[Element,
         free = (x for x in _LETTERS[first:] + _LETTERS[:first] if x not in taken and x not in found.values())
         found[element] = next(free, f"{element[0].__name__.lower()}_{len(found)}")
     return found
-
-
-__all__ = ["MAX_INSTANCES", "Clause", "Schema", "Schemas"]

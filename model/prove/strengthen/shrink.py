@@ -77,6 +77,3 @@ def _closed(goals: Collection[Name], needs: Mapping[Name, Core]) -> dict[Name, C
     """The dependencies of ``goals``, in the order of ``needs``."""
     below = all_below(goals, needs.__getitem__)
     return {name: on for name, on in needs.items() if name in below}
-
-
-__all__ = ["Core", "Name", "Shrinker"]

@@ -99,6 +99,3 @@ class Steps:
             else:
                 return after
         return self._graph.add(before, self._graph.const(change))
-
-
-__all__ = ["Steps"]

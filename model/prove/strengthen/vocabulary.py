@@ -133,6 +133,3 @@ def _leaves(node: Node, most: int = _MAX_LEAVES) -> int:
         if count > most:
             break
     return count
-
-
-__all__ = ["Vocabulary", "plain_atoms", "vocabulary"]

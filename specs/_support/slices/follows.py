@@ -122,6 +122,3 @@ def _without_steps(machine: Machine, graph: Graph) -> Program:
         possible=(),
         live=(),
     )
-
-
-__all__ = ["check_follows"]

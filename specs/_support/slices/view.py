@@ -95,6 +95,3 @@ def _elements(
     if len(every) != small.sorts[sort].size:
         raise SliceError(f"{small.name} has {small.sorts[sort].size} {sort.__name__}, {full.name} has {len(every)}")
     return [(s(s.__name__.lower()), p) for s, p in zip(sorts, every[position], strict=True)]
-
-
-__all__ = ["Projection", "cells_of", "projection_of"]

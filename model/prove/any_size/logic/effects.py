@@ -246,6 +246,3 @@ def parts_of(condition: Expr) -> list[tuple[tuple[Sort, ...], Expr]]:
             outer = tuple(s for s in symbols if isinstance(s, Sort))
             return [((*outer, *inner), each) for inner, each in parts_of(body)]
     return [((), condition)]
-
-
-__all__ = ["Goal", "Step", "parts_of", "start_of", "staying", "step_of", "write_goals"]

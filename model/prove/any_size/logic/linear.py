@@ -57,6 +57,3 @@ def linear(expr: Expr) -> Linear:
             case _:
                 found.add(factor, each)
     return found
-
-
-__all__ = ["Linear", "linear"]
