@@ -187,12 +187,12 @@ class ClusterBuilder:
         self.collection.members[gang.name] = pods
         return status
 
-    def add_singly(self, pod: Pod, header: Application, hold: Reason | None = None) -> None:
+    def add_singly(self, pod: Pod, header: Application) -> None:
         """Add a waiting pod as a gang of one. A template gives one gang for each of its replicas."""
         part = Part("pod", 1, 1, self.shapes.of(pod))
         for i, one in enumerate(replicas(pod)):
             named = replace(header, name=f"{header.name}-{i}") if pod.count > 1 else header
-            self.add(one, named, [replace(part, pods=(one,))], [one], hold=hold)
+            self.add(one, named, [replace(part, pods=(one,))], [one])
 
     def record(
         self, field: Field, created: int | None, number: int, status: GangStatus, left: Application | None

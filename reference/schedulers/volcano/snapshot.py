@@ -117,11 +117,11 @@ class Snapshot:
         """Leave the tables to the next snapshot."""
         kept.put("volcano", self._frame, self)
 
-    def create_pods(self, *, of_all: bool = False) -> None:
+    def create_pods(self) -> None:
         """Create the pods that are due."""
         for name in list(self._uncreated):
             job = self.scheduler.jobs[name]
-            if of_all or are_pods_due(job):
+            if are_pods_due(job):
                 tasks, unready = self._uncreated.pop(name)
                 if unready != job.spec.unready:
                     job.spec = replace(job.spec, unready=unready)

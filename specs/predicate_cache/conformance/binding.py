@@ -2,26 +2,23 @@
 
 One step of the reference is several of the spec. An allocated task was popped, checked on every node and placed on a
 remaining one. A discarded statement popped a task for which no node remained. So on both sides the cache decides which
-nodes remain. ``Follower`` checks the reference against the spec, and ``SpecReplayer`` the converse.
+nodes remain. ``Follower`` checks the reference against the spec, and the tests the converse too.
 """
 
 from __future__ import annotations
 
-import copy
 from collections import Counter
-from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from types import MappingProxyType
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any, Final
 
 from model.language import Machine
-from model.results.trace import NamedState, Value
+from model.results.trace import Value
 from reference.cluster import Constraints, Node, Operator, Requirement, Resources
 from reference.schedulers.volcano import (
     Configuration,
     Edition,
     EventName,
-    Job,
     JobSpec,
     PodGroupPhase,
     Queue,
@@ -32,11 +29,9 @@ from reference.schedulers.volcano import (
     Task,
     TaskSpec,
     TaskStatus,
-    Ties,
     tiers,
 )
-from reference.schedulers.volcano.plugins.plugin import Key
-from specs._support.sessions import Report, SessionFollower, SessionPoint, lead
+from specs._support.sessions import Report, SessionFollower
 from specs._support.walking import Call, Divergence
 from specs.predicate_cache.design import Annotation, Constraint, First, Host, Selection, Template, Workload, cluster
 from specs.predicate_cache.parameters import Edition as SpecEdition
@@ -139,7 +134,7 @@ class Reporter:
             steps += [("check_node", step.job, _template(task), node.name) for node in self._subject.nodes]
         if step.kind is StepKind.ALLOCATE:
             steps.append(self._fitting_nodes(self._scheduler.tasks[step.task]))
-        if (call := _call(step)) and not (self.is_idle and step.kind in (StepKind.OPEN, StepKind.CLOSE)):
+        if (call := call_of(step)) and not (self.is_idle and step.kind in (StepKind.OPEN, StepKind.CLOSE)):
             steps.append((call[0], *call[1]))
         return [*steps, observed(self._subject, self._scheduler, self.is_idle)]
 
@@ -189,96 +184,7 @@ def _template(task: str) -> str:
     return task.split("/")[1]
 
 
-# ---- the other direction: the spec goes first
-
-
-class Chosen(Ties):
-    """Breaks ties as the spec's run does. ``allocated`` of its tasks have been placed."""
-
-    def __init__(self, session: Sequence[Call]) -> None:
-        self._jobs = [arguments[0] for action, arguments in session if action == "pop_job"]
-        self._tasks = [arguments for action, arguments in session if action == "pop_task"]
-        self._nodes = [arguments[2] for action, arguments in session if action == "allocate"]
-        self.allocated = 0
-
-    def job(self, job: Job) -> Key:
-        return (_rank(self._jobs, job.name), *super().job(job))
-
-    def task(self, task: Task) -> Key:
-        """A template's tasks are interchangeable, so the first is popped first."""
-        mine = (task.job.name, _template(task.name))
-        before = sum((t.job.name, _template(name)) == mine and t.number < task.number
-                     for name, t in task.job.tasks.items())  # fmt: skip
-        turns = [n for n, popped in enumerate(self._tasks) if popped == mine]
-        return (turns[before] if before < len(turns) else len(self._tasks), *super().task(task))
-
-    def node(self, task: Task, node: str) -> Key:
-        return (node not in self._nodes[self.allocated : self.allocated + 1], *super().node(task, node))
-
-
-def _rank(names: Sequence[str], name: str) -> int:
-    return names.index(name) if name in names else len(names)
-
-
-Point = SessionPoint[Scheduler]
-
-
-class SpecReplayer:
-    """Drives a scheduler along the spec's runs, in their order of jobs, nodes and equal-priority tasks.
-
-    Pops and node checks are visible only in a task's result, so nothing is excused.
-    """
-
-    code = "reference"
-    excuses: Mapping[str, str] = MappingProxyType({})
-
-    def __init__(self, subject: Subject) -> None:
-        self.subject = replace(subject, configuration=replace(subject.configuration, index=False))
-
-    def start(self) -> Point:
-        return self._point(self.subject.scheduler())
-
-    def perform(self, subject: Point, call: Call, before: NamedState, after: NamedState) -> Point:
-        action, arguments = call
-        if action == "check_node":
-            return subject
-        if action == "pop_task":
-            return replace(subject, session=(*subject.session, call))
-        if action == "open_session" or subject.session:
-            return self._lead(subject.base, (*subject.session, call))
-        scheduler = copy.deepcopy(subject.base)
-        record = scheduler.delete_job(arguments[0])
-        if action != "finish" or record.reason:
-            raise Divergence(record.reason or "this step needs an open session")
-        return self._point(scheduler)
-
-    def observed(self, subject: Point, shown: NamedState) -> Mapping[str, Value]:
-        return subject.shows
-
-    def key(self, subject: Point) -> Hashable:
-        """A template's pods are interchangeable, so the key is the observed state and the finished jobs."""
-        shown = observed(self.subject, subject.base)
-        return frozenset(shown.items()), frozenset(subject.base.jobs), subject.session
-
-    def _point(self, base: Scheduler) -> Point:
-        return Point(base, (), observed(self.subject, base))
-
-    def _lead(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
-        """Rerun the session up to its last call, or raise Divergence."""
-        scheduler = copy.deepcopy(base)
-        scheduler.ties = ties = Chosen(session)
-        seen = [call for call in session if call[0] != "pop_task"]
-
-        def made(step: Step, done: int) -> int:
-            ties.allocated += step.kind is StepKind.ALLOCATE
-            return done
-
-        lead(scheduler, seen, _call, made)
-        shows = observed(self.subject, scheduler)
-        return Point(base, session, shows) if scheduler.session else Point(scheduler, (), shows)
-
-
-def _call(step: Step) -> Call | None:
+def call_of(step: Step) -> Call | None:
     """Return the last action of a session step."""
     match step.kind:
         case StepKind.OPEN:

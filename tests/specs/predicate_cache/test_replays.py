@@ -11,8 +11,9 @@ from reference.schedulers.volcano.actions.allocate import ErrorCache
 from reference.schedulers.volcano.plugins.gang import Gang
 from specs._support.walking import Divergence
 from specs.predicate_cache import Annotation, Edition, First
-from specs.predicate_cache.conformance.binding import SpecReplayer, subject_for
+from specs.predicate_cache.conformance.binding import subject_for
 from specs.predicate_cache.mutants import MUTANTS
+from tests.helpers.specs.replayers.predicate_cache import SpecReplayer
 from tests.helpers.specs.replayers.replaying import Replayed, replay
 from tests.specs.predicate_cache.test_binding import SCOPES, Parameters, machine_for, scope
 

@@ -9,9 +9,10 @@ import pytest
 
 from reference.schedulers.volcano import Session
 from specs._support.walking import Divergence
-from specs.volcano.conformance.binding import SpecReplayer, subject_for
+from specs.volcano.conformance.binding import subject_for
 from specs.volcano.mutants import MUTANTS
 from tests.helpers.specs.replayers.replaying import Replayed, replay
+from tests.helpers.specs.replayers.volcano import SpecReplayer
 from tests.helpers.specs.volcano_faults import FAULTS
 from tests.helpers.specs.volcano_walk import Parameters, machine_for
 
