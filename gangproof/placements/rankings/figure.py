@@ -7,14 +7,16 @@ import random
 from collections.abc import Callable, Iterator
 from fractions import Fraction
 from html import escape
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gangproof.output.text import percent
 from gangproof.placements.compare.plots import COLOURS, WIDTH, svg_document
 from gangproof.placements.rankings.advice import shown_policies
-from gangproof.placements.rankings.result import RankedPolicy, Ranking
 from gangproof.placements.wording.amounts import resource_noun
 from reference.errors import one_line
+
+if TYPE_CHECKING:
+    from gangproof.placements.rankings.result import RankedPolicy, Ranking
 
 _LEFT: Final = 270
 _RIGHT: Final = WIDTH - 80
