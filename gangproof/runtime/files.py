@@ -20,6 +20,8 @@ from typing import Final
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import FileError
 
+MARKDOWN_MARK: Final = "<!-- Written by gangproof. -->\n"
+"""The first line of an answer in a Markdown file, which could begin with anything. Readers do not see it."""
 _HEAD_BYTES: Final = 2**16
 """Every output shows its kind within this many bytes."""
 
@@ -34,7 +36,7 @@ class OutputKind(enum.Enum):
     PAGE = (
         "a page",
         rb"""<!doctype html>\n(<.*\n){4}<meta http-equiv="Content-Security-Policy" content="default-src 'none'; """
-        rb"style-src 'unsafe-inline'; (script-src 'sha256-|img-src data:\">)",
+        rb"style-src 'unsafe-inline'; (script-src 'sha256-|img-src data:[\";])",
     )
     PLOT = (
         "a plot",
@@ -48,6 +50,7 @@ class OutputKind(enum.Enum):
         rb'\{\n  "spec": .*\n  "about": ',
         rb'\{\n  "#meta": \{\n    "format": "ITF",\n.*\n    "source": .*\n    "parameters": ',
         rb"---\ntitle: .*\n---\nsequenceDiagram\n  autonumber\n  participant p0 as ",
+        re.escape(MARKDOWN_MARK.encode()),
         rb"\*\*`.+` (is violated|can happen)\*\* in `",
     )
     EXPORT = (
