@@ -57,6 +57,8 @@ def diff_blocks(found: Diffed, shown: str | None, *, in_python: bool) -> Iterato
     yield Edits(found.edits)
     yield from notes(found)
     for runs in found.comparisons:
+        if found.draws and runs.outcome is Outcome.HOLDS:
+            continue  # the runs of most drawn sets were not compared
         part = found.part_with(runs)
         yield _scope(found, part) if runs.trace is not None else ""
         yield from inclusion_blocks(part, runs, trace)

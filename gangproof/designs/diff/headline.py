@@ -34,7 +34,7 @@ def reason(found: Difference) -> str:
         causes = listed_briefly([violation.cause for violation in found.draws.undeclared])
         sentences.append(f"Not counted: it is worse with values that the spec does not declare: {causes}")
     if found.has_no_effect:
-        sentences.append(NO_EFFECT)
+        sentences.append("The change has no effect in the declared sets" if found.draws else NO_EFFECT)
     if found.broken_scopes:
         sentences.append(f"But {found.broken_scopes[0].summary}")
     return ". ".join(sentences)
@@ -163,7 +163,7 @@ def _extent_of_draws(found: Difference, draws: Draws) -> str:
     text = f"This covers {in_sets(declared, 'declared')} and {in_sets(draws.explored, 'drawn')}"
     text += f", of which {draws.cut_short:,} had too many states to finish." if draws.cut_short else "."
     if draws.ran_out_of == "work":
-        text += f" The specs are costly; more than {draws.asked:,} draws allow more work."
+        text += f" The specs are too costly for {draws.asked:,}; a greater number allows more work."
     return f"{text} All have {format_values(draws.not_drawn)}." if draws.not_drawn else text
 
 
