@@ -23,16 +23,17 @@ from reference.cluster_tables.nodes import NodeTable
 from reference.framework import get_policy
 
 _UNSHOWN: Final = "not shown by Slurm"
+_BEHIND_AMBIGUITY: Final = "its room depends on earlier jobs whose rows have two readings"
 _NOT_MODELLED: Final = "not modelled for Slurm"
 
 
 @dataclass(frozen=True, slots=True)
 class Ambiguity:
-    """A row may ask for more than we have read. ``hidden`` is what the outputs do not show, such as a limit by -N."""
+    """A row has a second reading. ``hidden`` is what the outputs do not show, such as a limit by -N."""
 
     hidden: str
     strict: Sequence[tuple[TaskGroup, ...]] = ()
-    """Ways to start the job under the strictest reading. With none, it may be unable to start at all."""
+    """Ways to start the job under that reading. With none, it may be unable to start at all."""
     is_slight: bool = False
     """Whether each of its nodes has room for what is hidden, so that only other waiting jobs can make it matter."""
 
@@ -144,14 +145,10 @@ def _of_ambiguities(room: _Room, ambiguities: Mapping[str, Ambiguity]) -> Iterat
         readings = [replace(gang, task_groups=groups) for groups in ways]
         strict_gangs += [reading for reading in readings[:-1] if room.fits_alone(reading)][:1] or readings[-1:]
     lenient, strict = room.started(gangs), room.started(strict_gangs)
-    cause = ""
     for gang in gangs:
         own = ambiguities.get(gang.name)
-        text = f"{gang.name} may have a need that the tables do not show: {own.hidden}" if own else ""
-        if own and gang.name in lenient | strict:
-            cause = text
+        text = f"the tables do not show whether {gang.name} has {own.hidden}" if own else _BEHIND_AMBIGUITY
         if gang.name in lenient ^ strict:
-            text = text or f"an earlier job may take other room: {cause}"
             effects = Effect.BLOCKS | Effect.ADMITS if gang.name in strict else Effect.BLOCKS
             yield Caveat(_UNSHOWN, text, gang.name, effects=effects, is_about_input=True)
         elif own and not own.is_slight and gang.name not in strict:  # another policy, or a move, may start it

@@ -275,7 +275,7 @@ class _Queue:
             strict = whole.ambiguity.strict if whole.ambiguity else [whole.groups]
         except NotModelled:
             strict = []
-        hidden = "whole nodes by --exclusive, which squeue's field Exclusive shows"
+        hidden = "--exclusive (add squeue's field Exclusive)"
         return replace(ordinary, ambiguity=Ambiguity(hidden, strict))
 
     @functools.cached_property
@@ -308,7 +308,7 @@ class _Queue:
         for name, ambiguity in self._waiting.ambiguities.items():
             by_need[ambiguity.hidden].append(name)
         for hidden, names in by_need.items():
-            yield f"reading {sample(names, 3)} without {hidden}"
+            yield f"not shown for {sample(names, 3)}: {hidden}"
         if self._left_out:
             causes = [f"{cause} ({sample(names, 2)})" for cause, names in self._left_out.items()]
             yield f"left out the jobs that wait for {series(causes, 6)}"

@@ -80,7 +80,7 @@ class Requests:
         keys = [PARTITION_LABEL, FEATURES_LABEL, MODEL_LABEL, *(k for k in self._labels if k.startswith(GRES_PREFIX))]
         self._kinds = list({(node.capacity, *map(node.labels.get, keys)): node for node in table.nodes}.values())
         self._sizes = functools.cache(self._find_sizes)
-        self._spare_memory = functools.cache(functools.partial(_least_free_memory, table))
+        self._free = functools.cache(functools.partial(_free_amounts, table))
         self._rules = functools.cache(self._find_rules)
         self.ignored: set[str] = set()
         """The labels that jobs ask for, and the nodes do not state."""
@@ -140,8 +140,10 @@ class Requests:
         if mixed_node and not self._sizes(rules):
             raise NotModelled(f"one of the types of GPU on {mixed_node}")
         groups, ambiguity = self._pods(row, name, rules)
+        if uneven := self._uneven_split(row, groups):
+            ambiguity = Ambiguity("an uneven split of GPUs among its nodes", [groups, uneven])
         if unknown := self._unknown_parts(row):
-            ambiguity = Ambiguity(series(unknown))
+            ambiguity = Ambiguity(f"room for its {series(unknown)}")
         return Request(groups, ambiguity, mixed_node)
 
     def unmodelled(self, row: Row, name: str, error: NotModelled) -> Unmodelled:
@@ -193,17 +195,31 @@ class Requests:
             # The TRES are those of ``shown`` nodes. A few counts of nodes stand for all.
             counts = sorted({min(nodes << doubling, pieces) for doubling in range(pieces.bit_length() + 1)})
             strict = [one_for_each(count, memory=memory) for count in counts]
-            is_slight = not has_gres and memory <= self._spare_memory(rules)
+            is_slight = not has_gres and memory <= min(self._free(rules, MEMORY), default=0)
             return groups, Ambiguity(
-                f"all its memory{' and GRES' * has_gres} on each node", strict, is_slight=is_slight
+                f"a need for all its memory{' and GRES' * has_gres} on each node", strict, is_slight=is_slight
             )
         if pieces > nodes and self._may_span_more(row, totals, shown, largest.get(VCORE, 0)):
             if row.get("REASON") != NO_ROOM and not is_confined:
-                return self._groups(totals, pieces, rules), Ambiguity(
-                    "a limit on the nodes by -N", [one_for_each(nodes)]
-                )
+                return self._groups(totals, pieces, rules), Ambiguity("a limit by -N", [one_for_each(nodes)])
             self.kept_counts.append(name)
         return one_for_each(nodes), None
+
+    def _uneven_split(self, row: Row, groups: Sequence[TaskGroup]) -> tuple[TaskGroup, ...]:
+        """Return pods that fill the freest nodes, if only those can hold a job of --gpus. Slurm may split it so."""
+        pods = sum(group.min_member for group in groups)
+        left = sum(group.min_member * group.min_resource.amount(self._gpu) for group in groups)
+        if not _gpus_of(row, "TRES_PER_JOB") or _gpus_of(row, "TRES_PER_TASK") or not 1 < pods < left // DEVICE:
+            return ()
+        free = self._free(groups[0].constraints, self._gpu)[:pods]
+        if len(free) < pods or sum(free) < left or not 0 < free[-1] < groups[-1].min_resource[self._gpu]:
+            return ()
+        split = []
+        for number, room in enumerate(reversed(free)):
+            request = Resources({**groups[0].min_resource, self._gpu: min(room, left)})
+            split.append(replace(groups[0], name=f"part-{number}", min_member=1, min_resource=request))
+            left -= request[self._gpu]
+        return tuple(reversed(split))
 
     def _pieces(self, row: Row, totals: Resources, shown: int) -> int:
         """Return the most pods of a job: one for each task, GPU or CPU.
@@ -385,10 +401,11 @@ def exclusive_to(row: Row) -> str:
     return min(_OWNERS.intersection([row.get("OVER_SUBSCRIBE"), row.get("EXCLUSIVE")]), default="").lower()
 
 
-def _least_free_memory(table: NodeTable, rules: Constraints) -> int:
+def _free_amounts(table: NodeTable, rules: Constraints, resource: str) -> list[int]:
+    """Return what each node that the rules allow has free by its own figures, the most first."""
     nodes = (node for node in table.nodes if node.schedulable and node.why_not_selected(rules) is None)
-    used = {name: use.used.get(MEMORY, 0) for name, use in table.use.items()}
-    return min((node.capacity.amount(MEMORY) - used.get(node.name, 0) for node in nodes), default=0)
+    used = {name: use.used.get(resource, 0) for name, use in table.use.items()}
+    return sorted((node.capacity.amount(resource) - used.get(node.name, 0) for node in nodes), reverse=True)
 
 
 def _gpus_of(row: Row, column: str) -> int:

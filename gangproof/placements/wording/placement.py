@@ -111,7 +111,7 @@ def unknown_text(doubts: Mapping[str, str]) -> str:
     """Return the sentences that come before the figures of a simulation in doubt, or else ""."""
     if not doubts:
         return ""
-    return f"UNKNOWN: the input says too little about {sample(list(doubts), 3)}; see the caveats. As it was read: "
+    return f"UNKNOWN: the input was not read in full ({sample(list(doubts), 3)}); see the caveats. As it was read: "
 
 
 def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:

@@ -371,6 +371,15 @@ def test_other_gres_are_counted_or_else_in_doubt(scheduled, has, in_use, asks, h
     assert ([host for row in result.rows for host in row["nodes"]], set(result.doubts)) == (hosts, doubts)
 
 
+@pytest.mark.parametrize(
+    ("used", "starts", "doubts"), [((0, 2), True, set()), ((0, 4), False, {"1"}), ((1, 4), False, set())]
+)
+def test_a_job_of_two_tasks_may_split_its_gpus_unevenly(scheduled, used, starts, doubts):
+    row = full_row(1, 12, "Priority", "|gres:gpu:12|", tasks=2)
+    result = scheduled(FULL_HEADER + row, node("a", used[0], "IDLE") + node("b", used[1]) + node("c", 6))
+    assert (result.rows[0]["starts"], set(result.doubts)) == (starts, doubts)
+
+
 def test_a_running_job_moves_only_to_a_node_with_its_gres(tmp_path):
     rows = [
         full_row(1, 4, "None", "gres/gpu:4,gres/nvme:1||", host="a"),
