@@ -83,10 +83,14 @@ def dropped_in_pod(pod: Field, elsewhere: Collection[str]) -> Iterator[Caveat]:
                 yield dropped(path, key, valid)
 
 
-def misspelt_in_workload(obj: Field) -> Iterator[Caveat]:
-    """Yield the misspellings in the metadata, and beside the pod template of each role."""
+def misspelt_in_object(obj: Field) -> Iterator[Caveat]:
+    """Yield the misspellings at the top of an object, and in its metadata."""
     yield from _misspelt("object", obj.mapping(), _OBJECT)
     yield from _misspelt("metadata", mapping_at(obj, "metadata"), _METADATA)
+
+
+def misspelt_in_roles(obj: Field) -> Iterator[Caveat]:
+    """Yield the misspellings beside each pod template of a workload."""
     for key, value in mapping_at(obj, "spec").items():
         for role in _roles_in(value):
             yield from _misspelt(f"spec.{key}", role, _OF_A_ROLE)

@@ -14,7 +14,7 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.templates import mapping_at, section
-from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake, misspelt_in_workload
+from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake, misspelt_in_object
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -249,9 +249,12 @@ _OF_THE_SCHEDULER: Final = frozenset(
 
 def pod_caveats(pod: Field) -> Iterator[Caveat]:
     """Yield the caveats of a pod or a pod template."""
-    yield from _caveats(pod, TABLE[CORE, "Pod"])
-    if not is_stored(pod):
-        yield from dropped_in_pod(pod, _all_names())
+    return _caveats(pod, TABLE[CORE, "Pod"])
+
+
+def pod_mistakes(pod: Field) -> Iterator[Caveat]:
+    """Yield the misplaced and misspelled fields below the spec of a pod or template that has not been applied."""
+    return dropped_in_pod(pod, _all_names())
 
 
 def template_caveats(template: Field) -> Iterator[Caveat]:
@@ -271,7 +274,7 @@ def object_caveats(obj: Object) -> Iterator[Caveat]:
     """Yield the caveats of a workload, a PodGroup or a queue."""
     yield from _caveats(obj.field, TABLE.get((obj.group, RUN_KINDS.get(obj.kind, obj.kind))))
     if not is_stored(obj.field):
-        yield from misspelt_in_workload(obj.field)
+        yield from misspelt_in_object(obj.field)
 
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:

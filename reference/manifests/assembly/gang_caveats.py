@@ -14,7 +14,8 @@ from reference.manifests.core.admission import admission_caveats, namespace_cave
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
+from reference.manifests.dropped_fields import misspelt_in_roles
+from reference.manifests.fields import object_caveats, pod_caveats, pod_mistakes, template_caveats
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.validation import job_refusals, pod_refusals
 from reference.parsing.document import Field
@@ -51,6 +52,8 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
             found += [(obj.field, each) for obj in last.embedded for each in object_caveats(obj)]
             objects[last.source.number] = last.source
             found += [(last.source.field, each) for each in (*last.caveats, *job_refusals(last))]
+            if not is_stored(last.source.field):
+                found += [(last.source.field, each) for each in misspelt_in_roles(last.source.field)]
     found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
     if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
@@ -66,6 +69,8 @@ def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
     if pod.rollout:  # the lifetime of its old pods already puts the answer in doubt
         yield Caveat("rollout", pod.rollout, effects=Effect.NONE)
     if not is_stored(pod.source):
+        if not (pod.workload and is_stored(pod.workload.source.field)):
+            yield from pod_mistakes(pod.source)
         yield from pod_refusals(pod.source)
         yield from admission_caveats(pod.spec, index)
         yield from namespace_caveats(pod.namespace, {**pod.annotations.raw, **pod.labels.raw}, index)

@@ -150,30 +150,36 @@ def test_the_name_of_a_spark_application_stands_for_its_pods(cores, pending, tmp
 
 
 @pytest.mark.parametrize(
-    ("place", "key", "is_live", "starts"),
+    ("place", "key", "is_live"),
     [
-        ("job", "restartPolicy", False, True),
-        ("job", "paralelism", False, True),
-        ("pod", "backoffLimit", False, True),
-        ("pod", "nodeselector", False, True),
-        ("pod", "volumeMounts", False, True),
-        ("template", "nodeSelector", False, True),
-        ("container", "nodeSelector", False, True),
-        ("resources", "nvidia.com/gpu", False, True),
-        ("pod", "futureRule", False, False),
-        ("pod", "schedulingGatesPolicy", False, False),
-        ("job", "restartPolicy", True, False),
+        ("job", "restartPolicy", False),
+        ("job", "paralelism", False),
+        ("pod", "backoffLimit", False),
+        ("pod", "nodeselector", False),
+        ("pod", "volumeMounts", False),
+        ("template", "nodeSelector", False),
+        ("container", "nodeSelector", False),
+        ("resources", "nvidia.com/gpu", False),
+        ("pod", "futureRule", False),
+        ("pod", "schedulingGatesPolicy", False),
+        ("job", "restartPolicy", True),
     ],
 )
-def test_a_field_that_the_api_server_drops_is_only_a_warning(place, key, is_live, starts, tmp_path):
+def test_a_field_that_the_api_server_drops_or_refuses_puts_the_start_in_doubt(place, key, is_live, tmp_path):
     own = job("x", 1, schedulerName="volcano")
     template = own["spec"]["template"]
     [container] = template["spec"]["containers"]
     places = {"job": own["spec"], "template": template, "pod": template["spec"], "container": container}
     places.get(place, container["resources"])[key] = {"disk": "none"}
     path = saved(tmp_path, [*NODES, stored(own) if is_live else own])
-    assert bool(gangproof.explain_pending(path).starting) == starts
+    assert list(gangproof.explain_pending(path).doubts) == ["default/x"]
     assert [each for each in load(path).warnings if key in each.text]
+
+
+def test_a_stray_field_of_a_container_that_the_api_server_has_accepted_is_no_doubt(tmp_path):
+    own = job("x", 1, schedulerName="volcano")
+    own["spec"]["template"]["spec"]["containers"][0]["nodeSelector"] = {"disk": "none"}
+    assert gangproof.explain_pending(saved(tmp_path, [*NODES, stored(own)])).starting == ("default/x",)
 
 
 def test_an_annotation_that_only_scores_leaves_the_answer_decided(tmp_path):
