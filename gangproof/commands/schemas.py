@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 import json
-import pkgutil
 import re
 import sys
 from collections.abc import Iterator
@@ -19,10 +18,8 @@ import msgspec
 import gangproof
 from gangproof.designs.json import trace_answer
 from gangproof.output.answer import Answer, Json
-from gangproof.output.json import WRITERS, writer
 from gangproof.output.json_views import At, Key, View, Writer
 from gangproof.placements.launches.api import LaunchComparison
-from gangproof.placements.schedule.ray_answer import Autoscaled
 from model.results.trace import Trace
 from reference.cluster import Effect, Resources
 
@@ -36,7 +33,6 @@ _CUSTOM: Final[dict[type, dict[str, Any]]] = {
 def schemas() -> Iterator[tuple[Path, str]]:
     """Yield the path and the text of each schema but ``itf.json``, which describes another tool's format."""
     formats = [(kind, kind.json_format) for kind in answer_types()]
-    formats += [(pkgutil.resolve_name(kind), Json(name, writer(at))) for kind, (name, at) in WRITERS.items()]
     for result, json_format in [*formats, (Trace, Json("trace", trace_answer))]:
         if json_format is None:
             continue
@@ -58,7 +54,7 @@ def answer_types() -> list[type[Answer]]:
     """Return the type of every result."""
     for name in dir(gangproof):
         getattr(gangproof, name)  # imports its module
-    found = [*Answer.__subclasses__(), Autoscaled, LaunchComparison]  # only Ray's input loads these two
+    found = [*Answer.__subclasses__(), LaunchComparison]  # only Ray's input loads it
     for kind in found:
         found += kind.__subclasses__()
     # A dataclass with slots replaces the class that was written, which may live on.

@@ -14,7 +14,6 @@ import click
 from gangproof.commands.messages import print_message
 from gangproof.output.answer import Answer, to_json, without_notices
 from gangproof.output.notices import faults_of, warnings_of
-from gangproof.output.results import command_text
 from gangproof.output.text import to_text
 from gangproof.runtime.interrupts import Interrupts as Interrupts
 
@@ -50,14 +49,12 @@ def warn(warnings: Sequence[object], caveats: Iterable[Caveat] = ()) -> None:
             print_message(f"warning: {each}")
 
 
-def print_result(result: object, as_json: bool, *, warnings: Sequence[str] | None = None, **options: Any) -> None:
+def print_result(result: Answer, as_json: bool, *, warnings: Sequence[str] | None = None, **options: Any) -> None:
     """Print a result with its warnings, or with a shorter list of them. ``options`` are those of its text."""
     warn(warnings_of(result) if warnings is None else warnings, getattr(result, "caveats", ()))
     if as_json:
         print_answer(result, options.get("shown"))
-    elif isinstance(result, Answer):
-        print_document(result, **options)
     else:
-        click.echo(command_text(result, **options))
+        print_document(result, **options)
     for kind, fault in faults_of(result):
         print_message(f"{kind}: {fault}")

@@ -135,11 +135,7 @@ def _with_owners(result: Answer, blocks: list[Block]) -> list[Block]:
 
 def to_json(result: object, *, property: str | None = None) -> dict[str, Any]:
     """Return what the command prints with ``--json``. ``property`` selects the trace of `check` and `simulate`."""
-    if not isinstance(result, Answer):
-        from gangproof.output.json import to_json as from_table
-
-        return from_table(result, property=property)
-    if result.json_format is None:
+    if not isinstance(result, Answer) or result.json_format is None:
         raise TypeError(f"{type(result).__name__} is not the result of a command with --json")
     write = result.json_format.write
     answer: dict[str, Any] = plain(write(result) if property is None else write(result, property))

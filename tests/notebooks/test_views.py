@@ -2,7 +2,6 @@
 
 import base64
 import pickle
-import pkgutil
 import re
 import sys
 from dataclasses import replace
@@ -16,8 +15,6 @@ from IPython.core.formatters import DisplayFormatter
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from gangproof.cli import run
-from gangproof.output.json import WRITERS
-from gangproof.output.views import VIEWS, view_at
 from gangproof.placements.figures.timelines import history
 from model.results.trace import Step, Trace
 from tests.helpers.paths import ROOT
@@ -102,11 +99,6 @@ def test_the_plain_form_has_the_counterexample(answer):
     result = answer(gangproof.vary("gang", apps=2, size=2, quota=2).remove("timeout"))
     for text in (str(result), DisplayFormatter().format(result)[0]["text/plain"]):
         assert text.count("allocate(") >= 2
-
-
-def test_every_result_type_has_a_view():
-    assert [name for name in (*WRITERS, *VIEWS) if not hasattr(pkgutil.resolve_name(name), "_repr_html_")] == []
-    assert all(callable(view_at(view)) for view in VIEWS.values())
 
 
 @pytest.mark.parametrize(

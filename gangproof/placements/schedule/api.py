@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, overload
+from typing import Final, overload
 
 from gangproof.analysis.input_doubts import input_doubts
 from gangproof.analysis.one_order import early_deadlines, lost_victims, partial_starts, pending_timeouts, quota_races
@@ -20,6 +20,7 @@ from gangproof.inputs.usage import Usage, usage
 from gangproof.output.answer import Json
 from gangproof.placements.policy_grid import one_setting
 from gangproof.placements.schedule.answer import SCHEDULE, schedule_document
+from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.runtime.arguments import StrPath
 from gangproof.runtime.errors import UsageError
 from gangproof.runtime.progress import shows_progress
@@ -31,9 +32,6 @@ from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
-
-if TYPE_CHECKING:
-    from gangproof.placements.schedule.ray_answer import Autoscaled
 
 _DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "strict"})
 
@@ -164,7 +162,6 @@ def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | N
 
 
 def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Autoscaled:
-    from gangproof.placements.schedule.ray_answer import Autoscaled
     from gangproof.systems.ray.releases import release_caveats
     from reference.schedulers import ray
     from reference.schedulers.ray.read import load_request

@@ -11,8 +11,6 @@ import gangproof
 from gangproof.cli import run
 from gangproof.commands.schemas import answer_types
 from gangproof.designs.prove import rechecking
-from gangproof.output.json import WRITERS
-from gangproof.output.views import VIEWS
 from gangproof.review.snapshots.result import Missing, Snapshot
 from tests.helpers.gangproof.command_line import TOY
 from tests.helpers.paths import ROOT
@@ -110,8 +108,7 @@ def comment_of(result: object) -> str:
 
 
 def test_every_type_of_result_is_tried() -> None:
-    types = {name.rpartition(".")[2] for name in (*VIEWS, *WRITERS)}
-    types |= {kind.__name__ for kind in answer_types() if "document" in vars(kind)}
+    types = {kind.__name__ for kind in answer_types() if "document" in vars(kind)}
     types = types - {"ClusterView"} | {"Cluster", "LoadResult"}  # both show that view
     assert types == {name for name, _, _ in COMMANDS} | WITHOUT_HEADLINE.keys()
 
