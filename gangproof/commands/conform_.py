@@ -40,7 +40,7 @@ def command(spec: str, more: tuple[str, ...], show_run: bool, as_json: bool, rep
     """Validate LOG against SPEC, and report the first divergence.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. LOG is a log of a real system, or JSON lines of actions
-    and observations. See docs/specs/conformance.md for the formats.
+    and observations. See docs/specs/drivers.md for the formats.
 
     Without parameters, logs of YuniKorn and Kubernetes may have any size, and are checked against the life cycle and
     accounting rules only. With any parameter, such as edition=current, the others are inferred from the log.

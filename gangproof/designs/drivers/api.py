@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from gangproof.designs.drivers import playing
+from gangproof.designs.drivers.awareness import check_receives
 from gangproof.designs.drivers.counterexamples import Counterexample, Replayable, at_stored_set, to_replay
 from gangproof.designs.drivers.drawing import Drawing, Shares, default_inputs, shares_of
 from gangproof.designs.drivers.failures import Failure, Saved
@@ -105,6 +106,8 @@ def fuzz_driver(
         driver, built, options=options or {}, ignored=ignored, seed=seed, deadline=deadline, progress=progress
     )
     with closing(subject), quietly(sys.stderr if isinstance(stored, Saved) else None):
+        if isinstance(spec, Instance) and built is not chosen:
+            check_receives(subject, spec)
         test = _Test(subject, chosen)
         if isinstance(stored, Saved):
             test.replay(stored)

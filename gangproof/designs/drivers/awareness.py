@@ -17,9 +17,14 @@ from typing import Any
 from gangproof.designs.drivers.runs import Run
 from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.sets import Sets
-from gangproof.designs.drivers.subject import Refusal, Subject
+from gangproof.designs.drivers.subject import Subject
+from gangproof.designs.specs import Instance
+from gangproof.runtime.errors import FileError
+from model.conform.candidates import BudgetSpent
 from model.parameters.points import Point, value_of
-from model.parameters.tuples import fitted
+from model.parameters.tuples import fitted, is_numeric
+from model.results.verdict import changed
+from model.results.wording import assignment
 from reference.errors import InputError
 
 
@@ -51,9 +56,9 @@ class Awareness:
         if not self._signature.receives_all:
             return False
         first = self._subject.machine.parameters
-        changed = [name for name in self._drawable if failing.words.machine.parameters.get(name) != first.get(name)]
-        read = {name for name in changed if name in self._signature.named or self._reads(name, failing, run)}
-        unread = [name for name in changed if name not in read and not self._is_implied(name, read)]
+        differing = [name for name in self._drawable if failing.words.machine.parameters.get(name) != first.get(name)]
+        read = {name for name in differing if name in self._signature.named or self._reads(name, failing, run)}
+        unread = [name for name in differing if name not in read and not self._is_implied(name, read)]
         self.fixed += unread
         return bool(unread)
 
@@ -94,7 +99,10 @@ class Awareness:
         if (machine := self._sets.machine(point)) is None:
             return True  # so it is never drawn
         every_property = [claim.name for claim in machine.properties]
-        with contextlib.suppress(Refusal, InputError), self._subject.search_at(machine, every_property) as search:
+        with (
+            contextlib.suppress(InputError, BudgetSpent),
+            self._subject.search_at(machine, every_property) as search,
+        ):
             search.is_isolated = self._first.is_isolated
             return not any(search.repeat(run).kind for run in self._first.samples)
         return False
@@ -112,6 +120,17 @@ class Awareness:
         with contextlib.suppress(InputError), self._subject.misinformed(search, parameters) as other:
             return any(_outcome(other.repeat(run)) != _outcome(run) for run in runs)
         return True
+
+
+def check_receives(subject: Subject, instance: Instance) -> None:
+    """Raise FileError if a run to replay has changed a number of ``instance`` that the driver has in its code."""
+    stored = changed(subject.machine.parameters, instance.machine.parameters)
+    numbers = {name: value for name, value in stored.items() if isinstance(value, list) or is_numeric(value)}
+    if not numbers or (signature := subject.signature()).receives_all:
+        return
+    for name, value in numbers.items():
+        if name not in signature.named and name not in Sets(instance, ()).shape.sizes:
+            raise FileError(f"the run to replay has {assignment(name, value)}, but the driver does not take {name}")
 
 
 def _outcome(run: Run) -> object:

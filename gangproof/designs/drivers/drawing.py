@@ -14,7 +14,7 @@ from gangproof.designs.drivers.search import Search
 from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
 from gangproof.designs.drivers.shrinking import Shrinker
 from gangproof.designs.drivers.simplifying import Failing, Simplifier
-from gangproof.designs.drivers.subject import Refusal, Subject, TimeIsUp
+from gangproof.designs.drivers.subject import Subject, TimeIsUp
 from gangproof.designs.specs import Instance
 from gangproof.runtime.arguments import value_text
 from model.conform.candidates import BudgetSpent
@@ -105,10 +105,8 @@ class Drawing:
                 found = self._test_at(point, machine, min(inputs, total - self.offered))
             except TimeIsUp:
                 raise
-            except (Refusal, BudgetSpent) as cause:
+            except (InputError, BudgetSpent) as cause:  # the driver does not fit the set, or reports too little for it
                 self._skipped.append(f"{where}, {cause}")
-            except InputError as error:
-                raise InputError(f"{where}, {error}; `draws` 0 tests only the first set", "") from None
             else:
                 if found:
                     return found

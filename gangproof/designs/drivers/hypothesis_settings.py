@@ -29,7 +29,7 @@ from model.language import Machine
 
 _DEFAULT_EXAMPLES: Final = 100
 """Hypothesis's default for ``max_examples``, which stands for the default number of inputs."""
-_NOT_IN_KEY: Final = ("inputs", "draws", "time_limit", "output", "progress")
+_NOT_IN_KEY: Final = ("inputs", "time_limit", "output", "progress")
 """A saved failure is still one after these arguments have changed."""
 
 Driver = str | Callable[..., object]

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from gangproof.designs.drivers.runs import Run
 from gangproof.designs.drivers.sets import Sets, cost_of, unchecked_at
-from gangproof.designs.drivers.subject import Refusal, Subject
+from gangproof.designs.drivers.subject import Subject
 from model.conform.candidates import BudgetSpent
 from model.language import Machine
 from model.parameters.draws.space import Space
@@ -141,7 +141,7 @@ class Simplifier:
             return False
         sent = best.run.inputs if inputs is None else inputs
         unchecked = unchecked_at(self._space, point, machine, is_reference=self._subject.is_reference)
-        with contextlib.suppress(Refusal, InputError), self._subject.search_at(machine, unchecked) as search:
+        with contextlib.suppress(InputError), self._subject.search_at(machine, unchecked) as search:
             run = search.play(best.run.seed, lambda _: sent, is_fresh=True)
             if run.fault == best.run.fault:
                 self.best = Failing(point, machine, run)

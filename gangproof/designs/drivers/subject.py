@@ -14,17 +14,12 @@ from gangproof.runtime.deadline import Deadline
 from gangproof.runtime.streams import redirected
 from model.conform.candidates import BudgetSpent
 from model.language import Machine
-from reference.errors import InputError
 from reference.external.drivers import Connection, Reply, Signature, connect, name_of
 from reference.external.errors import PolicyError
 
 
 class TimeIsUp(BudgetSpent):
     """The time limit ends the whole test. Another budget only ends the search at one set."""
-
-
-class Refusal(Exception):
-    """The driver cannot be tested at a further set. The message says why."""
 
 
 class Subject:
@@ -86,13 +81,9 @@ class Subject:
 
     @contextmanager
     def search_at(self, machine: Machine, unchecked: Collection[str]) -> Iterator[Search]:
-        """Start the driver in a new process, at a further set. Raises Refusal."""
+        """Start the driver in a new process, at a further set. Raises InputError if it refuses that."""
         with closing(self._connect(machine)) as connection:
-            try:
-                words = self._words(machine, self._reply_to_start(connection), unchecked)
-            except InputError as error:
-                raise Refusal(str(error)) from None
-            yield self._search(words, connection)
+            yield self._search(self._words(machine, self._reply_to_start(connection), unchecked), connection)
 
     @contextmanager
     def misinformed(self, search: Search, parameters: Mapping[str, object]) -> Iterator[Search]:

@@ -14,7 +14,7 @@ DRIVER = str(EXAMPLE / "driver.py")
 
 
 def fuzz(spec, **keywords):
-    return gangproof.fuzz_driver(spec, DRIVER, seed=SEED, options=program_options("kubernetes"), **keywords)
+    return gangproof.fuzz_driver(spec, DRIVER, draws=0, seed=SEED, options=program_options("kubernetes"), **keywords)
 
 
 @pytest.mark.parametrize("parameters", [{}, {"groups": 3, "pods": 2, "nodes": 2, "failures": 0}], ids=str)

@@ -42,7 +42,7 @@ RUNS = {
 def test_a_scope_passes(program, spec, parameters, action):
     options = program_options(program)
     scope = Instance.parse(spec, parameters.split())
-    result = gangproof.fuzz_driver(scope, DRIVERS[spec], inputs=300 * SCALE, seed=SEED, options=options)
+    result = gangproof.fuzz_driver(scope, DRIVERS[spec], inputs=300 * SCALE, draws=0, seed=SEED, options=options)
     assert result, result
     assert result.covered[action]
 

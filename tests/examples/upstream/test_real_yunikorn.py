@@ -121,7 +121,7 @@ def test_a_saved_run_shows_every_ignored_property():
 def test_a_scope_passes_in_little_memory(name, seed, tmp_path):
     command = [sys.executable, "-m", "gangproof", "fuzz", "--spec", "yunikorn", "edition=current", "--driver", DRIVER]
     scope = arguments_of(name)
-    flags = ["--inputs", str(SCOPES[name].inputs), "--seed", str(seed), "--json"]
+    flags = ["--inputs", str(SCOPES[name].inputs), "--seed", str(seed), "--draws", "0", "--json"]
     with subprocess.Popen([*command, *scope, *flags], stdout=subprocess.PIPE, cwd=tmp_path) as process:
         printed = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)

@@ -144,6 +144,12 @@ def test_a_program_is_blamed_only_for_the_values_that_it_reads(quota, fits, outc
     assert (result.outcome, "quota" in result.draws.fixed) == (outcome, is_fixed)
 
 
+def test_a_saved_value_that_the_driver_does_not_take_is_refused():
+    fuzz(lambda size, quota: Right(size, quota or 9), output="run.json")
+    with pytest.raises(gangproof.UserError, match="does not take quota"):
+        gangproof.fuzz_driver(quota_spec, lambda size: Right(size, 4), replay="run.json")
+
+
 def test_draws_need_a_function():
     with pytest.raises(gangproof.UserError, match="draws"):
         fuzz(Right, quota_spec())
