@@ -74,7 +74,6 @@ class Search(Generic[S, A]):
     def __init__(self, model: Model[S, A]) -> None:
         self.model = model
         self.nodes: list[Node[S, A]] = []
-        self.before_step: Callable[[], None] = lambda: None  # a released hook
         self._by_key: dict[Hashable, Node[S, A]] = {}
         self._numbers = itertools.count()
         self._tasks: list[tuple[int, int, _Task[S, A]]] = []
@@ -91,7 +90,6 @@ class Search(Generic[S, A]):
             if (action := choose(node.state, self._actions(node))) is None:
                 return
             if action not in node.edges:
-                self.before_step()
                 with limit():
                     state = next(self.model.successors(node.state, action))
                 self._reach(node, action, state, node.deviations + (action not in self._actions(node)[:1]))
@@ -137,7 +135,6 @@ class Search(Generic[S, A]):
         """Find one more state for the first task. It leaves the queue only after that, in case of an exception."""
         node, states, task.remaining = task.node, task.remaining, None
         action = None if node is None else self._actions(node)[task.position]
-        self.before_step()
         if states is None:
             model = self.model
             every = model.initial_states() if node is None or action is None else model.successors(node.state, action)

@@ -16,7 +16,7 @@ from gangproof.commands.terminal import print_result
 @click.argument("paths", nargs=-1, metavar="INPUT...")
 @click.argument("gang", required=False)
 @system_option
-@single_option("--policy", "--after", metavar="POLICY", help="Scheduler to run.  [default: the cluster's own]")
+@single_option("--policy", metavar="POLICY", help="Scheduler to run.  [default: the cluster's own]")
 @policy_options
 @click.option(
     "--alone", is_flag=True, help="Only check whether GANG fits beside the running pods, without a scheduler."

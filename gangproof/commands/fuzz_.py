@@ -30,7 +30,7 @@ _OF_DRIVER = ("spec", "driver", "inputs", "draws", "ignore", "replay")
     "--clusters", type=Count(), help="Number of random clusters. The histories scale with it.  [default: 3000]"
 )
 @click.option("--seed", type=int, default=0, show_default=True, metavar="N", help="Seed of the clusters or inputs.")
-@click.option("--exhaustive", "--all", is_flag=True, help="Run all small clusters instead of random ones.")
+@click.option("--exhaustive", is_flag=True, help="Run all small clusters instead of random ones.")
 @click.option("--resources-only", is_flag=True, help="Generate no quotas, selectors, taints or other rules.")
 @click.option(
     "--property",

@@ -146,9 +146,7 @@ def _one_spec(entry: SpecInfo) -> Iterator[Block]:
 def _parameter(parameter: Parameter) -> str:
     """Return the default, or that of each edition if they differ, and the possible values."""
     defaults = [f"{_value(value)} in {name}" for name, value in (parameter.by_edition or {}).items()]
-    first, *others = parameter.kinds
-    kind = "|".join(map(spelled, first)) if issubclass(first, Enum) and not others else parameter.kind
-    return f"{parameter.name}={', '.join(defaults) or _value(parameter.default)} ({kind})"
+    return f"{parameter.name}={', '.join(defaults) or _value(parameter.default)} ({parameter.kind})"
 
 
 def _value(value: object) -> str:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import inspect
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Final
 
 from gangproof.designs.spec_functions import base_of
 from gangproof.designs.specs import Instance, Spec, instance_for
@@ -19,9 +18,6 @@ from model.parameters.building import Failure
 from model.results.verdict import Outcome, ScopeVerdict, Verdict
 from specs._support.loading import SpecLoadError
 from specs._support.parameters import parameters_of
-
-_LATER_PARAMETERS: Final = frozenset({"spare_cpu_nodes"})
-"""Bundled scopes have set these since 0.5.0. An older variation that lists its parameters cannot pass them on."""
 
 
 def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Instance]]:
@@ -38,7 +34,7 @@ def in_scopes(spec: Spec, *, are_required: bool = True) -> list[tuple[Scope, Ins
     found = [(DEFAULT_SCOPE, instance)]
     for scope in instance.machine.scopes:
         if missing := [name for name in scope.parameters if name not in known]:
-            if _LATER_PARAMETERS.issuperset(missing) or not are_required:
+            if not are_required:
                 continue
             raise UsageError(
                 f"the scope {scope.name} sets {missing[0]}, which is no parameter of {instance.name}; "

@@ -13,21 +13,12 @@ from gangproof.placements.compare.stranding_json import STRANDED, Stranded, stra
 from gangproof.placements.json import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.review.actions import Action, actions
 from gangproof.review.build import Review
-from gangproof.review.checks import Check
 from gangproof.review.difference import Change, Changes
 from gangproof.review.fixes.report import attachments, named, without_fix
 from gangproof.review.fixes.results import Fix, Fixes, Problem
 from gangproof.review.lint.answer import FINDING
 from gangproof.review.placing import Placed
 from model.results.verdict import Verdict
-
-
-def _no_mapping(check: Check) -> list[dict[str, str]]:
-    return []
-
-
-def _dropped(check: Check) -> list[str]:
-    return list(dict.fromkeys(caveat.text for caveat in check.result.caveats))
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,14 +141,11 @@ _ACTION = View(
 )
 _CHECK = View(
     "Check",
-    "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.\n"
-    "likely is set if the verdict is unknown only because not every order was tried.",
+    "The verdict of one question.\nlikely is set if the verdict is unknown only because not every order was tried.",
     "title result.question result.summary result.by_design result.gangs result.queues result.resources result.caveats",
     "result.depends_on_order result.after_timeouts result.likely",
     At("verdict", Verdict.to_json),
     violations=each("result.violations", _COUNTEREXAMPLE),
-    mapping=_no_mapping,
-    dropped=_dropped,
 )
 _NOT_CHECKED = View(
     "NotChecked", "A question that verification does not cover for this system.", "question", reason="summary"

@@ -52,7 +52,7 @@ class Owner(enum.Enum):
         self.is_shipped = self.name in ("MODEL", "PRODUCT", "BUNDLED")
         """Whether the project's tests have checked it."""
         self.is_ours = self.is_shipped or self.name == "EDITED"
-        """Whether it lies in one of our packages, where earlier releases and stored files know it by its path."""
+        """Whether it lies in one of our packages, where stored files know it by its path."""
 
 
 def owner_of(source: Source) -> Owner:
@@ -126,7 +126,7 @@ def _folder_of(package: str) -> Path:
 
 def _is_as_shipped(file: Path, specs: Path) -> bool:
     name = file.relative_to(specs).as_posix()
-    if name.startswith("_"):  # what the specs share, and the frozen specs of earlier releases
+    if name.startswith("_"):  # what the specs share
         return True
     try:
         return checksum(file) == _checksums().get(name)

@@ -134,7 +134,7 @@ def _fixed_values(machine: Machine) -> dict[str, Any]:
             _key([machine.sorts[sort].names[i] for sort, i in zip(table.sorts, position, strict=True)]): value
             for position, value in table.values.items()
         }
-        if isinstance(table, MappingTable):  # the pairs stay, because released pictures read ``s.home[j, q]``
+        if isinstance(table, MappingTable):  # a picture may read ``s.home[j]``, or also ``s.home[j, q]``
             found[table.name] = _Mapping(found[table.name])
     return found
 

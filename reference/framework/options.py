@@ -57,9 +57,8 @@ def parse_fields(options: type, given: Mapping[str, object]) -> dict[str, Any]:
 
 
 def parse_choice(kind: type[E], value: object, where: str) -> E:
-    """Return a member of ``kind``, given as itself, by value, or by the lower-case name of an alias."""
+    """Return a member of ``kind``, given as itself or by value."""
     try:
         return kind(value)
     except ValueError:
-        choices = (each.value if each.name == name else name.lower() for name, each in kind.__members__.items())
-        raise InputError(repr(value), f"one of {', '.join(choices)}", where=where) from None
+        raise InputError(repr(value), f"one of {', '.join(each.value for each in kind)}", where=where) from None

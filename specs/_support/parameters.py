@@ -15,7 +15,7 @@ from typing import Any
 from gangproof.runtime.errors import UsageError, UserError
 from model.language import Machine
 from model.language.terms.open_values import Open, is_open
-from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of
+from model.language.terms.parameters import converted, hints_of, item_kinds_of, kinds_of, spelled
 from model.language.terms.sizes import Size, number_of, within
 from model.parameters.ranges.between import Range, as_range, is_range
 from specs._support.editions import ByEdition, default_edition
@@ -171,6 +171,5 @@ def check_each(name: str, values: tuple[int, ...], count: int, of: str, least: i
 
 def _kind_name(kind: type) -> str:
     if issubclass(kind, enum.Enum):
-        members = kind.__members__.items()  # with aliases
-        return "|".join(m.value if isinstance(m.value, str) and name == m.name else name.lower() for name, m in members)
+        return "|".join(map(spelled, kind))
     return {int: "int", bool: "true|false", tuple: "[...]"}[kind]

@@ -18,7 +18,7 @@ LAWS = ("members_are_conserved", "nothing_leaks")
 @pytest.mark.no_cover
 @pytest.mark.parametrize("extent", ["--any", "--any-size"])
 def test_conservation_holds_for_any_size(extent: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["prove", SPEC, extent, "--json", *(f"--property={law}" for law in LAWS)]) == 0
+    assert run(["prove", SPEC, extent, "--json", *(f"--only={law}" for law in LAWS)]) == 0
     answer = json.loads(capsys.readouterr().out)
     assert {p["name"]: p["verdict"] for p in answer["properties"]} == dict.fromkeys(LAWS, "holds")
 

@@ -110,7 +110,7 @@ def unlimited():
         gangproof.check,
         gangproof.diff,
         gangproof.simulate,
-        lambda spec: gangproof.prove(spec, properties=["quota_never_exceeded"]),
+        lambda spec: gangproof.prove(spec, only=["quota_never_exceeded"]),
         lambda spec: gangproof.check(spec)["quota_never_exceeded"],
         lambda spec: gangproof.run(spec, gangproof.check(spec)["quota_never_exceeded"]),
     ],
@@ -123,7 +123,7 @@ def test_a_counterexample_has_its_sentence_then_its_picture_then_its_formula(unl
 
 def test_printed_results_have_short_lines_and_the_steps(unlimited):
     verdict = gangproof.check(unlimited)["quota_never_exceeded"]
-    proof = gangproof.prove(unlimited, properties=["quota_never_exceeded"])
+    proof = gangproof.prove(unlimited, only=["quota_never_exceeded"])
     for result in (verdict, verdict.trace, proof, proof["quota_never_exceeded"], gangproof.simulate(unlimited)):
         assert max(map(len, str(result).splitlines())) <= 80
         assert "The queue never exceeds its quota." in " ".join(str(result).split())
@@ -132,7 +132,7 @@ def test_printed_results_have_short_lines_and_the_steps(unlimited):
 
 
 def test_the_view_of_a_proof_for_any_size_says_what_is_open_and_what_is_fixed():
-    proof = gangproof.prove("gang", any_size=True, properties=["quota_never_exceeded"], quota=2)
+    proof = gangproof.prove("gang", any_size=True, only=["quota_never_exceeded"], quota=2)
     html = proof._repr_html_()
     assert all(part in html.partition("</p>")[0] for part in ('class="tag holds"', "apps", "nodes"))
     assert "<td>quota_never_exceeded</td>" in html

@@ -25,7 +25,7 @@ PROVED = {
 
 
 def assert_proved(spec: Any, properties: tuple[str, ...], sizes: set[str], **parameters: Any) -> None:
-    proof = gangproof.prove(spec, any_size=True, properties=properties, **parameters)
+    proof = gangproof.prove(spec, any_size=True, only=properties, **parameters)
     assert [verdict.how for verdict in proof.properties if verdict.outcome is not Outcome.HOLDS] == []
     assert proof.any_size is not None
     assert {name for names in proof.any_size.sorts.values() for name in names} == sizes
@@ -63,7 +63,7 @@ def test_a_variation_is_proved_with_a_size_for_each_gang_and_a_capacity_for_each
         new.replace_helper("has_room", lambda n: s.used(n) + 1 < s.capacity[n])
         return new.add_guard("submit", lambda a: 2 * s.size[a] <= s.quota + 2)
 
-    proof = gangproof.prove(daemons, any_values="quota,size,capacity", properties=INVARIANTS, capacity=3)
+    proof = gangproof.prove(daemons, any_values="quota,size,capacity", only=INVARIANTS, capacity=3)
     assert proof.outcome is Outcome.HOLDS
     assert [value.each for value in proof.any_size.values] == [None, "App", "Node"]
 
@@ -73,7 +73,7 @@ def test_a_variation_in_which_four_placeholders_are_enough_is_violated() -> None
         new = gangproof.vary(design(**sizes))
         return new.replace_guard("replace", "is_reserved", lambda old, a: old | (new.state.allocated(a) >= 4))
 
-    proof = gangproof.prove(hasty, any_values="quota,size,capacity", properties=["no_partial_gang_runs"])
+    proof = gangproof.prove(hasty, any_values="quota,size,capacity", only=["no_partial_gang_runs"])
     assert proof.outcome is Outcome.VIOLATED
 
 
@@ -96,7 +96,7 @@ def test_a_node_that_is_not_checked_from_a_capacity_of_forty_is_found() -> None:
         new = gangproof.vary(design(**sizes))
         return new.replace_helper("has_room", lambda n, old: old(n) | (new.state.capacity[n] >= 40))
 
-    proof = gangproof.prove(unchecked, any_values=["quota", "size", "capacity"], properties=["node_capacity"])
+    proof = gangproof.prove(unchecked, any_values=["quota", "size", "capacity"], only=["node_capacity"])
     assert proof.outcome is Outcome.VIOLATED
     assert proof["node_capacity"].found_by.parameters["capacity"] == 40
 
@@ -111,6 +111,6 @@ def test_a_variation_that_fails_only_with_four_nodes_is_violated() -> None:
 
     name = "no_partial_gang_runs"
     assert gangproof.check(hasty, apps=1, nodes=4)[name].outcome is Outcome.VIOLATED
-    proof = gangproof.prove(hasty, any_size=True, properties=[name])
+    proof = gangproof.prove(hasty, any_size=True, only=[name])
     assert proof.outcome is Outcome.VIOLATED
     assert proof[name].found_by.parameters["nodes"] >= 4

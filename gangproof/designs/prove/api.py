@@ -98,7 +98,6 @@ def prove(
     /,
     *,
     only: str | Sequence[str] | None = None,
-    properties: Collection[str] = (),
     method: Method | str = "induction",
     most_k: int = MAX_K,
     max_k: int | None = None,
@@ -119,13 +118,13 @@ def prove(
 ) -> Proved:
     """Prove the safety properties of a spec for runs of any length.
 
-    ``only`` names the properties to prove, as a list or separated by commas. ``properties`` is its earlier name.
+    ``only`` names the properties to prove, as a list or separated by commas.
     ``most_k`` is ``--k``. ``limits`` replaces ``max_k`` and ``max_atoms``. ``any_values`` is ``--any``: the
     parameters to prove for every value. It implies ``any_size``. With True, every parameter is open that can be, and
     the main properties are proved. ``assume`` then leaves out the sets for which it is false, as in `check`.
     A KeyboardInterrupt has the answer so far as its note.
     """
-    properties = (*selection_of(only), *names_of(properties))
+    properties = selection_of(only)
     if isinstance(method, str):
         check_choice("method", method, _METHODS)
         method = _METHODS[method]

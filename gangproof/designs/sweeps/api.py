@@ -66,7 +66,7 @@ def sweep(
     instance = Instance.parse(spec)
     check_outputs((csv, OutputKind.SWEEP_TABLE), (plot, OutputKind.PLOT), taken=[results])
     if only is not None and "only" in inspect.signature(instance.function).parameters:
-        parameters["only"] = only  # the spec's own parameter, which is older than the option
+        parameters["only"] = only  # the spec's own parameter comes before the option
         only = None
     found = run.sweep(
         instance,

@@ -135,11 +135,9 @@ class RayAnalysis:
 
     def name_of(self, given: str) -> str:
         """Return the name of the demand that a user means, who may give the ID of a group, or memory in bytes."""
-        amounts = (amount / self.dynamics.unit for request, _ in self.request.requests for _, amount in request.bundle)
-        unrounded = {f"{amount:g}": amount for amount in amounts}  # names before 0.5.0 have six digits
 
         def with_unit(found: re.Match[str]) -> str:
-            return f"{found[1]}: {amount_text(found[1], unrounded.get(found[2], float(found[2])))}"
+            return f"{found[1]}: {amount_text(found[1], float(found[2]))}"
 
         return self.export.names.get(given) or _BYTES.sub(with_unit, given)
 

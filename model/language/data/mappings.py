@@ -5,7 +5,7 @@ It is a constant table that has a 1 for each pair, so symmetry reduction exchang
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from model.language.data.base import Derived, elements_of, sorts_of
 from model.language.python.errors import SpecError, where
@@ -58,8 +58,6 @@ class FixedMapping(Derived, Generic[I, S]):
         machine._handles[name] = self.table, self
 
     def __getitem__(self, index: I | ComputedElement[I]) -> ComputedElement[S]:
-        if isinstance(index, tuple) and len(index) == 2:  # released variations got the table, and read `map[j, q] == 1`
-            return cast("ComputedElement[S]", self.table[index])
         return _Image(self.table, Selection(index))
 
 

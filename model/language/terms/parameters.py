@@ -132,9 +132,8 @@ def converted(name: str, kinds: Kinds, value: Any, items: Kinds = (int,)) -> Any
 
 
 def spelled(member: enum.Enum) -> str:
-    """Return the preferred spelling of an enum member. An alias supersedes the original name."""
-    name = [name for name, each in type(member).__members__.items() if each is member][-1]
-    return member.value if isinstance(member.value, str) and name == member.name else name.lower()
+    """Return an enum member as it is typed on a command line."""
+    return member.value if isinstance(member.value, str) else member.name.lower()
 
 
 def _in_words(kind: type, items: Kinds) -> str:
@@ -184,7 +183,7 @@ def _item_from_text(items: Kinds, text: str) -> Any:
     for kind in items:
         with contextlib.suppress(ValueError):
             return _from_text(kind, text.strip("'") if issubclass(kind, enum.Enum) else text)
-    if bool in items:  # released command lines give 1 and 0
+    if bool in items:  # stored sweeps and certificates may have 1 and 0
         return int(text)
     raise ValueError(text)
 

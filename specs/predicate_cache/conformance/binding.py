@@ -64,8 +64,8 @@ def subject_for(machine: Machine) -> Subject:
 
 
 def cluster_of(p: Mapping[str, Any]) -> tuple[list[Host], list[Template]]:
-    """Return the nodes and templates for the parameters of the spec. Earlier releases lack the spare nodes."""
-    spare = p.get("spare_nodes", 0), p.get("spare_cpu_nodes", 0)
+    """Return the nodes and templates for the parameters of the spec."""
+    spare = p["spare_nodes"], p["spare_cpu_nodes"]
     return cluster(Workload(p["workload"]), Constraint(p["constraint"]), p["workers"], *spare)
 
 

@@ -140,10 +140,10 @@ def test_a_waiting_task_that_fits_is_reported(files):
         assert "{CPU: 1}" in CliRunner().invoke(cli, ["explain-pending", *map(str, paths)]).stdout
 
 
-@pytest.mark.parametrize(("gib", "old_name"), [(32, "{memory: 3.43597e+10}"), (1, "{memory: 1.07374e+09}")])
-def test_memory_has_a_unit(gib, old_name, files):
+@pytest.mark.parametrize("gib", [32, 1])
+def test_memory_has_a_unit(gib, files):
     paths = files(cluster(), state(node("01", "gpu"), requests=[({"memory": gib * 2**30}, 1)]))
-    for name in (None, f"{{memory: {gib}GiB}}", old_name):
+    for name in (None, f"{{memory: {gib}GiB}}", f"{{memory: {gib * 2**30}}}"):
         [found] = gangproof.explain_pending(paths, name).pending
         assert found.gang == f"{{memory: {gib}GiB}}"
         assert f"{gib}GiB" in found.reason

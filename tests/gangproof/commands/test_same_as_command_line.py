@@ -178,7 +178,7 @@ def test_a_verdict_can_be_sent_to_another_process():
         lambda: gangproof.check("gang", aps=2),
         lambda: gangproof.check("gang", resume="absent.checkpoint"),
         lambda: gangproof.prove(gangproof.machine("gang"), any_size=True),
-        lambda: gangproof.prove("gang", properties=["absent"]),
+        lambda: gangproof.prove("gang", only=["absent"]),
         lambda: gangproof.explain("gang", state="absent > 1"),
         lambda: gangproof.export("gang", "png"),
         lambda: gangproof.check_slice("gang"),

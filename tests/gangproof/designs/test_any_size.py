@@ -32,7 +32,7 @@ def test_a_spec_of_ones_own_is_proved_for_any_size(capsys: pytest.CaptureFixture
 
 
 def test_the_answer_names_the_open_values(capsys: pytest.CaptureFixture[str]) -> None:
-    arguments = ("prove", "gang", "--any", "quota", "--any", "size", "--property", "quota_never_exceeded")
+    arguments = ("prove", "gang", "--any", "quota", "--any", "size", "--only", "quota_never_exceeded")
     status, told, _ = answer(capsys, *arguments)
     assert (status, told["assumes"]) == (0, ["values_in_range"])
     assert [(value["name"], value["least"]) for value in told["any_size"]["values"]] == [("quota", 1), ("size", 1)]
@@ -58,7 +58,7 @@ def test_what_cannot_be_open_is_bad_input(capsys: pytest.CaptureFixture[str], ar
 
 
 def test_a_fault_is_violated_with_a_trace(capsys: pytest.CaptureFixture[str], toy: str) -> None:
-    status, told, _ = answer(capsys, "prove", toy, "leak=true", "--any-size", "--property", "slots_suffice")
+    status, told, _ = answer(capsys, "prove", toy, "leak=true", "--any-size", "--only", "slots_suffice")
     assert (status, told["verdict"], told["trace_property"]) == (1, "violated", "slots_suffice")
     assert len(told["trace"]) == 3
 
@@ -67,7 +67,7 @@ def test_a_property_that_is_not_inductive_is_unknown_with_a_state(
     capsys: pytest.CaptureFixture[str], toy: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(Finder, "visit", lambda *_: iter(()))
-    arguments = ("prove", toy, "leak=true", "--any-size", "--property", "slots_suffice", "--samples", "1")
+    arguments = ("prove", toy, "leak=true", "--any-size", "--only", "slots_suffice", "--samples", "1")
     status, told, _ = answer(capsys, *arguments)
     assert (status, told["verdict"]) == (3, "unknown")
     assert told["properties"][0]["blocked_by"]["call"] == "start(j)"
@@ -78,7 +78,7 @@ def test_a_property_that_is_not_inductive_is_unknown_with_a_state(
 def test_options_of_longer_inductions_are_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
     assert run(["prove", toy, "--any-size", "--k", "2"]) == 2
     assert "--k cannot be combined with --any-size" in capsys.readouterr().err
-    assert run(["prove", toy, "--any-size", "--property", "nothing"]) == 2
+    assert run(["prove", toy, "--any-size", "--only", "nothing"]) == 2
     assert run(["prove", toy, "--any-size", "jobs=many"]) == 2
     assert run(["prove", "yunikorn", "--any-size", "edition=current"]) == 2
     assert run(["prove", "kubernetes", "--any-size", "pods=2", "nodes=2", "misfits=0", "late=true"]) == 2
@@ -117,7 +117,7 @@ def test_without_a_whole_comparison_nothing_is_shown(
         raise OutOfTime(why)
 
     monkeypatch.setattr(SpecFamily, "compare", compare)
-    arguments = ("prove", "volcano", "--any-size", "queues=1", "jobs=1", "--property", "jobs_do_not_grow")
+    arguments = ("prove", "volcano", "--any-size", "queues=1", "jobs=1", "--only", "jobs_do_not_grow")
     status, told, _ = answer(capsys, *arguments)
     assert (status, told["verdict"], told["slice"]["is_slice"]) == (3, "unknown", None)
     assert told["properties"][0]["how"].endswith(why)

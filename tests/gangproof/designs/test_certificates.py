@@ -32,7 +32,7 @@ def test_a_certificate_without_a_spec_is_of_the_one_that_it_names(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     file = str(tmp_path / "gang.smt2")
-    assert run(["prove", "gang", "apps=1", "--property", "quota_never_exceeded", "--certificate", file]) == 0
+    assert run(["prove", "gang", "apps=1", "--only", "quota_never_exceeded", "--certificate", file]) == 0
     assert run(["verify-certificate", file]) == 0
     assert "VERIFIED: 3 properties of gang apps=1 size=2" in capsys.readouterr().out
     (tmp_path / "gang.smt2").write_text("(exit)")

@@ -102,7 +102,7 @@ def a_fixed_range(jobs: int = 2, size: int = 3) -> Machine:
 )
 def test_the_command_of_a_violation_repeats_its_run(capsys, spec, options, verb):
     name = "quota_never_exceeded" if spec == "unchecked" else "gangs_are_whole"
-    status, proof, _ = answer(capsys, "prove", f"{Path(__file__)}:{spec}", *options.split(), "--property", name)
+    status, proof, _ = answer(capsys, "prove", f"{Path(__file__)}:{spec}", *options.split(), "--only", name)
     assert status == 1
     (violated,) = (each for each in proof["properties"] if each["verdict"] == "violated")
     assert violated["name"] == ("values_in_range" if spec == "a_fixed_range" else name)
@@ -114,7 +114,7 @@ def test_the_command_of_a_violation_repeats_its_run(capsys, spec, options, verb)
 
 def test_the_smallest_size_and_value_are_found():
     assert gangproof.prove(unchecked, any_size=True)["quota_never_exceeded"].found_by.parameters == {"jobs": 5}
-    proof = gangproof.prove(a_computed_threshold, any_values=["size"], properties=["gangs_are_whole"])
+    proof = gangproof.prove(a_computed_threshold, any_values=["size"], only=["gangs_are_whole"])
     assert proof["gangs_are_whole"].found_by.parameters == {"jobs": 1, "size": 31}
 
 
@@ -124,13 +124,13 @@ def test_a_function_gets_a_call_in_python():
 
 
 def test_any_size_alone_varies_no_value():
-    proof = gangproof.prove(forty_are_enough, any_size=True, properties=["gangs_are_whole"])
+    proof = gangproof.prove(forty_are_enough, any_size=True, only=["gangs_are_whole"])
     assert (proof.outcome, proof.searches) == (Outcome.HOLDS, ())
 
 
 def test_an_unknown_has_its_searches_and_its_state_as_conditions():
     name = "quota_never_exceeded"
-    proof = gangproof.prove(unchecked, any_size=True, properties=[name], quota=5000, samples=500)
+    proof = gangproof.prove(unchecked, any_size=True, only=[name], quota=5000, samples=500)
     assert proof.outcome is Outcome.UNKNOWN
     assert {key for search in proof.searches for key in search.parameters} == {"jobs"}
     blocked = proof[name].blocked

@@ -71,7 +71,7 @@ def test_only_does_not_hide_a_faulty_step() -> None:
 @pytest.mark.extended
 def test_a_proof_of_one_property_does_not_hide_a_faulty_step(capsys: pytest.CaptureFixture[str]) -> None:
     for option in ("--any-size", "--certificate=proof"):
-        assert run(["prove", "counter.py", "--property=small", option]) == 1
+        assert run(["prove", "counter.py", "--only=small", option]) == 1
         assert "x becomes 3" in " ".join(capsys.readouterr().out.split())
     assert not Path("proof").exists()
     assert run(["prove", "good/toy.py", "--json"]) == 0

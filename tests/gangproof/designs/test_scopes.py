@@ -133,7 +133,7 @@ def test_a_default_may_depend_on_another_parameter():
 
     name = "quota_never_exceeded"
     assert gangproof.machine(full, capacity=4).parameters["quota"] == 4
-    assert gangproof.prove(full, any_size=True, properties=[name], capacity=4).outcome is Outcome.HOLDS
+    assert gangproof.prove(full, any_size=True, only=[name], capacity=4).outcome is Outcome.HOLDS
     assert gangproof.check(full, capacity=4, quota=2)[name].outcome is Outcome.VIOLATED
 
 

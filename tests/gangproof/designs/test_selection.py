@@ -54,7 +54,7 @@ def test_selections_add_up(spec, command):
     assert status("--only high,low") == 1
     assert status("--only missing --only high") == 2
     assert status("--only ''") == 2
-    if verb != "sweep":
+    if verb not in ("sweep", "prove"):
         assert status("--only high --property low --property high") == 1
 
 

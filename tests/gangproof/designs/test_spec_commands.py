@@ -366,7 +366,7 @@ def test_prove_finds_a_violation_and_its_shortest_trace(capsys: pytest.CaptureFi
     status, parsed, _ = answer(capsys, "prove", toy, "leak=true")
     assert (status, parsed["verdict"], parsed["trace_property"]) == (1, "violated", "slots_suffice")
     assert [row["action"] for row in parsed["trace"]] == [None, "start", "start"]
-    assert run(["prove", toy, "leak=true", "--property", "slots_suffice"]) == 1
+    assert run(["prove", toy, "leak=true", "--only", "slots_suffice"]) == 1
     assert "slots_suffice. Step 2 " in capsys.readouterr().out
 
 
@@ -379,7 +379,7 @@ def test_prove_without_time_is_unknown(capsys: pytest.CaptureFixture[str]) -> No
 
 @pytest.mark.extended
 def test_an_unprovable_request_is_refused(capsys: pytest.CaptureFixture[str], toy: str) -> None:
-    assert run(["prove", toy, "--property", "nothing"]) == 2
+    assert run(["prove", toy, "--only", "nothing"]) == 2
     assert "has no property 'nothing'" in capsys.readouterr().err
-    assert run(["prove", "yunikorn", "--property", "every_application_can_end"]) == 2
+    assert run(["prove", "yunikorn", "--only", "every_application_can_end"]) == 2
     assert "cannot be proved; use `check`" in capsys.readouterr().err

@@ -86,12 +86,12 @@ def test_a_hang_is_a_violation_and_a_time_limit_is_no_pass():
             pass
 
     assert gangproof.fuzz(hangs, options={"timeout": 0.05}).failure.kind == "timeout"
-    assert run(["fuzz", "--policy", "first-fit", "--all", "--time-limit", "0.05"]) == 3
+    assert run(["fuzz", "--policy", "first-fit", "--exhaustive", "--time-limit", "0.05"]) == 3
 
 
 @pytest.mark.parametrize(
     "arguments",
-    ["--policy absent", "--policy ray", "--policy first-fit --option a=1", "--policy fgd --all --clusters 5"],
+    ["--policy absent", "--policy ray", "--policy first-fit --option a=1", "--policy fgd --exhaustive --clusters 5"],
 )
 def test_bad_arguments_are_no_violation(arguments):
     assert run(["fuzz", *arguments.split()]) == 2

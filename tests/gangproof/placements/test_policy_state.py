@@ -354,7 +354,7 @@ def test_a_policy_cannot_take_over_the_command(source, status):
 @pytest.mark.parametrize(
     "arguments",
     [
-        ["explain-pending", "cluster.json", "--after", "mine.py:f"],
+        ["explain-pending", "cluster.json", "--policy", "mine.py:f"],
         ["fuzz", "--policy", "first-fit", "--property=mine.py:f"],
         ["schedule", "cluster.json", "--policy", "exec:cat", "--option", "properties=mine.py:f"],
     ],

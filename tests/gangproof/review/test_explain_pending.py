@@ -18,7 +18,7 @@ from solver_placement.explain import Kind
 from tests.helpers.gangproof.answers import printed
 from tests.helpers.gangproof.command_line import EXAMPLE, answer
 
-AFTER_THE_DESIGN = ("--after", "yunikorn", "--time-limit", "200")
+AFTER_THE_DESIGN = ("--policy", "yunikorn", "--time-limit", "200")
 """No proof covers this policy, so `wait` takes a complete search."""
 
 
@@ -54,7 +54,7 @@ def test_the_text_fits_80_columns(capsys: pytest.CaptureFixture[str], arguments:
     [
         (["nobody"], "a gang that waits: churn-features"),
         (["--alone"], "--alone needs"),
-        (["churn-features", "--after", "lifo"], "one of yunikorn"),
+        (["churn-features", "--policy", "lifo"], "one of yunikorn"),
         ([], "no/such"),
     ],
 )
@@ -81,7 +81,7 @@ def test_a_namespace_may_be_left_out_where_that_is_clear(capsys: pytest.CaptureF
     cluster = {"gangproof": "cluster/v1", "nodes": [{"name": "n", "capacity": {"vcore": 1}}], "applications": gangs}
     path = tmp_path / "cluster.json"
     path.write_text(json.dumps(cluster | {"queues": {"name": "root", "children": [{"name": "root.q"}]}}))
-    assert answer(capsys, "explain-pending", str(path), "fat", "--after", "yunikorn")[1]["gang"] == "ml/fat"
+    assert answer(capsys, "explain-pending", str(path), "fat", "--policy", "yunikorn")[1]["gang"] == "ml/fat"
     assert run(["explain-pending", str(path), "x"]) == 2
     assert "several namespaces" in capsys.readouterr().err
 

@@ -85,7 +85,7 @@ def test_the_values_that_violate_a_property():
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "line", ["check {} --property=quota", "prove {} --property=quota", "diff {0} {0} --old most=1 --property=quota"]
+    "line", ["check {} --property=quota", "prove {} --only=quota", "diff {0} {0} --old most=1 --property=quota"]
 )
 def test_text_and_json_have_them(line, capsys):
     words = line.format(f"{HERE}:slots").split()

@@ -132,7 +132,7 @@ def test_other_properties_hold(spec, text):
 
 
 def test_prove_agrees(spec):
-    assert gangproof.prove(spec(claim(*TRIVIAL[0][:2])), properties=["claim"]).outcome is Outcome.VACUOUS
+    assert gangproof.prove(spec(claim(*TRIVIAL[0][:2])), only=["claim"]).outcome is Outcome.VACUOUS
 
 
 def test_an_undecided_property_is_unknown(spec, monkeypatch):

@@ -259,7 +259,7 @@ def test_a_quota_that_is_charged_after_a_loop_is_not_proved(spec):
     for value, outcome in (("let(free)", Outcome.VIOLATED), ("free", Outcome.UNKNOWN)):
         machine = spec(f"old = {value}\n_place()\ncharged.next = old - free", claim)(2)
         assert explore(machine)["quota"].outcome is outcome
-        assert gangproof.prove(machine, properties=["quota"])["quota"].verdict.outcome is outcome
+        assert gangproof.prove(machine, only=["quota"])["quota"].verdict.outcome is outcome
 
 
 def test_a_guard_after_a_loop_is_part_of_enabled(spec):

@@ -317,7 +317,7 @@ def test_a_variation_uses_a_mapping_and_a_named_element() -> None:
     new = gangproof.vary(sweeping)
     s = new.state
     new.remove("sweep")
-    new.add_guard("first", lambda j: (s.home[j] != s.root) & all_(s.home[j, q] <= 1 for q in Queue))
+    new.add_guard("first", lambda j: s.home[j] != s.root)
 
     @new.extend("first")
     def mark(j) -> None:

@@ -122,7 +122,7 @@ def assumptions() -> list[str]:
     ("line", "stated", "absent"),
     [
         ("prove toy.py jobs=3", ["jobs=3"], ["values_in_range", "any number"]),
-        ("prove toy.py --property=slots_suffice", ["slots="], ["assumes", "not proved"]),
+        ("prove toy.py --only=slots_suffice", ["slots="], ["assumes", "not proved"]),
         ("prove toy.py --any-size", ["any number of Job", "slots="], ["jobs="]),
     ],
 )

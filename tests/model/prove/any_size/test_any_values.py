@@ -41,11 +41,11 @@ def family(build: Callable[..., Machine], names: str = "quota", **given: Any) ->
 
 
 def outcome(build: Callable[..., Machine], names: str, claim: str, **given: Any) -> Outcome:
-    return gangproof.prove(build, any_values=names, properties=[claim], **given)[claim].verdict.outcome
+    return gangproof.prove(build, any_values=names, only=[claim], **given)[claim].verdict.outcome
 
 
 def claim_of(build: Callable[..., Machine], names: str) -> str:
-    proof = gangproof.prove(build, any_values=names, properties=["within_quota"], samples=200)
+    proof = gangproof.prove(build, any_values=names, only=["within_quota"], samples=200)
     assert proof.outcome is Outcome.HOLDS
     return claim_text(proof.family, None, proof)
 
@@ -357,7 +357,7 @@ def test_a_range_that_is_too_small_for_a_value_is_reported_although_it_is_not_se
     def build(jobs: int = 1, size: int = 3, quota: int = 4) -> Machine:
         return Variation(pool(jobs, size, quota)).change_variable("held", domain=range(12))
 
-    proof = gangproof.prove(build, any_values="size,quota", properties=["within_quota"])
+    proof = gangproof.prove(build, any_values="size,quota", only=["within_quota"])
     assert proof["values_in_range"].verdict.outcome is Outcome.VIOLATED
 
 
@@ -455,7 +455,7 @@ def test_a_fault_that_needs_unequal_sizes_and_a_full_quota_is_found() -> None:
 
         return m
 
-    proof = gangproof.prove(assumes_equal_sizes, any_values=["size", "quota"], properties=["within_quota"])
+    proof = gangproof.prove(assumes_equal_sizes, any_values=["size", "quota"], only=["within_quota"])
     assert proof.outcome is Outcome.VIOLATED
 
 

@@ -147,7 +147,7 @@ def test_a_branch_on_the_end_of_a_range_is_not_proved(options) -> None:
 
         return m
 
-    proved = gangproof.prove(build, properties=["low"], **options)
+    proved = gangproof.prove(build, only=["low"], **options)
     assert proved.outcome is Outcome.UNKNOWN
     assert "is read from the machine" in " ".join(str(proved).split())
 
@@ -249,7 +249,7 @@ def test_a_helper_that_misses_an_excused_goal_ends_the_proof() -> None:
         new.excuse(rises, unless=by_size(lambda: jobs > 40))
         return new.drop_guard("up", "most") if has_goal(new) else new
 
-    proof = gangproof.prove(build, any_size=True, properties=["low"])
+    proof = gangproof.prove(build, any_size=True, only=["low"])
     assert proof.outcome is Outcome.UNKNOWN
     assert "has_goal reads properties" in proof["low"].verdict.how
 
@@ -270,7 +270,7 @@ def test_a_helper_that_excuses_a_goal_may_not_report_it_either() -> None:
         by_size(lambda: keeps_goal(new, jobs > 40))
         return new.drop_guard("up", "most") if keeps_goal(new, True) else new
 
-    proof = gangproof.prove(build, any_size=True, properties=["low"])
+    proof = gangproof.prove(build, any_size=True, only=["low"])
     assert proof.outcome is Outcome.UNKNOWN
     assert "keeps_goal reads properties" in proof["low"].verdict.how
 

@@ -91,7 +91,7 @@ def test_fairness_must_be_the_same_at_every_size(any_values):
 
 
 def test_the_answer_says_what_ends_means():
-    proof = gangproof.prove(spec_with(), any_values=["size", "quota"], properties=CLAIMS)
+    proof = gangproof.prove(spec_with(), any_values=["size", "quota"], only=CLAIMS)
     assert proof.outcome is Outcome.HOLDS
     assert "once phase[j] == ADMITTED, eventually phase[j] == DONE" in " ".join(str(proof).split())
     assert proof[ENDS].to_json()["rank"]
@@ -110,7 +110,7 @@ def test_a_fault_that_needs_a_large_value_has_no_proof(fault):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_fault_that_needs_a_large_value_is_found(fault):
     claim, changes = FAULTS[fault]
-    found = gangproof.prove(spec_with(**changes), any_values=["size", "quota"], properties=[claim])[claim]
+    found = gangproof.prove(spec_with(**changes), any_values=["size", "quota"], only=[claim])[claim]
     assert found.verdict.outcome is Outcome.VIOLATED
     assert found.found_by.magnitude >= 40
     assert claim in found.command
