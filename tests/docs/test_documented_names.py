@@ -10,7 +10,7 @@ from tests.helpers.house.sources import PACKAGES
 from tests.helpers.paths import ROOT
 
 OURS = f"(?:{'|'.join(PACKAGES)})"
-FILE_SUFFIX = re.compile(r"\.(py|pyi|json|md|yaml|csv|io|dev)$")
+NO_NAME = re.compile(r"\.(py|json|md|yaml|NAME)$")  # a file, or a placeholder
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md")), *sorted((ROOT / "notebooks").glob("*.ipynb"))]
 
 
@@ -31,7 +31,7 @@ def names_in(code):
     names = set(re.findall(rf"(?<![\w./-]){OURS}(?:\.[A-Za-z]\w*)+", code))
     for module, imported in re.findall(rf"from ({OURS}[\w.]*) import (\([^)]*\)|[\w, ]*)", code):
         names |= {f"{module}.{name}" for name in re.findall(r"\w+", re.sub(r" as \w+", "", imported))}
-    return {name for name in names if not FILE_SUFFIX.search(name)}
+    return {name for name in names if not NO_NAME.search(name)}
 
 
 def missing(names):

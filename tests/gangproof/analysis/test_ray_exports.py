@@ -12,7 +12,7 @@ from click.testing import CliRunner
 import gangproof
 from gangproof.cli import cli
 from gangproof.inputs.loading import RayInputError
-from gangproof.placements.schedule.api import Autoscaled
+from gangproof.placements.schedule.ray_answer import Autoscaled
 from gangproof.review.build import review
 from reference.errors import InputError
 

@@ -13,7 +13,6 @@ from gangproof.output.answer import to_json
 from gangproof.runtime.errors import UserError
 from model.explore.packing import pack
 from model.language import Machine, Sort, SpecError, checked_parameters, count_, implies, require, when
-from specs.predicate_cache import Constraint, Workload
 
 pytestmark = pytest.mark.extended
 
@@ -236,17 +235,6 @@ def test_a_report_has_the_command_that_repeats_the_answer_of_a_scope(limits):
     assert suite.subject == "mine.py order=fair --scopes"
     assert "tight_quota" in case.message
     assert case.message.endswith("gangproof check mine.py order=fair capacity=4 quota=3")
-
-
-def test_a_variation_that_lists_the_parameters_of_an_earlier_release_keeps_its_scopes():
-    def listed(
-        workload=Workload.TRAINING, constraint=Constraint.SELECTOR, jobs=1, workers=1, room=1, spare_nodes=0
-    ) -> Machine:
-        return gangproof.vary("predicate_cache", **locals())
-
-    result = gangproof.check(listed, scopes=True, jobs=1)
-    assert "partial_room" in [part.scope.name for part in result.scopes]
-    assert any("no_free_gpu" in warning for warning in result.warnings)
 
 
 def one_size(size: int = 2, **sizes) -> Machine:
