@@ -381,6 +381,7 @@ def _studied(
     ties = None
     if outcomes:
         ties = worst_tie(cluster, placement, outcomes, yardstick.objectives, optima, _share(deadline))
+        outcomes = replace(outcomes, placements=ties.not_short)
     preferences = []
     stated = stated_preferences(cluster, yardstick.objectives)
     for name in (name for name in studies.preferences if name in stated):

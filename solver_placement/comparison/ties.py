@@ -31,6 +31,8 @@ class Ties:
     placement: Placement = field(repr=False)
     runs: int
     is_complete: bool
+    not_short: tuple[Placement, ...] = field(default=(), repr=False, kw_only=True)
+    """The outcomes that are not known to fall short. Only these can lose in a further objective."""
 
 
 def worst_tie(
@@ -41,16 +43,20 @@ def worst_tie(
     worst = yardstick.standing(optima.of(yardstick, 0))
     worst_placement = usual
     is_complete = outcomes.is_complete
+    not_short = []
     for placement in outcomes.placements:
         yardstick = Yardstick(cluster, placement, decisive(objectives))  # a final `nodes` is no part of the gap
         left = deadline - time.monotonic()
         if validate(cluster, placement) or (left <= 0 and optima.known(yardstick) is None):
             is_complete = False
+            not_short.append(placement)
             continue
         standing = yardstick.standing(optima.of(yardstick, left))
+        if not standing.falls_short:
+            not_short.append(placement)
         if standing.gap > worst.gap and standing.falls_short:
             worst = standing
             worst_placement = placement
         elif standing.gap > worst.gap:
             is_complete = False
-    return Ties(worst, worst_placement, outcomes.runs, is_complete)
+    return Ties(worst, worst_placement, outcomes.runs, is_complete, not_short=tuple(not_short))
