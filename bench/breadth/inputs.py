@@ -13,7 +13,7 @@ import yaml
 
 from bench import load
 from bench.breadth.busy_cluster import BusyCluster
-from bench.breadth.rows import long_run
+from bench.breadth.rows import flawed_gang, long_run
 
 KUBECTL = r"""#!/bin/sh
 case $1 in
@@ -29,6 +29,13 @@ EDITS = {
     "patient.py": {"is_not_needed=": "is_not_needed=all_(phase[a] != Phase.ACCEPTED for a in App) & "},
     "overfull.py": {"(gang_size[a] <= quota) & ": "", "fits_quota=used() + gang_size[a] <= quota, ": ""},
 }
+WITHOUT_QUOTA = """import gangproof
+
+
+def without_quota(**sizes):
+    return gangproof.vary("gang", **sizes).drop_guard("allocate", "total() < quota")
+"""
+"""A spec with the flaw of the driver OverQuota."""
 GPUS_PER_JOB = {1: 1411, 2: 273, 4: 772, 8: 611, 16: 106, 32: 5}
 """The number of jobs of each size in two Philly traces."""
 
@@ -46,6 +53,8 @@ def write_inputs(folder: Path, work: int, seed: int, gangproof: Path) -> None:
         run(f"example {name}")
     _write_specs(folder)
     run(f"check overfull.py {long_run(work)} --trace-format itf --trace run.itf.json")
+    (folder / "without_quota.py").write_text(WITHOUT_QUOTA)
+    run(f"check {flawed_gang(work)} --only quota_never_exceeded --trace-format itf --trace flaw.json")
     run("prove gang --certificate proof.smt2")
     _write_lines(folder / "log.jsonl", _log(apps=4 * work))
     scenario = json.loads((folder / "scenarios/yunikorn.json").read_text())["scenarios"][0]

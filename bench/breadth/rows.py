@@ -1,4 +1,4 @@
-"""The command of each row. The files that they name come from inputs.py, and every output goes to the folder out."""
+"""The command of each row. The files that they name come from inputs.py, and most outputs go to the folder out."""
 
 from __future__ import annotations
 
@@ -33,6 +33,11 @@ def long_run(work: int) -> str:
     return f"apps=1 instances=1 size={30 * work} capacity={30 * work} quota={30 * work - 1}"
 
 
+def flawed_gang(work: int) -> str:
+    """Return a spec and sizes whose counterexample has about five steps for each unit of work."""
+    return f"without_quota.py size={2 * work} capacity={2 * work} quota={4 * work - 1}"
+
+
 def _of_one_size() -> dict[str, Feature]:
     return {
         "help": Feature("--help"),
@@ -53,7 +58,7 @@ def _of_designs(work: int) -> dict[str, Feature]:
     wide = sized("apps=2 instances=3", "apps=6 instances=10")  # 17 and 136 cells
     box = sized("size=1..3 capacity=1..3 quota=1..6", "size=1..4 capacity=1..5 quota=1..7")  # 1,458 and 14,000 sets
     between = re.sub(r"(\d+)\.\.(\d+)", r"g.Between(\1, \2)", keywords(box))
-    deep, every_output = long_run(work), tuple(OUTPUTS)
+    deep, every_output, driver = long_run(work), tuple(OUTPUTS), "own-driver/driver.py"
     return {
         "show": Feature(f"show design.py {wide}", f"g.show('design.py', {keywords(wide)})"),
         "check": Feature(f"check gang {gang}", f"g.check('gang', {keywords(gang)})", ("json",)),
@@ -70,6 +75,7 @@ def _of_designs(work: int) -> dict[str, Feature]:
             f"diff design.py overfull.py {deep}", f"g.diff('design.py', 'overfull.py', {keywords(deep)})", every_output
         ),
         "diff-ranges": Feature(f"diff stuck.py design.py {box}", f"g.diff('stuck.py', 'design.py', {between})"),
+        "diff-draws": Feature(f"diff design.py patient.py --draws {20 * work}"),
         "mutants": Feature(f"mutants design.py --generated {small}"),
         "sweep": Feature(
             f"sweep design.py size=1..3 quota=1..{4 * work}",
@@ -85,7 +91,9 @@ def _of_designs(work: int) -> dict[str, Feature]:
         "export-tla": Feature(f"export design.py {wide} --to tla"),
         "export-promela": Feature(f"export design.py {wide} --to promela"),
         "conform": Feature(f"conform gang apps={4 * work} size=10 capacity=10 quota=20 log.jsonl", outputs=("json",)),
-        "driver": Feature(f"fuzz --spec gang apps=3 --driver own-driver/driver.py:Driver --inputs {3000 * work}"),
+        "driver": Feature(f"fuzz --spec gang apps=3 --driver {driver}:Driver --inputs {3000 * work}"),
+        "driver-draws": Feature(f"fuzz --spec gang --driver {driver}:Driver --draws {20 * work}"),
+        "driver-replay": Feature(f"fuzz --spec {flawed_gang(work)} --driver {driver}:OverQuota --replay flaw.json"),
     }
 
 
