@@ -29,9 +29,7 @@ _TERMS: Final = frozenset(
     {"requiredDuringSchedulingIgnoredDuringExecution", "preferredDuringSchedulingIgnoredDuringExecution"}
 )
 _METADATA: Final = frozenset({"namespace", "labels", "annotations"})
-_OF_A_ROLE: Final = frozenset(
-    {"replicas", "minReplicas", "maxReplicas", "minAvailable", "numOfHosts", "parallelism", "completions"}
-)
+_OF_A_ROLE: Final = frozenset({"replicas", "minReplicas", "maxReplicas", "minAvailable", "numOfHosts"})
 _NODE: Final = frozenset({"taints", "unschedulable"})
 _NESTED: Final = frozenset(
     """
@@ -41,7 +39,9 @@ _NESTED: Final = frozenset(
 )
 """Other members of metadata, affinity and the like, which a wrong indentation moves up."""
 _MAY_HELP: Final = (
-    _METADATA | _OF_A_ROLE | {"metadata", "minMember", "priorityClassName", "queue", "spec", "tolerations"}
+    _METADATA
+    | _OF_A_ROLE
+    | {"metadata", "minMember", "parallelism", "priorityClassName", "queue", "spec", "tolerations"}
 )
 """With one of these, a gang that waits might start."""
 _SIMILAR: Final = 0.85  # float: a similarity of names
@@ -91,9 +91,9 @@ def misspelt_in_object(obj: Field) -> Iterator[Caveat]:
 
 def misspelt_in_roles(obj: Field) -> Iterator[Caveat]:
     """Yield the misspellings beside each pod template of a workload."""
-    for key, value in mapping_at(obj, "spec").items():
-        for role in _roles_in(value):
-            yield from _misspelt(f"spec.{key}", role, _OF_A_ROLE)
+    for key, role in _roles_in(mapping_at(obj, "spec")):
+        if isinstance(role, dict):
+            yield from _misspelt(key, role, _OF_A_ROLE)
 
 
 def _misspelt(path: str, keys: Collection[str], valid: Collection[str]) -> Iterator[Caveat]:
@@ -109,12 +109,14 @@ def refuse_misspelt_node(node: Field) -> None:
                 raise value.invalid(f"a Node has no field {key}; did you mean {meant}?")
 
 
-def _roles_in(value: object) -> Iterator[Mapping[str, object]]:
-    if isinstance(value, dict) and "template" in value:
-        yield value
-    if isinstance(value, dict | list) and "containers" not in value:
-        for child in value.values() if isinstance(value, dict) else value:
-            yield from _roles_in(child)
+def _roles_in(spec: Mapping[str, object]) -> Iterator[tuple[str, object]]:
+    for key, value in spec.items():
+        if key in ("tasks", "replicatedJobs", "workerGroupSpecs") and isinstance(value, list):
+            yield from ((key, role) for role in value)
+        elif key.endswith("ReplicaSpecs") and isinstance(value, dict):
+            yield from ((key, role) for role in value.values())
+        elif key in ("rayClusterSpec", "rayClusterConfig") and isinstance(value, dict):
+            yield from _roles_in(value)
 
 
 def _rules_in(spec: Field) -> Iterator[tuple[str, Mapping[str, object], frozenset[str]]]:

@@ -174,6 +174,8 @@ def planted(value: Any, secret: str, key: str = "") -> Any:
         return own | {"message": secret} if own["type"] == "Suspended" else own
     if key in ("status", "state", "waiting"):
         own |= {"message": secret}
+    if "containers" in (own.get("spec") or ()):  # the API server refuses a pod with env beside its spec
+        return own | {name: each for name, each in secret_fields(secret).items() if name != "env"}
     return own | secret_fields(secret)
 
 
