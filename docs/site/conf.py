@@ -41,6 +41,7 @@ SUBPAGES = {
     "docs/clusters/fixes": ["/gangproof/review/README"],
     "docs/reference/designs": ["/specs/*/README"],
     "docs/reference/schedulers": ["/reference/schedulers/**", "/gangproof/systems/README"],
+    "docs/reference/scenarios": ["/reference/scenarios/README"],
     "bench/README": ["live/README"],
     "ARCHITECTURE": ["/gangproof/analysis/README"],
     "notebooks/README": ["data/README"],

@@ -16,7 +16,7 @@ from reference.errors import InputError
 from reference.scenarios import systems
 from tests.helpers.docs.console_blocks import ROOT
 
-PAGE = (ROOT / "docs" / "reference" / "scenarios.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "reference" / "scenarios" / "README.md").read_text(encoding="utf-8")
 SECTIONS = {text.partition("\n")[0].lower(): text for text in PAGE.split("\n## ")[1:]}
 BEFORE: dict[str, list[Any]] = {
     "": [],

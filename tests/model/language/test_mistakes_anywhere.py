@@ -1,4 +1,4 @@
-"""Each mistake of docs/reference/spec-checks.md is reported, wherever the user's code stands."""
+"""Each mistake of docs/reference/language.md is reported, wherever the user's code stands."""
 
 from __future__ import annotations
 
