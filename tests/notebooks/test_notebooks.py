@@ -21,7 +21,11 @@ PROMISED = {
     "greedy_against_optimal": [r"fgd +95\..*optimal +99\.", r"95.39 %, here 95\.", r"19\.5.*160\.0.*15\.1"],
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
-    "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
+    "ray_autoscaler": [
+        "HOLDS: every property.*VIOLATED: idle_termination_keeps_minimum.*repaired=true.*HOLDS: every property",
+        "3}; OPTIMAL: {'m': 2}",
+        "{'small': 3}",
+    ],
     "ray_idle_workers": [
         r"idle_workers: HOLDS.*scaling_stops: VIOLATED.*possible, not forced: .*create\(",
         r"\*\*`scaling_stops` is violated\*\*.*repeat for ever.*gangproof.check\(idle_workers, idle_timeout=1\)",
@@ -35,8 +39,8 @@ PROMISED = {
         r"VIOLATED.*admit\(app3\).*PASSED.*4, 5, 1, 1 \| 4 \| 6 \| 7 .*8, 1 \| 8 \| 1 \| 8 ",
     ],
     "test_your_scheduler": [
-        "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
-        "What is lost: largest_first.{1,9}Nothing by packing or by order",
+        "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED: version_2",
+        "largest_first loses nothing by packing or by",
     ],
     "volcano_eviction_loop": [
         "reclaim_stops.*1,221 of 13,608.*heals reclaim_stops, but breaks deserved_can_be_reclaimed.*HOLDS: the",

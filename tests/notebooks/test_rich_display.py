@@ -72,7 +72,7 @@ def test_a_machine_lists_all_its_parts(spec: str) -> None:
 
 def test_omissions_are_noted() -> None:
     assert "and 5 more" in Placement((), (), {str(i): "no room" for i in range(25)})._repr_html_()
-    assert "Not every state" in gangproof.check(gangproof.machine("gang", apps=4), max_states=10)._repr_html_()
+    assert "budget of 10 ran out" in gangproof.check(gangproof.machine("gang", apps=4), max_states=10)._repr_html_()
 
 
 def test_parameters_may_be_texts() -> None:

@@ -45,6 +45,8 @@ FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["ch
 FUNCTIONS["compare"] = ["rank", "worst_case", "compare"]
 FUNCTIONS["fuzz"] = ["fuzz", "fuzz_driver"]
 FUNCTIONS["simulate"] = ["simulate", "simulate_cluster", "compare_over_time"]
+WITHOUT_FUNCTION = {"migrate"}
+"""It runs the user's script or notebook, and so is not called from one."""
 PRESENTATION = {
     "as_json",
     "verbose",
@@ -77,7 +79,7 @@ def agree(capsys):
     return compare
 
 
-@pytest.mark.parametrize("name", cli.list_commands(click.Context(cli)))
+@pytest.mark.parametrize("name", sorted(set(cli.list_commands(click.Context(cli))) - WITHOUT_FUNCTION))
 def test_each_option_is_a_keyword_with_the_same_default(name):
     keywords = {}
     for function in FUNCTIONS.get(name, [name.replace("-", "_")]):

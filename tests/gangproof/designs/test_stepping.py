@@ -141,7 +141,7 @@ def test_the_views_show_the_result_and_escape_the_specs_text(spec):
     assert "&lt;b&gt;Starts" in gangproof.show(spec)._repr_html_()
     assert "stop(job1)" in run._repr_html_()
     assert "1 &gt;= 1" in run.why_not("start", "job2")._repr_html_()
-    assert "<td>alone</td><td>broke</td>" in gangproof.diff(new)._repr_html_()
+    assert "the change breaks alone" in gangproof.diff(new)._repr_html_()
 
 
 def test_show_prints_the_docstring_of_a_helper():

@@ -358,14 +358,15 @@ def test_the_default_policy_is_the_scheduler_of_the_cluster(system, tmp_path, ca
     assert (status, answer["policy"]) == (0, gangproof.schedule(own).policy)
 
 
-def test_progress_counts_the_ended_jobs(tmp_path, capsys, monkeypatch) -> None:
+def test_progress_counts_the_ended_jobs(tmp_path, monkeypatch) -> None:
     trace = tmp_path / "jobs.csv"
     trace.write_text("name,arrival_s,duration_s,members,gpus\na,0,10,1,1\nb,5,10,1,1\n")
     seen = []
     gangproof.simulate_cluster(policy="easy", trace=trace, nodes="1:gpu=1", progress=lambda *each: seen.append(each))
     assert list(dict.fromkeys(seen)) == [(0, 2), (1, 2), (2, 2)]
     arguments = ["simulate", "--trace", str(trace), "--nodes", "1:gpu=1", "--policy", "easy"]
-    for is_terminal in (False, True):
-        monkeypatch.setattr("sys.stderr.isatty", lambda is_terminal=is_terminal: is_terminal)
-        assert run(arguments) == 0
-        assert ("0 of 2 jobs" in capsys.readouterr().err) is is_terminal
+    statuses = []
+    monkeypatch.setattr("gangproof.runtime.progress.Bar.update", lambda _, status: statuses.append(status))
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    assert run(arguments) == 0
+    assert (statuses[-1].done, statuses[-1].total) == (2, 2)

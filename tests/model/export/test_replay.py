@@ -154,7 +154,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None
     file.write_text(json.dumps(itf(machine, trace)))
     assert run(["replay", "gang", "--trace", str(file)]) == 0
     out = capsys.readouterr().out
-    assert out.startswith("VALID run of gang: 6 steps\nstep  action")
+    assert out.startswith("VALID run of gang: 6 steps\n\nstep  action")
     assert run(["replay", "gang", "size=1", "--trace", str(file), "--json"]) == 1
     answer = json.loads(capsys.readouterr().out)
     jsonschema.validate(answer, json.loads((files("gangproof") / "schemas" / "replay.json").read_text()))
