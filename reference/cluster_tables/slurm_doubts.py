@@ -6,12 +6,15 @@ We do not model Slurm's scheduler, so each test is a run of first-fit on the nod
   a partition adds for each GPU, and options such as ``--mincpus``. If the row fits, it is not the whole request.
 - Some rows have two readings: ``--gpus=8`` looks like ``-N 1 --gpus=8``. The cluster has the lenient one. A job is in
   doubt if it starts under only one of them.
+- Slurm may split a job's GPUs unevenly, or put the job on a node that we have closed. The jobs whose start that would
+  change are in doubt.
 - A job with a rule that we cannot state is on hold. If it has no room even without that rule, it plainly waits.
   Otherwise it is in doubt, and so are the later jobs whose nodes it may take.
 """
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from typing import Final
@@ -60,6 +63,8 @@ class SlurmQueue:
     without_room: set[str] = field(default_factory=set)
     """The jobs for which Slurm has found no room."""
     ambiguities: dict[str, Ambiguity] = field(default_factory=dict)
+    uneven: dict[str, tuple[TaskGroup, ...]] = field(default_factory=dict)
+    """For each job whose GPUs Slurm may split unevenly, pods that fit wherever such a split does."""
     unmodelled: list[Unmodelled] = field(default_factory=list)
     shows_requeue: bool = False
     """Whether the rows say which running jobs Slurm would requeue."""
@@ -68,16 +73,21 @@ class SlurmQueue:
 def with_doubts(cluster: Cluster, table: NodeTable, queue: SlurmQueue) -> Cluster:
     """Add the caveats, and the jobs that are on hold."""
     room = _Room(cluster)
-    caveats = [*_contradictions(cluster, table, queue.without_room), *_of_ambiguities(room, queue.ambiguities)]
+    refused = set() if table.added else queue.without_room
+    caveats = [
+        *_contradictions(cluster, table, queue.without_room),
+        *_of_ambiguities(room, queue.ambiguities),
+        *_of_uneven_splits(room, {name: pods for name, pods in queue.uneven.items() if name not in refused}),
+        *_of_closed_nodes(room),
+    ]
     statuses = list(cluster.statuses)
     withheld = _Room(_with_open_nodes(cluster, table.withheld))
     first_rivals: dict[object, tuple[Unmodelled, str]] = {}
     for job in queue.unmodelled:
         text = f"{job.name} asks for {job.rule}"
-        is_refused = job.name in queue.without_room and not table.added
         if job.least is None:
             hold = Reason(text, ReasonCode.NO_NODE_FITS)
-        elif is_refused or not (job.is_reserved or withheld.has_room_for(job)):
+        elif job.name in refused or not (job.is_reserved or withheld.has_room_for(job)):
             hold = Reason(f"{text}, which is not modelled, but it has no room now", ReasonCode.NO_NODE_FITS)
         else:
             hold = Reason(f"{text}, which is not modelled", ReasonCode.UNSUPPORTED)
@@ -96,6 +106,10 @@ class _Room:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self._fits: dict[object, bool] = {}
+
+    @functools.cached_property
+    def started_as_read(self) -> Set[str]:
+        return self.started(self.cluster.applications)
 
     def started(self, gangs: Sequence[Application]) -> Set[str]:
         return set(get_policy("first-fit").run(replace(self.cluster, applications=tuple(gangs))).placement.admitted)
@@ -144,7 +158,7 @@ def _of_ambiguities(room: _Room, ambiguities: Mapping[str, Ambiguity]) -> Iterat
         ways = ambiguities[gang.name].strict if gang.name in ambiguities else [gang.task_groups]
         readings = [replace(gang, task_groups=groups) for groups in ways]
         strict_gangs += [reading for reading in readings[:-1] if room.fits_alone(reading)][:1] or readings[-1:]
-    lenient, strict = room.started(gangs), room.started(strict_gangs)
+    lenient, strict = room.started_as_read, room.started(strict_gangs)
     for gang in gangs:
         own = ambiguities.get(gang.name)
         text = f"the tables do not show whether {gang.name} has {own.hidden}" if own else _BEHIND_AMBIGUITY
@@ -153,6 +167,28 @@ def _of_ambiguities(room: _Room, ambiguities: Mapping[str, Ambiguity]) -> Iterat
             yield Caveat(_UNSHOWN, text, gang.name, effects=effects, is_about_input=True)
         elif own and not own.is_slight and gang.name not in strict:  # another policy, or a move, may start it
             yield Caveat(_UNSHOWN, text, gang.name, is_about_input=True)
+
+
+def _of_uneven_splits(room: _Room, uneven: Mapping[str, tuple[TaskGroup, ...]]) -> Iterator[Caveat]:
+    """Yield a caveat for each job whose start changes if the jobs without room split their GPUs unevenly."""
+    waiting = {name: pods for name, pods in uneven.items() if name not in room.started_as_read}
+    if not waiting:
+        return
+    gangs = [replace(gang, task_groups=waiting.get(gang.name, gang.task_groups)) for gang in room.cluster.applications]
+    for name in sorted(room.started(gangs) ^ room.started_as_read):
+        text = f"Slurm may split the GPUs of {name if name in waiting else 'an earlier job'} unevenly among its nodes"
+        yield Caveat(_UNSHOWN, text, name, effects=Effect.BLOCKS | Effect.ADMITS, is_about_input=True)
+
+
+def _of_closed_nodes(room: _Room) -> Iterator[Caveat]:
+    """Yield a caveat for each job that gets room if earlier ones go to nodes on which we place nothing."""
+    with_more_room = {caveat.gang: caveat for caveat in room.cluster.caveats if Effect.ADMITS in caveat.effects}
+    leaving = {name for name in with_more_room if name in room.started_as_read}
+    if not leaving:
+        return
+    others = [gang for gang in room.cluster.applications if gang.name not in leaving]
+    for name in sorted(room.started(others) - room.started_as_read - with_more_room.keys()):
+        yield replace(with_more_room[min(leaving)], gang=name, effects=Effect.ADMITS)
 
 
 def _of_rival(cluster: Cluster, job: Unmodelled, text: str, ranks: Mapping[str, int]) -> Iterator[Caveat]:

@@ -34,9 +34,13 @@ _SERIALISED: Final = re.compile(r"\b(data_parser|openapi)\\?/(v0\.0\.|slurm)")
 """The plugin that has written it, which the part ``meta`` names."""
 _GRES: Final = re.compile(
     r"(?:gres[:/])?(?P<name>[a-z][\w.-]*)(?::(?P<type>[\w.+-]*?))??(?::no_consume)?"
-    r"(?:[:=](?P<count>[0-9]{1,18})(?P<suffix>[kmgtp])?)?"
+    r"(?:[:=](?P<count>[0-9]{1,18})(?P<suffix>[kmgtp](?:i?b)?)?)?"
 )
-_MULTIPLES: Final = {suffix: 1024**power for power, suffix in enumerate("kmgtp", 1)}
+_MULTIPLES: Final = {
+    prefix + unit: base**power
+    for power, prefix in enumerate("kmgtp", 1)
+    for unit, base in (("", 1024), ("ib", 1024), ("b", 1000))
+}
 
 
 def is_empty(cell: str) -> bool:
@@ -53,7 +57,7 @@ def gres_of(text: str) -> Counter[tuple[str, str]]:
         if (found := _GRES.fullmatch(entry)) is None:
             raise NoJob("a list of GRES is cut off or not understood", text)
         counts[found["name"], found["type"] or ""] += int(found["count"] or 1) * _MULTIPLES.get(found["suffix"], 1)
-    return counts
+    return +counts  # a count of 0 asks for nothing
 
 
 def gpus_in(gres: Counter[tuple[str, str]]) -> int:

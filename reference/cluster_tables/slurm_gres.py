@@ -18,7 +18,7 @@ from reference.cluster_tables.slurm_fields import GPU_SHARES, GRES_PREFIX, PER_U
 
 _NO_GRES: Final = frozenset({"cpu", "gpu", *GPU_SHARES})
 _ACCOUNTED: Final = frozenset({"gpumem", "gpuutil"})
-"""In the TRES, these are measurements of a job's GPUs."""
+"""Slurm also measures a job's GPUs under these names, so sacct prints a count of gpumem in another unit."""
 
 
 def other_gres(text: str) -> Counter[str]:
@@ -35,19 +35,28 @@ def consumed_gres(text: str) -> Set[str]:
     return other_gres(text).keys() - {GRES_PREFIX + name for name in re.findall(r"([\w.-]+):[^,]*no_consume", text)}
 
 
-def gres_of_job(row: Mapping[str, str], nodes: int, tasks: int) -> Counter[str]:
-    """Return the totals of a job. Raises NoJob."""
+def requested_gres(row: Mapping[str, str], nodes: int, tasks: int) -> Counter[str]:
+    """Return the totals of what a job asks for each node, for the job and for each task. Raises NoJob."""
     totals = Counter[str]()
     for column, units in zip(PER_UNIT, (nodes, 1, tasks), strict=True):
         totals.update({name: count * units for name, count in other_gres(row.get(column, "")).items()})
+    return totals
+
+
+def gres_of_job(row: Mapping[str, str], nodes: int, tasks: int) -> Counter[str]:
+    """Return the totals of a job, from its TRES if the row shows no request. Raises NoJob."""
     listed = re.findall(r"gres/([\w.-]+)=(\w+)", row.get("TRES_ALLOC", ""))
-    return totals or other_gres(",".join(f"{name}:{count}" for name, count in listed if name not in _ACCOUNTED))
+    # A running job has the count 0 of a GRES that is not consumed.
+    entries = (name if count == "0" else f"{name}:{count}" for name, count in listed if name not in _ACCOUNTED)
+    return requested_gres(row, nodes, tasks) or other_gres(",".join(entries))
 
 
-def typed_gres(row: Mapping[str, str]) -> list[str]:
-    """Return the requests for one type, such as ``nvme:fast``. We count all types together."""
-    asked = (key for column in PER_UNIT for key in gres_of(row.get(column, "")))
-    return [f"{name}:{kind}" for name, kind in asked if kind and name not in _NO_GRES]
+def uncounted_gres(row: Mapping[str, str]) -> list[str]:
+    """Return the requests for one type, such as ``nvme:fast``, and for gpumem if only the TRES show that."""
+    asked = [key for column in PER_UNIT for key in gres_of(row.get(column, ""))]
+    typed = [f"{name}:{kind}" for name, kind in asked if kind and name not in _NO_GRES]
+    hides_gpumem = re.search("gres/gpumem=[1-9]", row.get("TRES_ALLOC", "")) and "gpumem" not in dict(asked)
+    return [*typed, "gres/gpumem"] if hides_gpumem else typed
 
 
 def with_gres(table: NodeTable, asked: Iterable[str]) -> NodeTable:

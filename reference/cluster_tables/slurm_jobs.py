@@ -46,6 +46,7 @@ _SACCT: Final = {
     "Constraints": "FEATURES",
     "Reservation": "RESERVATION",
     "NodeList": "NODELIST",
+    "Exclusive": "EXCLUSIVE",
     "ReqTRES": "TRES_ALLOC",
 }
 _EARLIER_ATTEMPTS: Final = frozenset({"REQUEUED", "RESIZING"})
@@ -160,7 +161,7 @@ class _Queue:
 
     def jobs(self) -> CurrentJobs:
         self._check_partitions()
-        rows = sorted(self._rows.items(), key=lambda item: _by_priority(item[1]))
+        rows = sorted(self._rows.items(), key=lambda item: (item[1]["STATE"] != "EXPEDITING", _by_priority(item[1])))
         for line, row in sorted(rows, key=lambda item: job_state(item[1]["STATE"]) is not JobState.RUNNING):
             try:
                 self._add(line, row)
@@ -259,6 +260,8 @@ class _Queue:
             self._add_pods(row, gang, tuple(replace(g, name=g.name + plus + component) for g in request.groups))
             if request.ambiguity:  # the strict reading of one component is not that of the job
                 waiting.ambiguities[gang] = Ambiguity(request.ambiguity.hidden) if plus else request.ambiguity
+            if request.uneven and not plus:
+                waiting.uneven[gang] = request.uneven
             if request.mixed_node:
                 self._mixed_nodes[gang] = request.mixed_node
 

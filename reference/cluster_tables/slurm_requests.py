@@ -29,7 +29,7 @@ from reference.cluster_tables.slurm_fields import (
     gres_of,
     is_empty,
 )
-from reference.cluster_tables.slurm_gres import gres_of_job, other_gres, typed_gres
+from reference.cluster_tables.slurm_gres import gres_of_job, other_gres, requested_gres, uncounted_gres
 from reference.errors import InputError, series
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
@@ -63,6 +63,8 @@ class Request:
 
     groups: tuple[TaskGroup, ...]
     ambiguity: Ambiguity | None = None
+    uneven: tuple[TaskGroup, ...] = ()
+    """Pods that fit wherever an uneven split of its GPUs does."""
     mixed_node: str = ""
     """A node that Slurm may give it and we do not, because it mixes the job's type of GPU with others."""
 
@@ -140,16 +142,16 @@ class Requests:
         if mixed_node and not self._sizes(rules):
             raise NotModelled(f"one of the types of GPU on {mixed_node}")
         groups, ambiguity = self._pods(row, name, rules)
-        if uneven := self._uneven_split(row, groups):
-            ambiguity = Ambiguity("an uneven split of GPUs among its nodes", [groups, uneven])
+        if with_all_memory := self._with_all_memory(row, name, rules):
+            ambiguity = Ambiguity("--mem=0", with_all_memory)
         if unknown := self._unknown_parts(row):
             ambiguity = Ambiguity(f"room for its {series(unknown)}")
-        return Request(groups, ambiguity, mixed_node)
+        return Request(groups, ambiguity, self._uneven_split(row, groups), mixed_node)
 
     def unmodelled(self, row: Row, name: str, error: NotModelled) -> Unmodelled:
         """Return what is certain about a job for which ``waiting`` has failed: its partitions and its GPUs."""
         try:
-            rules = self._rules(row.get("PARTITION", ""), "", frozenset(), frozenset())
+            rules = self._rules_of_partition(row)
         except NoSuchNode as lack:
             return Unmodelled(name=name, rule=str(lack), least=None)
         gpus = count(self._tres(row).get("total_gpus", "0"), "gres/gpu") or max(_gpus_of(row, c) for c in PER_UNIT)
@@ -165,7 +167,7 @@ class Requests:
     def _pods(self, row: Row, name: str, rules: Constraints) -> tuple[tuple[TaskGroup, ...], Ambiguity | None]:
         """Return an even share on each of the job's nodes, unless their count is open."""
         sizes = self._sizes(rules)
-        shown = count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
+        shown = self._least_nodes(row)
         totals = self._totals(row, shown, has_gpus=any(size.amount(self._gpu) for size in sizes))
         sizes = [size for size in sizes if size.amount(self._gpu) or self._gpu not in totals]
         largest = {key: most for key in totals if (most := max((size.amount(key) for size in sizes), default=0))}
@@ -188,7 +190,9 @@ class Requests:
         pieces = nodes if has_fixed_share else self._pieces(row, totals, shown)
         if nodes > shown:
             groups = one_for_each(nodes) if has_fixed_share else self._groups(totals, pieces, rules)
-            memory = totals.amount(MEMORY) // shown if MEMORY in largest else 0
+            memory = totals.amount(MEMORY) // shown
+            if memory > largest.get(MEMORY, 0):  # Slurm would have refused that much for each node
+                memory = 0
             has_gres = not other_gres(row.get("TRES_PER_NODE", "")).keys().isdisjoint(totals)
             if not (memory or has_gres):
                 return groups, None
@@ -205,21 +209,43 @@ class Requests:
             self.kept_counts.append(name)
         return one_for_each(nodes), None
 
+    def _least_nodes(self, row: Row) -> int:
+        return count(self._tres(row).get("members") or row.get("NODES", ""), "NODES", 1)
+
+    def _with_all_memory(self, row: Row, name: str, rules: Constraints) -> list[tuple[TaskGroup, ...]]:
+        """Return the pods for each size of node, if the row may be that of --mem=0 and the size matters.
+
+        Such a job takes all memory of any node, but its TRES show that of the first node of its partition.
+        """
+        shown = int(self._tres(row).get("total_memory", 0)) // self._least_nodes(row)
+        of_partition = {size.amount(MEMORY) for size in self._sizes(self._rules_of_partition(row))}
+        allowed = {size.amount(MEMORY) for size in self._sizes(rules)}
+        if not shown or shown not in of_partition or allowed == {shown} or row.get("REASON") == NO_ROOM:
+            return []
+        without_memory = {**row, "TRES_ALLOC": re.sub(r"(?<![^,])mem=[^,]*", "mem=0", row["TRES_ALLOC"])}
+        groups, ambiguity = self._pods(without_memory, name, rules)
+        groups = ambiguity.strict[0] if ambiguity else groups
+        return [tuple(self._filling(group, memory) for group in groups) for memory in sorted(allowed)]
+
+    def _filling(self, group: TaskGroup, memory: int) -> TaskGroup:
+        """Return pods that each take all memory of a node which has this much."""
+        hosts = tuple(name for name, node in self._nodes.items() if node.capacity.amount(MEMORY) == memory)
+        rules = _with_requirement(group.constraints, Requirement(HOSTNAME, Operator.IN, hosts))
+        return replace(group, min_resource=Resources({**group.min_resource, MEMORY: memory}), constraints=rules)
+
     def _uneven_split(self, row: Row, groups: Sequence[TaskGroup]) -> tuple[TaskGroup, ...]:
-        """Return pods that fill the freest nodes, if only those can hold a job of --gpus. Slurm may split it so."""
-        pods = sum(group.min_member for group in groups)
-        left = sum(group.min_member * group.min_resource.amount(self._gpu) for group in groups)
-        if not _gpus_of(row, "TRES_PER_JOB") or _gpus_of(row, "TRES_PER_TASK") or not 1 < pods < left // DEVICE:
+        """Slurm splits the GPUs of --gpus in any way, so only one node must have an even share."""
+        if not _gpus_of(row, "TRES_PER_JOB") or _gpus_of(row, "TRES_PER_TASK") or row.get("EXCLUSIVE") == "NODE":
             return ()
-        free = self._free(groups[0].constraints, self._gpu)[:pods]
-        if len(free) < pods or sum(free) < left or not 0 < free[-1] < groups[-1].min_resource[self._gpu]:
+        largest, most_nodes = groups[0], sum(group.min_member for group in groups)
+        gpus = sum(group.min_member * group.min_resource.amount(self._gpu) for group in groups)
+        free = [room for room in self._free(largest.constraints, self._gpu)[:most_nodes] if room > 0]
+        if not 1 < most_nodes < gpus // DEVICE or len(free) < self._least_nodes(row) or sum(free) < gpus:
             return ()
-        split = []
-        for number, room in enumerate(reversed(free)):
-            request = Resources({**groups[0].min_resource, self._gpu: min(room, left)})
-            split.append(replace(groups[0], name=f"part-{number}", min_member=1, min_resource=request))
-            left -= request[self._gpu]
-        return tuple(reversed(split))
+        # A trace of a CPU keeps these pods off the nodes that have none free.
+        single = Resources({self._gpu: DEVICE, VCORE: min(largest.min_resource.amount(VCORE), 1)})
+        others = (gpus - largest.min_resource[self._gpu]) // DEVICE
+        return replace(largest, min_member=1, neighbours=ALONE), TaskGroup("gpus", others, single, largest.constraints)
 
     def _pieces(self, row: Row, totals: Resources, shown: int) -> int:
         """Return the most pods of a job: one for each task, GPU or CPU.
@@ -260,8 +286,9 @@ class Requests:
         return unknown
 
     def _unknown_gres(self, row: Row) -> list[str]:
-        stated = self._labels | self._resources
-        return [*sorted(gres_of_job(row, 1, 1).keys() - stated), *typed_gres(row)]
+        """The TRES have only totals, which say nothing about a GRES that is not consumed."""
+        stated = self._labels | self._resources if requested_gres(row, 1, 1) else self._resources
+        return [*sorted(gres_of_job(row, 1, 1).keys() - stated), *uncounted_gres(row)]
 
     def _on_nodes(self, row: Row, totals: Resources, nodes: int, sizes: Sequence[Resources]) -> Resources:
         """Return the totals of the job once it has this many nodes, which have one of the ``sizes``."""
@@ -342,6 +369,9 @@ class Requests:
         types = {kind for column in PER_UNIT for name, kind in gres_of(row.get(column, "")) if name == "gpu"}
         types.update(self._tres(row).get("gpu_model", "").split("|"))
         return frozenset(types - {""})
+
+    def _rules_of_partition(self, row: Row) -> Constraints:
+        return self._rules(row.get("PARTITION", ""), "", frozenset(), frozenset())
 
     def _rules_of(self, row: Row) -> Constraints:
         # Each node has at least one task.
@@ -425,12 +455,16 @@ def _cpus_of_whole_node(sizes: Sequence[Resources]) -> int:
 
 
 def _without_excluded(rules: Constraints, row: Row) -> Constraints:
-    """Add the job's ``--exclude`` to ``rules``, which have at most one term."""
+    """Add the job's ``--exclude`` to ``rules``."""
     if not (hosts := hosts_of(row.get("EXC_NODES", ""), "", 0)):
         return rules
+    return _with_requirement(rules, Requirement(HOSTNAME, Operator.NOT_IN, tuple(hosts), origin="its excluded nodes"))
+
+
+def _with_requirement(rules: Constraints, requirement: Requirement) -> Constraints:
+    """``rules`` have at most one term."""
     others = rules.affinity_terms[0] if rules.affinity_terms else ()
-    excluded = Requirement(HOSTNAME, Operator.NOT_IN, tuple(hosts), origin="its excluded nodes")
-    return Constraints(affinity_terms=((*others, excluded),))
+    return Constraints(affinity_terms=((*others, requirement),))
 
 
 def _on_hosts(hosts: Sequence[str]) -> Constraints:

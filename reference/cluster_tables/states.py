@@ -44,7 +44,7 @@ _CLOSING_MARKS: Final = "*$^%"
 _OTHER_MARKS: Final = "~#!-+@"
 _REBOOT_REQUESTED: Final = "rebootrequested"
 _JOB_WORDS: Final = {
-    JobState.WAITING: "pd|pend(ing)?|wait(ing)?|queu(ed|ing|eing)|q|submitted|new|rq|requeued|rf|requeuefed",
+    JobState.WAITING: "pd|pend(ing)?|wait(ing)?|queu(ed|ing|eing)|q|submitted|new|rq|requeued|rf|requeuefed|expediting",
     JobState.HELD: "h|held|(on)?hold|blocked|rh|requeuehold|rd|resvdelhold|se|specialexit",
     # Slurm's suspended and stopped jobs keep their memory and GPUs.
     JobState.RUNNING: "r|run(ning)?|active|started|cf|configuring|s|suspended|st|stopped|rs|resizing|si|signaling",

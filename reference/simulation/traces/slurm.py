@@ -56,7 +56,7 @@ _IGNORED: Final = {
 _RANKS: Final = ("Priority", "QOS")
 _NAMES: Final = (
     *(column.name for each in _CHOICES.values() for column in each),
-    *(*_TRES, "AllocGRES", "State", "NodeList", *_IGNORED, *_RANKS),
+    *(*_TRES, "AllocGRES", "State", "NodeList", "Exclusive", *_IGNORED, *_RANKS),
 )
 _FIXED_WIDTH: Final = re.compile(r".*\bJobID.*\n-+( -+)+ *\n")
 _JOB_ID: Final = re.compile(r"[0-9]+([_+.]\S+)?")

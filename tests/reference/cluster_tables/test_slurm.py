@@ -495,3 +495,93 @@ def test_place_does_not_call_a_start_optimal_that_slurm_contradicts(
     (tmp_path / "nodes.txt").write_text(node("a", 1))
     assert run(["place", str(tmp_path / "jobs.txt"), "--nodes", str(tmp_path / "nodes.txt"), *options]) == status
     assert capsys.readouterr().out.startswith(headline)
+
+
+def with_memory(row, memory):
+    return re.sub("mem=[0-9]+M", f"mem={memory}M", row)
+
+
+def test_memory_that_no_node_has_is_not_for_each_node(scheduled):
+    row = with_memory(full_row(1, 16, "Priority", "|gres:gpu:16|", tasks=2), 1200)
+    result = scheduled(FULL_HEADER + row, node("a") + node("b"))
+    assert (result.placement.admitted, result.doubts) == (("1",), {})
+
+
+@pytest.mark.parametrize(
+    ("gpus", "nodes", "tasks", "used", "doubts"),
+    [
+        (16, 1, 4, (0, 3, 5), {"1"}),
+        (16, 1, 4, (0, 3, 5, 8), {"1"}),
+        (16, 1, 4, (0, 3, 6), set()),
+        (8, 3, 3, (4, 6, 6), {"1"}),
+        (8, 3, 3, (0, 0, 8), set()),
+    ],
+)
+def test_an_uneven_split_may_take_any_count_of_nodes_that_the_row_allows(scheduled, gpus, nodes, tasks, used, doubts):
+    row = full_row(1, gpus, "Priority", f"|gres:gpu:{gpus}|", nodes, tasks)
+    result = scheduled(FULL_HEADER + row, "".join(node(f"n{i}", own) for i, own in enumerate(used)))
+    assert (result.placement.admitted, set(result.doubts)) == ((), doubts)
+
+
+def test_an_uneven_split_may_use_what_earlier_jobs_leave(scheduled):
+    rows = full_row(1, 4, "Priority", "gres:gpu:4||") + full_row(2, 12, "Priority", "|gres:gpu:12|", tasks=2)
+    result = scheduled(FULL_HEADER + rows, node("a") + node("b"))
+    assert (result.placement.admitted, set(result.doubts)) == (("1",), {"2"})
+
+
+def test_an_uneven_split_does_not_hide_the_doubt_about_memory(scheduled):
+    row = with_memory(full_row(1, 16, "Priority", "|gres:gpu:16|", tasks=4), 900)
+    nodes = "".join(node(name, used) for name, used in zip("abcd", (0, 4, 4, 6), strict=True))
+    result = scheduled(FULL_HEADER + row, nodes.replace("AllocMem=4", "AllocMem=500"))
+    assert (result.placement.admitted, set(result.doubts)) == (("1",), {"1"})
+
+
+@pytest.mark.parametrize(
+    ("memory", "reason", "doubts"), [(2000, "Priority", {"1"}), (1500, "Priority", set()), (2000, "Resources", set())]
+)
+def test_the_memory_of_the_first_node_may_stand_for_all_memory_of_any(scheduled, memory, reason, doubts):
+    row = with_memory(full_row(1, 8, reason, "gres:gpu:8||"), memory)
+    result = scheduled(FULL_HEADER + row, node("a", 1).replace("RealMemory=1000", "RealMemory=2000") + node("b"))
+    assert (result.placement.admitted, set(result.doubts)) == ((), doubts)
+
+
+@pytest.mark.parametrize(("gpus", "doubts"), [(8, {"2"}), (9, set())])
+def test_a_job_that_may_use_its_owners_node_may_leave_room_for_another(scheduled, gpus, doubts):
+    rows = (job(1, 4, "(None)"), "ann"), (job(2, gpus, "(None)"), "bob")
+    nodes = node("a", 1).replace("State", "Owner=ann(1001) State") + node("b")
+    result = scheduled(with_column("USER", *rows), nodes)
+    assert (result.placement.admitted, set(result.doubts)) == (("1",), doubts)
+
+
+@pytest.mark.parametrize(
+    ("asks", "hosts"), [("tmp:1GB", ["b"]), ("tmp:1GiB", []), ("tmp:1G", []), ("tmp:0", ["a"]), ("shard:0", ["a"])]
+)
+def test_the_counts_of_gres_have_slurms_units(scheduled, asks, hosts):
+    row = full_row(1, 1, "Priority", f"gres/gpu:1,gres/{asks}||")
+    result = scheduled(FULL_HEADER + row, node("a") + node("b", gres="gpu:8,tmp:1000M"))
+    assert (list(result.rows[0]["nodes"]), result.doubts) == (hosts, {})
+
+
+@pytest.mark.parametrize(
+    ("has", "asks", "doubts"),
+    [
+        ("gpumem:48G", "gpumem=75P", {"1"}),
+        ("gpumem:no_consume:48G", "gpumem=80530636800", {"1"}),
+        ("vram:no_consume:48", "vram=75", {"1"}),
+        ("nvme:2", "nvme=1", set()),
+    ],
+)
+def test_the_tres_alone_do_not_show_what_each_node_must_have(scheduled, has, asks, doubts):
+    result = scheduled(HEADER + job(1, 1, "(None)", tres=f",gres/{asks}"), node("a", gres=f"gpu:8,{has}"))
+    assert set(result.doubts) == doubts
+
+
+def test_an_expedited_job_waits(scheduled):
+    jobs = HEADER + job(1, 1, "(None)").replace("PENDING", "EXPEDITING")
+    assert scheduled(jobs, node("a")).placement.admitted == ("1",)
+
+
+@pytest.mark.parametrize(("exclusive", "admitted"), [("NO", ("1",)), ("NODE", ())])
+def test_sacct_shows_exclusive_jobs(scheduled, exclusive, admitted):
+    jobs = f"JobID|State|ReqTRES|Exclusive\n1|PENDING|cpu=1,node=1,gres/gpu=1|{exclusive}\n"
+    assert scheduled(jobs, node("a", 1)).placement.admitted == admitted
