@@ -103,6 +103,10 @@ def difference(
         has_new_run = former(name) in failures and failures[former(name)].added is not None
         if has_new_run or (news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS):
             news[name] = each
+    # A weaker statement fails in fewer runs, so without the old one only a new fault means something.
+    for name in (doubtful - restated.keys()) & failures.keys():
+        trend = Trend.SAME if failures[name].trend is Trend.BETTER else failures[name].trend
+        failures[name] = replace(failures[name], trend=trend, removed=None)
     properties = tuple(
         PropertyChange(
             name,

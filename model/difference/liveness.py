@@ -4,17 +4,20 @@ A failing run ends in a standstill or a fair loop, while the goal is still *owed
 end is a failing end of the follower too, however a run gets there. It is not enough that the follower has the loop's
 steps: if it also has a way out that fairness demands, the loop is no fault of the follower.
 
-There is a new fault in three cases, which all begin with calls that both specs take:
+There is a new fault in four cases, which all begin with calls that both specs take:
 
 1. The leader stands still, where the follower goes on and can reach the goal.
 2. The leader goes round a fair loop, through states in which the follower has no failing loop.
 3. The follower can no longer fail or get stuck, and the leader can fail.
+4. Only the leader is *trapped*, and it goes on with a call that the follower refuses. Its end may be an old one.
 
-Any other end leaves the answer open. A harmless action that is added to an old loop makes new loops, for example.
+Any other end leaves the answer open. A harmless action that is added to an old loop makes new loops, for example. So
+does a refused call that traps the leader, because that call may only come earlier than in an old run.
 """
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterator
 from typing import Final
 
@@ -27,6 +30,7 @@ from model.difference.sides import Side
 from model.difference.together import Together
 from model.explore.graph import Graph
 from model.explore.liveness.liveness import FailingRuns
+from model.explore.traces.steps import Numbers
 from model.results.trace import Trace
 
 
@@ -35,15 +39,15 @@ def new_lasso(together: Together, runs: FailingRuns, theirs: FailingRuns) -> New
 
     ``runs`` are those of the leader, and ``theirs`` those of the follower.
     """
-    search = _Search(together, runs, _Follower(together.follower.side, theirs))
+    search = _Search(together, runs, _Prospects(together.follower.side, theirs))
     if (trace := next(search.new_faults(), None)) is not None:
         return NewRun(trace, is_a_new_fault=True)
-    trace = search.other_end()
+    trace = next(search.doubts(), None)
     return None if trace is None else NewRun(trace, is_a_new_fault=False)
 
 
-class _Follower:
-    """The states of the follower, by what they mean for its claim."""
+class _Prospects:
+    """The states of one spec, by what they mean for its claim."""
 
     def __init__(self, side: Side, runs: FailingRuns) -> None:
         graph, budget, within = side.graph, side.budget, runs.within != 0
@@ -52,25 +56,30 @@ class _Follower:
         self.stays: Final = self.owed & (runs.stays != 0)
         self.ends: Final = self.stays | (self.owed & (runs.fair != 0))
         self.hopeless: Final = self.owed & ~reaching(graph, ~within, budget) & (not runs.is_recurrent)
-        """Every run from these fails, so no run of the leader can be worse."""
+        """Every run from these fails, so no run of the other spec can be worse."""
+        self.trapped = self.hopeless
+        """No run from these leaves the failure behind."""
+        if runs.is_recurrent:
+            self.trapped = ~reaching(graph, ~reaching(graph, self.ends, budget), budget)
         stuck = (graph.degrees == 0) & ~side.where(side.explored.program.terminal)
         self.sound: Final = ~reaching(graph, self.ends | stuck, budget)
 
 
 class _Search:
-    def __init__(self, together: Together, runs: FailingRuns, follower: _Follower) -> None:
+    def __init__(self, together: Together, runs: FailingRuns, follower: _Prospects) -> None:
         self._together, self._runs, self._follower = together, runs, follower
         self._within: Mask = runs.within[together.states] != 0
         self._stays: Mask = runs.stays[together.states] != 0
         self._starts = runs.starts[together.states] != 0
         if not runs.has_trigger:
             self._starts &= together.is_start
+        self._is_followed = reached(together.followed, together.is_start, together.budget)
+        self._owed_in_step = self._owed(together.followed, self._starts & self._is_followed)
+        self._unmet = ending_at(together.graph, ~self._within)
 
     def new_faults(self) -> Iterator[Trace]:
-        """Yield a run for each of the three cases that has one."""
-        together, follower, graph = self._together, self._follower, self._together.followed
-        is_followed = reached(graph, together.is_start, together.budget)
-        owed = self._owed(graph, self._starts & is_followed)
+        """Yield a run for each of the four cases that has one."""
+        together, follower, graph, owed = self._together, self._follower, self._together.followed, self._owed_in_step
         may_fail = together.any_in(follower.stays | follower.hopeless)
         if (alone := together.unshared(owed & self._stays & ~may_fail, follower.stays)).any():
             yield together.trace(self._stem(graph, alone), loop=())
@@ -78,26 +87,53 @@ class _Search:
         loops = FairLoops(together, self._runs, owed & clear, avoided=together.refused)
         if loops.nodes.any():
             yield self._lasso(graph, loops, loops.nodes)
-        if (sound := is_followed & together.all_in(follower.sound)).any():
-            yield from self._failing_after(sound, owed)
+        if (sound := self._is_followed & together.all_in(follower.sound)).any():
+            yield from self._failing_after(sound)
+        yield from self._refused_in_a_trap(together.refusing)
 
-    def _failing_after(self, sound: Mask, owed: Mask) -> Iterator[Trace]:
+    def doubts(self) -> Iterator[Trace]:
+        """Yield the runs that leave the answer open."""
+        if (trace := self._other_end()) is not None:
+            yield trace
+        yield from self._refused_in_a_trap(self._together.graph.targets[self._together.refused])
+
+    @functools.cached_property
+    def _loops(self) -> FairLoops:
+        return FairLoops(self._together, self._runs, self._within)
+
+    @functools.cached_property
+    def _can_fail(self) -> Mask:
+        return reaching(self._unmet, self._stays | self._loops.nodes, self._together.budget)
+
+    @functools.cached_property
+    def _trapped(self) -> Mask:
+        return _Prospects(self._together.leader, self._runs).trapped[self._together.states]
+
+    def _failing_after(self, sound: Mask) -> Iterator[Trace]:
         """The goal is owed already when the follower becomes sound, or it becomes owed later."""
-        together, budget = self._together, self._together.budget
-        loops = FairLoops(together, self._runs, self._within)
-        ends, unmet = self._stays | loops.nodes, ending_at(together.graph, ~self._within)
-        can_fail = reaching(unmet, ends, budget)
-        starts = self._starts & can_fail
-        if (late := sound & owed & can_fail).any():
-            path = self._stem(together.followed, late)
-        elif self._runs.has_trigger and (early := sound & reaching(together.graph, starts, budget)).any():
-            path = shortest_path(together.followed, together.starts, early).continued(together.graph, starts)
-        else:
-            return
-        path = path.continued(unmet, ends)
-        yield together.trace(path, loop=() if self._stays[path.end] else loops.shortest_from(path.end))
+        together, starts = self._together, self._starts & self._can_fail
+        if (late := sound & self._owed_in_step & self._can_fail).any():
+            yield self._to_an_end(self._stem(together.followed, late))
+        elif self._runs.has_trigger and (early := sound & reaching(together.graph, starts, together.budget)).any():
+            path = shortest_path(together.followed, together.starts, early)
+            yield self._to_an_end(path.continued(together.graph, starts))
 
-    def other_end(self) -> Trace | None:
+    def _refused_in_a_trap(self, nodes: Numbers) -> Iterator[Trace]:
+        """Yield a run with a refused call whose node is trapped. ``nodes`` has one for each such call."""
+        together, follower = self._together, self._follower
+        has_hope = self._owed_in_step & ~together.any_in(follower.trapped | follower.ends)
+        if not (chosen := has_hope[together.refusing]).any():
+            return
+        if (chosen := chosen & self._trapped[nodes] & self._can_fail[together.graph.targets[together.refused]]).any():
+            edges, sources = together.refused[chosen], together.refusing[chosen]
+            path = self._stem(together.followed, mask_of(sources, together.count))
+            yield self._to_an_end(path.with_edge(together.graph, int(edges[np.searchsorted(sources, path.end)])))
+
+    def _to_an_end(self, path: Path) -> Trace:
+        path = path.continued(self._unmet, self._stays | self._loops.nodes)
+        return self._together.trace(path, loop=() if self._stays[path.end] else self._loops.shortest_from(path.end))
+
+    def _other_end(self) -> Trace | None:
         """Return a run whose end is not known to be a failing end of the follower."""
         together, follower = self._together, self._follower
         owed = self._owed(together.graph, self._starts) & ~together.all_in(follower.hopeless)

@@ -151,7 +151,7 @@ class PropertyChange:
         if self.new is None or self.new.outcome is Outcome.HOLDS:
             return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
         if self.change is Change.UNCHANGED:
-            return Outcome.HOLDS
+            return Outcome.VACUOUS if self.is_lost and self.is_still_violated else Outcome.HOLDS
         return Outcome.UNKNOWN if self.change is Change.UNDECIDED else self.new.outcome
 
     @property

@@ -73,7 +73,7 @@ def _faults(found: Difference) -> Iterator[str]:
     """The properties whose verdicts have changed, and the parts of the change, that share the outcome."""
     outcome, groups = found.outcome, dict[str, list[str]]()
     for change in (own.elsewhere or own for own in found.properties):
-        if change.outcome is not outcome or change.is_still_violated:
+        if change.outcome is not outcome or (change.is_still_violated and outcome is not Outcome.VACUOUS):
             continue
         if change.is_lost and change.is_redefined and outcome is Outcome.VACUOUS:
             lead = "redefined, and not checked as it was:"

@@ -147,7 +147,7 @@ class ChangeSurvey:
             name = str(fact.subject)
             if fact.kind is Kind.BETTER:
                 yield from self._until(fact, chart.sample(sets, _MAX_SOUGHT_BETTER))
-            elif fact.kind is Kind.HOLDS and name in self._unchecked:
+            elif fact.kind in (Kind.HOLDS, Kind.STILL) and name in self._unchecked:
                 # `x <= a` and `x <= a + a // 7` are the same statement below `a=7`.
                 yield from self._seek(Fact(Kind.LOST, name), chart, sets, "may be redefined")
             elif fact.kind is Kind.UNTESTED and Fact(Kind.HOLDS, name) not in self._tally.examples:

@@ -14,7 +14,7 @@ import gangproof
 from gangproof import Between, Outcome, cli
 from gangproof.runtime.errors import UsageError
 from model.difference.over_ranges import survey
-from model.language import Machine, Sort, after, all_, implies, ite, require, sum_
+from model.language import Machine, Sort, after, all_, choose, implies, ite, require, sum_
 from model.parameters.ranges import census, rows
 
 pytestmark = pytest.mark.extended
@@ -518,6 +518,30 @@ def test_an_unchecked_old_statement_hides_no_violation_of_the_new_one():
     found = gangproof.diff(renamed(False), renamed(True, last=4, slack=1), limit=Between(1, 9))
     assert (found.outcome, found.still_violated) == (Outcome.VACUOUS, ("within_limit",))
     assert found.part_with(found["within_limit"].new).scope.parameters == {"limit": 2}
+
+
+@pytest.mark.parametrize("limit", [1, Between(1, 2)])
+def test_a_statement_that_is_only_weaker_is_not_better(limit):
+    def jumps(name, slack):
+        def spec(limit: int = 1):
+            m = Machine("jumps")
+            height = m.scalar(name, range(9), init=0)
+
+            @m.action
+            def jump():
+                height.next = choose(range(9), "to")
+
+            @m.always
+            def stays_low():
+                return height <= limit + slack
+
+            return m
+
+        return spec
+
+    found = gangproof.diff(jumps("height", slack=0), jumps("level", slack=2), limit=limit)
+    assert (found.outcome, found.better, found["stays_low"].healed_run) == (Outcome.VACUOUS, (), None)
+    assert "stays_low" in found.reason
 
 
 @pytest.mark.parametrize("was_right", [False, True])

@@ -17,7 +17,7 @@ from model.semantics import Semantics
 from model.semantics.liveness import refutes
 from tests.helpers.samples import example_count
 from tests.helpers.specs import max_apps, spark_queue
-from tests.model.difference.tables import ACTIONS, STATES, changed_tables
+from tests.model.difference.tables import ACTIONS, STATES, Table, changed_tables
 
 NO_WORSE = (Trend.SAME, Trend.BETTER)
 examples = settings(max_examples=example_count(25, full=400), deadline=None)
@@ -176,6 +176,16 @@ def two_loops(exits):
 def test_removing_a_step_makes_a_loop_fair():
     found = difference(two_loops(exits=2), two_loops(exits=1))
     assert (found.only_new.outcome, found["ends"].trend) == (Outcome.HOLDS, Trend.WORSE)
+
+
+@pytest.mark.parametrize("name", ["ends", "settles"])
+@pytest.mark.parametrize(("call", "trend"), [("a", Trend.WORSE), ("c", Trend.UNKNOWN)], ids=["same", "refused"])
+def test_a_new_way_into_an_old_loop_without_exit_is_never_no_worse(name, call, trend):
+    steps = {(0, "a"): 1, (1, "b"): 2, (1, "c"): 3, (3, "a"): 4, (4, "a"): 3}
+    old = Table(steps, bad=4, goal=2, fairness=("weak",) * 3)
+    new = replace(old, steps={**steps, (0, call): 3}).machine()
+    failures = difference(old.machine(), new)[name].failures
+    assert (failures.trend, is_counterexample(new, name, failures.added.trace)) == (trend, True)
 
 
 def test_fairness_for_a_new_action_is_part_of_the_change():
